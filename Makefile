@@ -1,9 +1,8 @@
 # Proconsul: the commands of everyday work. `make run` and `make test` need nothing but a Swift toolchain and root or sudo.
 
 PREFIX ?= /usr/local
-# One configuration for run, test and conformance, so that everything is compiled once. Overflow checks and preconditions
-# stay on. `make bench` measures without -enable-testing, in a build folder of its own.
-FLAGS = -c release -Xswiftc -enable-testing
+# The kinds of build: .ci/swift.
+QUICK_BINARY = .build-quick/release/proconsul
 BINARY = .build/release/proconsul
 BENCH_BINARY = .build-bench/release/proconsul
 ARGUMENTS ?= -dev -ui
@@ -25,24 +24,34 @@ ROUNDS ?= 100
 # Checks the Python of the tests.
 RUFF = .build-lint/bin/ruff
 
-.PHONY: build run test fuzz peers mesh example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install format lint system clean
+.PHONY: build quick run test fuzz peers mesh example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install format lint system clean
 
 build: system
-	swift build $(FLAGS) --product proconsul
+	.ci/swift release build --product proconsul
 
+# Without optimisation: a third of the wait, for a first look and for trying a change.
+quick: system
+	.ci/swift quick build --product proconsul
+
+ifeq ($(wildcard $(BINARY)),)
+run: quick
+	@echo 'This agent is not optimised. For load and for production: make build'
+	$(QUICK_BINARY) agent $(ARGUMENTS)
+else
 run: build
 	$(BINARY) agent $(ARGUMENTS)
+endif
 
 test: system
-	swift build $(FLAGS) --build-tests
-	@{ swift test $(FLAGS) --skip-build 2>&1; echo $$? > $(TEST_LOG).status; } | tee $(TEST_LOG); \
+	.ci/swift release build --build-tests
+	@{ .ci/swift release test --skip-build 2>&1; echo $$? > $(TEST_LOG).status; } | tee $(TEST_LOG); \
 	  status=$$(cat $(TEST_LOG).status); \
 	  [ $$status -eq 0 ] || { printf '\nWhat failed:\n'; grep -E '^✘|recorded an issue' $(TEST_LOG) | head -40; }; \
 	  exit $$status
 
 # Random inputs for everything that reads bytes from outside. See Tests/Fuzz/Fuzz.swift.
 fuzz: system
-	swift build $(FLAGS) --product fuzz
+	.ci/swift release build --product fuzz
 	SWIFT_BACKTRACE=enable=no .build/release/fuzz --seconds $(FUZZ_SECONDS) $(FUZZ_ARGUMENTS)
 
 # HAProxy, nginx, Prometheus and an OpenID provider beside an agent; those that are not installed are skipped
@@ -68,7 +77,7 @@ patroni: build
 
 # Whole datacenters in virtual time, while machines crash and lose each other. See docs/testing.md.
 simulation: system
-	swift build $(FLAGS) --product simulate
+	.ci/swift release build --product simulate
 	.build/release/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
 # Three servers under load are killed and stopped; nothing that was acknowledged may be lost. See Tests/Cluster/faults.
@@ -93,12 +102,12 @@ cluster-move: build
 	python3 -B Tests/Cluster/mesh $(BINARY) .build/consul/consul
 
 bench: system
-	swift build -c release --scratch-path .build-bench --product proconsul
+	.ci/swift bench build --product proconsul
 	Tests/bench $(BENCH_BINARY)
 
 # The reference page of all options, from the table that the agent itself reads them by.
 docs: system
-	WRITE_DOCS=1 swift test $(FLAGS) --filter ReferencePageTests
+	WRITE_DOCS=1 .ci/swift release test --filter ReferencePageTests
 
 install: build
 	install -d $(DESTDIR)$(PREFIX)/bin
@@ -121,4 +130,4 @@ system:
 	@.ci/install-system-packages
 
 clean:
-	rm -rf .build .build-bench .build-lint
+	rm -rf .build .build-quick .build-bench .build-lint

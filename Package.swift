@@ -33,9 +33,11 @@ func room(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .target(name: name, dependencies: ["Basics"] + dependencies, swiftSettings: strict)
 }
 
-func tests(_ room: String, _ dependencies: [Target.Dependency] = []) -> Target {
+/// Optimising tests takes longer than running them, except for those that simulate.
+func tests(_ room: String, _ dependencies: [Target.Dependency] = [], optimised: Bool = false) -> Target {
   .testTarget(
-    name: "\(room)Tests", dependencies: ["Basics", .init(stringLiteral: room)] + dependencies, swiftSettings: strict)
+    name: "\(room)Tests", dependencies: ["Basics", .init(stringLiteral: room)] + dependencies,
+    swiftSettings: strict + (optimised ? [] : [.unsafeFlags(["-Onone"])]))
 }
 
 /// What tests of several rooms share.
@@ -207,7 +209,7 @@ let package = Package(
     tests("Wire", ["TestSupport", "Model"] + nio("NIOCore")),
     // A virtual network, disks that fail, the checker of consensus.
     support("Simulation", ["Consensus", logging]),
-    tests("Consensus", ["Simulation"]),
+    tests("Consensus", ["Simulation"], optimised: true),
     support(
       "SimulatedDatacenter",
       ["Simulation", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "RPC", logging]
@@ -221,7 +223,7 @@ let package = Package(
         "Basics", "SimulatedDatacenter", "Simulation", "Model", "State", "Consensus", "Requests", "Server", "RPC",
       ],
       swiftSettings: strict),
-    tests("Gossip", ["TestSupport", "Model"]),
+    tests("Gossip", ["TestSupport", "Model"], optimised: true),
     tests("State", ["TestSupport", "Model", "Mesh"]),
     tests("AccessControl", ["Model"]),
     tests("GRPC", nio("NIOCore", "NIOPosix")),

@@ -156,6 +156,8 @@ public struct Schema<Root: Record>: Sendable {
   /// What a record writes that nobody has set.
   let defaultJSON: [UInt8]
 
+  // A schema is built once: a copy of this code for each record would only cost time to compile.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   public init(_ name: String, _ build: (inout SchemaBuilder<Root>) -> Void) {
     var builder = SchemaBuilder<Root>()
     build(&builder)
@@ -198,6 +200,7 @@ public struct SchemaBuilder<Root: Record> {
   /// before: a view of a record lists what it shows in its own way and takes the rest as it is.
   ///
   /// - Parameter prefix: what their names start with here.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   public mutating func embed<Inner: Record>(
     _ path: WritableKeyPath<Root, Inner>, prefix: String = "", except: Set<String> = []
   ) {
@@ -215,10 +218,17 @@ public struct SchemaBuilder<Root: Record> {
     _ name: String, _ path: WritableKeyPath<Root, Value>, _ options: FieldOptions = [], aliases: [String] = [],
     wireName: String? = nil
   ) {
+    // The operations are made here, where their type is known, so that the codecs are specialised.
+    add(name, wireName ?? name, path, options, aliases, Value.self, TypedOperations<Value>())
+  }
+
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  private mutating func add(
+    _ name: String, _ wireName: String, _ path: PartialKeyPath<Root>, _ options: FieldOptions, _ aliases: [String],
+    _ type: any FieldValue.Type, _ operations: FieldOperations
+  ) {
     fields.append(
-      Field(
-        name, wireName: wireName ?? name, options, aliases: aliases, offset: MemoryLayout.place(of: path), Value.self,
-        TypedOperations<Value>()))
+      Field(name, wireName: wireName, options, aliases: aliases, offset: MemoryLayout.place(of: path), type, operations))
   }
 
   /// Adds a field that messages of Protocol Buffers carry, too, under `number`.
