@@ -80,7 +80,7 @@ import Testing
     follower.end()
   }
 
-  @Test(arguments: [(100, 1, Int.max), (0, 3, 10), (300, 3, 120), (301, 3, 121)])
+  @Test(arguments: [(1000, 3, 400), (1000, 5, 223), (0, 3, 16), (1000, 1, Int.max), (1000, 0, Int.max)])
   func serversCarryTheirPartOfTheProxiesAndSomeMore(proxies: Int, servers: Int, limit: Int) {
     #expect(ServerShare.limit(proxies: proxies, servers: servers) == limit)
   }

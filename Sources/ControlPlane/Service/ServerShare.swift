@@ -14,12 +14,14 @@ final class ServerShare: Sendable {
 
   private let state = Mutex(State())
 
-  /// How many proxies one server should have at most: its share and a tenth more, so that proxies do not move whenever one comes
-  /// or goes.
+  /// So few streams are not worth a reconnection.
+  private static let limitMin = 16
+
+  /// How many streams a server keeps: its share if half a server were missing. That leaves room for proxies that register or
+  /// reconnect between two counts, and still gives a server that has just started about half of its share.
   static func limit(proxies: Int, servers: Int) -> Int {
     guard servers > 1 else { return .max }
-    let part = (proxies + servers - 1) / servers
-    return part + part / 10 + 10
+    return max(Int((Double(proxies) / (Double(servers) - 0.5)).rounded(.up)), limitMin)
   }
 
   /// - Returns: whether the server takes the proxy.
