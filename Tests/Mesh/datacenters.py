@@ -2,6 +2,7 @@
 import json
 import signal
 import time
+import urllib.request
 
 from agent import eventually, get
 from mesh import ByteServer, Mesh, Traffic, ask, greeting, seconds, who
@@ -98,6 +99,23 @@ def failover(binary):
         seconds("and the other datacenter", lambda: who(api) == "api-2", 2)
         way.process.send_signal(signal.SIGKILL)
         seconds("backup answers when the gateway there is dead", lambda: who(api) == "backup", 5)
+
+
+def query(binary):
+    """An upstream that is a prepared query fails over as the query says."""
+    with Datacenters(binary, "127.78.8") as (one, two):
+        definition = {"Name": "nearest-db", "Service": {"Service": "db", "Failover": {"NearestN": 1}}}
+        urllib.request.urlopen(f"{one.url}/v1/query", json.dumps(definition).encode(), 5).close()
+        upstream = {"DestinationType": "prepared_query", "DestinationName": "nearest-db", "LocalBindAddress": one.ip,
+                    "LocalBindPort": 9191}
+        one.service("web", 8080, proxy={"Upstreams": [upstream]})
+        two.service("db", 5432, "db-2", kind=ByteServer)
+        two.sidecars("db-2")
+        one.sidecars("web")
+        seconds("the other datacenter answers", lambda: greeting(f"{one.ip}:9191") == "db-2", 15)
+        one.service("db", 5432, kind=ByteServer)
+        one.sidecars("db")
+        seconds("an instance here takes over", lambda: greeting(f"{one.ip}:9191") == "db", 15)
 
 
 def rotation(binary):

@@ -46,7 +46,7 @@ extension EndpointSource {
     guard let answer = execute(from: &inputs) else { return datacenter.isEmpty ? nil : [] }
     guard case .success(let found) = answer else { return [] }
     // It may have gone on to another datacenter.
-    let isNear = datacenter.isEmpty && found.datacenter.isEmpty
+    let isNear = datacenter.isEmpty && found.failovers == 0
     return found.instances.map { ProxyEndpoint($0, onlyPassing: false, isNear: isNear) }
       .sorted { ($0.address, $0.port) < ($1.address, $1.port) }
   }

@@ -64,7 +64,7 @@ public final class AgentCache: Sendable {
       fetch.consistency = .stale
       fetch.minIndex = minIndex
       fetch.maxTime = BlockingTime.maximumWait
-      return backend.query(query, fetch, on: loop, answer)
+      return query.fetch(from: backend, fetch, on: loop, answer)
     } completion: {
       completion($0)
     }
@@ -77,7 +77,7 @@ public final class AgentCache: Sendable {
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
     let ask: @Sendable () -> (any PendingQuery)? = { [backend] in
-      backend.query(query, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
+      query.fetch(from: backend, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
     }
     if let read = views.flatMap({ query.read($0, options, on: loop, fallback: ask, completion) }) {
       return read.pending

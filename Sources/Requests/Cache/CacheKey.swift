@@ -12,6 +12,11 @@ public enum CacheMode: Sendable {
 /// A query whose response can be cached. Equal queries have equal responses.
 public protocol CacheableQuery: ReadQuery, Hashable {
   static var cacheMode: CacheMode { get }
+  /// Asks the servers, which for some queries takes more than one call.
+  func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)?
   /// Answers the query from an event stream; nil if streaming does not support it.
   ///
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
@@ -24,6 +29,11 @@ public protocol CacheableQuery: ReadQuery, Hashable {
 
 extension CacheableQuery {
   public static var cacheMode: CacheMode { .followed }
+
+  public func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? { backend.query(self, options, on: loop, completion) }
 
   public func read(
     _ views: any HealthStreams, _ options: QueryOptions, on loop: any EventLoop,

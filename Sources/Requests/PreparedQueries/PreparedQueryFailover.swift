@@ -18,11 +18,11 @@ extension Backend {
       let search = FailoverSearch(
         answer: answer, found: found, targets: targets[...], options: options, limit: query.limit,
         connect: query.connect)
-      self.goOn(search, on: loop, completion)
+      self.resume(search, on: loop, completion)
     }
   }
 
-  private func goOn(
+  private func resume(
     _ search: FailoverSearch, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<PreparedQueryOutcome>, ServerError>) -> Void
   ) {
@@ -38,8 +38,20 @@ extension Backend {
       var search = next
       // A place that cannot be asked has nothing to offer.
       if case .success(let answer) = result { search.take(answer) }
-      self.goOn(search, on: loop, completion)
+      self.resume(search, on: loop, completion)
     }
+  }
+}
+
+extension PreparedQueryExecute {
+  public func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Result<PreparedQueryResult, PreparedQueryError>>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    var query = self
+    query.datacenter = options.datacenter.isEmpty ? backend.datacenter : options.datacenter
+    backend.execute(query, options, on: loop, completion)
+    return nil
   }
 }
 
