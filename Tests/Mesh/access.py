@@ -1,4 +1,6 @@
 """Who may call whom: by service, by path, and at once."""
+import json
+
 from mesh import ByteServer, Mesh, ask, greeting, seconds
 
 
@@ -44,3 +46,22 @@ def requests(binary):
             assert ask(api, path)[0] == 403, f"{path} is let through"
         sent = ask(api, "/api/v1/users")[1]["headers"]
         assert "svc/web" in sent.get("x-forwarded-client-cert", ""), f"api does not learn who calls: {sent}"
+
+
+def rate(binary):
+    with Mesh(binary, "127.77.1.3") as mesh:
+        def limit(**arguments):
+            return {"Kind": "service-defaults", "Name": "api", "Protocol": "http",
+                    "EnvoyExtensions": [{"Name": "builtin/http/localratelimit", "Arguments": arguments}]}
+
+        assert not mesh.consul("config", "write", "-", text=json.dumps(limit(MaxTokens=0, FillInterval=1)), check=False)
+        mesh.configure(limit(MaxTokens=5, FillInterval=3600))
+        mesh.service("api", 9090)
+        mesh.service("web", 8080, upstreams={"api": 9191})
+        mesh.sidecars("api", "web")
+        api = f"{mesh.ip}:9191"
+        seconds("web reaches api", lambda: ask(api)[0] == 200, 10)
+        statuses = [ask(api)[0] for _ in range(6)]
+        assert statuses == [200] * 4 + [429] * 2, statuses
+        mesh.speak("api")
+        seconds("the limit is gone", lambda: ask(api)[0] == 200, 10)

@@ -23,6 +23,7 @@ struct ExtensionRun {
     "builtin/otel-access-logging": { (run) throws(ExtensionError) in try run.sendAccessLogs() },
     "builtin/property-override": { (run) throws(ExtensionError) in try run.overrideProperties() },
     "builtin/wasm": { (run) throws(ExtensionError) in try run.runPlugin() },
+    LocalRateLimit.name: { (run) throws(ExtensionError) in try run.limitRate() },
   ]
 
   /// Changes the messages as the extension wants it.

@@ -17,6 +17,7 @@ enum EnvoyExtensionRules {
   private static let builtIn: [String: @Sendable (ExtensionArguments) -> [String]] = [
     "builtin/aws/lambda": lambda, "builtin/ext-authz": authorization, "builtin/lua": lua,
     "builtin/otel-access-logging": accessLogging, "builtin/property-override": propertyOverride, "builtin/wasm": wasm,
+    LocalRateLimit.name: { proxyType($0) + LocalRateLimit($0).complaints },
   ]
 
   // MARK: Extensions
