@@ -62,7 +62,7 @@ peers: build
 # Services with an Envoy beside each: who may call whom, where requests go, certificates, gateways, restarts.
 mesh: build
 	.ci/install-python-peers
-	python3 -B Tests/Mesh/run $(BINARY)
+	.build/peers-venv/bin/python -B Tests/Mesh/run $(BINARY)
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres

@@ -33,8 +33,17 @@ public final class ControlPlane: Sendable {
     public var updatesPerSecond = 250.0
     /// How many proxies the datacenter has, and how many servers can serve them; nil where proxies stay wherever they are.
     public var load: (@Sendable () -> (proxies: Int, servers: Int))?
+    /// Where proxies send spans.
+    public var tracing: ProxyTracing?
 
     public init() {}
+
+    /// A proxy with what the agent says about all of them.
+    public func registration(of service: NodeService, on node: Node) -> ProxyRegistration {
+      ProxyRegistration(
+        node: node, service: service, datacenter: datacenter, allowsByDefault: allowsByDefault, domain: domain,
+        tracing: tracing)
+    }
   }
 
   static let path = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
@@ -139,9 +148,7 @@ public final class ControlPlane: Sendable {
     guard let found = inputs.answer(query) ?? nil,
       let service = found.services.first(where: { $0.value.id == id })
     else { return nil }
-    return ProxyRegistration(
-      node: found.node.value, service: service.value, datacenter: settings.datacenter,
-      allowsByDefault: settings.allowsByDefault, domain: settings.domain)
+    return settings.registration(of: service.value, on: found.node.value)
   }
 }
 

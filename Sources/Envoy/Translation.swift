@@ -53,6 +53,7 @@ struct Translation {
       add(
         .cluster, message, upstream: isLocal ? "" : cluster.service, direction: isLocal ? .inbound : .outbound)
     }
+    if let traceCollector { add(.cluster, traceCollector, direction: .unspecified) }
     for message in snapshot.tokenProviders.compactMap(\.keyCluster) { add(.cluster, message, direction: .unspecified) }
   }
 

@@ -30,6 +30,8 @@ public struct ProxySnapshot: Record {
   /// Certificates that listeners refer to by name.
   public var certificates: [ProxyCertificate] = []
   public var accessLogs = AccessLogsConfig()
+  /// Nil sends no spans.
+  public var tracing: ProxyTracing?
   /// How long the proxy waits for instances and routes that it has just heard of. Zero leaves it to the proxy.
   public var fetchTimeout = GoDuration.zero
   /// Changes to what Envoy is sent, for this proxy, in the order in which they apply.
@@ -54,6 +56,7 @@ public struct ProxySnapshot: Record {
     $0.field("TokenProviders", \.tokenProviders, .omitEmpty)
     $0.field("Certificates", \.certificates, .omitEmpty)
     $0.field("AccessLogs", \.accessLogs, .omitEmpty)
+    $0.field("Tracing", \.tracing, .omitEmpty)
     $0.field("FetchTimeout", \.fetchTimeout, [.omitEmpty, .durationText])
     $0.field("Extensions", \.extensions, .omitEmpty)
     $0.field("Problems", \.problems, .omitEmpty)

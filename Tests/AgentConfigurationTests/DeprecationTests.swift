@@ -128,10 +128,10 @@ import Testing
   }
 
   @Test func unsupportedOptionsLogAWarning() throws {
-    let loaded = try load("audit { enabled = true } tracing { zipkin { url = \"http://z\" } }")
+    let loaded = try load("audit { enabled = true } tracing { service_name = \"z\" }")
     #expect(
       loaded.configuration.inertWarnings == [
-        "The 'tracing.zipkin.url' option has no effect: tracing is not supported."
+        "The 'tracing.service_name' option has no effect: only proxies send spans."
       ])
     #expect(try load("", development: true).configuration.inertWarnings.isEmpty)
     #expect(try load("ports { grpc = -1 } disable_update_check = true").configuration.inertWarnings.isEmpty)

@@ -73,6 +73,25 @@ extension ControlPlane.Settings {
     allowsByDefault = configuration.allowsIntentionsByDefault
     servesCatalog = configuration.isServer
     updatesPerSecond = configuration.limits.xdsUpdateMaxPerSecond
+    tracing = ProxyTracing(configuration.tracing)
+  }
+}
+
+extension ProxyTracing {
+  /// Nil where no collector is configured.
+  init?(_ settings: RuntimeConfiguration.Tracing) {
+    self.init()
+    if !settings.otlpEndpoint.isEmpty {
+      format = settings.otlpEncoding == .grpc ? .otlpGRPC : .otlpHTTP
+      url = settings.otlpEndpoint
+      headers = StringMap(settings.otlpHeaders)
+    } else if !settings.zipkinURL.isEmpty {
+      url = settings.zipkinURL
+    } else {
+      return nil
+    }
+    authorities = settings.caFile
+    sampleRatio = settings.sampleRatio
   }
 }
 
@@ -92,16 +111,9 @@ extension GRPCSettings {
 
 /// The agent's own services, for its proxies.
 private struct AgentRegistrations: LocalRegistrations {
-  private struct Observation: PendingQuery {
-    let registration: any PendingQuery
-    func cancel() { registration.cancel() }
-  }
-
   private let local: LocalAgent
   private let node: Node
-  private let datacenter: String
-  private let allowsByDefault: Bool
-  private let domain: String
+  private let settings: ControlPlane.Settings
 
   init(local: LocalAgent, _ configuration: RuntimeConfiguration) {
     self.local = local
@@ -113,19 +125,10 @@ private struct AgentRegistrations: LocalRegistrations {
     node.meta = configuration.shownNodeMeta
     node.locality = configuration.locality
     self.node = node
-    datacenter = configuration.datacenter
-    allowsByDefault = configuration.allowsIntentionsByDefault
-    domain = configuration.domainName
+    settings = ControlPlane.Settings(configuration)
   }
 
   func observe(_ id: String, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void) -> any PendingQuery {
-    Observation(
-      registration: local.observe(service: id) { [node, datacenter, allowsByDefault, domain] found in
-        changed(
-          found.map {
-            ProxyRegistration(
-              node: node, service: $0.service, datacenter: datacenter, allowsByDefault: allowsByDefault, domain: domain)
-          })
-      })
+    local.observe(service: id) { found in changed(found.map { settings.registration(of: $0.service, on: node) }) }
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 
 // Logs, metrics, traces and audit.
@@ -99,6 +100,7 @@ extension RuntimeConfiguration {
     public var otlpEndpoint: String
     public var otlpEncoding: Encoding
     public var otlpHeaders: [String: String]
+    public var caFile: String
     /// Fraction of requests to trace, 0 to 1.
     public var sampleRatio: Double
     public var serviceName: String
@@ -108,6 +110,7 @@ extension RuntimeConfiguration {
       otlpEndpoint = reader.string("tracing.otlp.endpoint")
       otlpEncoding = reader.choice("tracing.otlp.protocol", as: Encoding.self) ?? .httpProtobuf
       otlpHeaders = reader.stringMap("tracing.otlp.headers")
+      caFile = reader.string("tracing.ca_file")
       sampleRatio = reader.double("tracing.sample_ratio")
       serviceName = reader.string("tracing.service_name")
       if !(0...1).contains(sampleRatio) {
@@ -116,6 +119,8 @@ extension RuntimeConfiguration {
       for (path, url) in [("tracing.zipkin.url", zipkinURL), ("tracing.otlp.endpoint", otlpEndpoint)] {
         if !url.isEmpty, !url.hasPrefix("http://"), !url.hasPrefix("https://") {
           reader.problem("\(path): invalid URL: \(url), must begin with http:// or https://")
+        } else if !url.isEmpty, WebAddress(url) == nil {
+          reader.problem("\(path): invalid URL: \(url), must name a host and a valid port")
         }
       }
     }

@@ -22,17 +22,20 @@ extension SettingTable {
       "Also runs built-in proxies for services registered over HTTP."),
     Setting(
       "tracing.zipkin.url", .string, default: "", traits: [.ours],
-      inert: .noSpans, "Zipkin endpoint for spans from agents and built-in proxies."),
+      "Zipkin collector for the spans of this agent's proxies."),
     Setting(
       "tracing.otlp.endpoint", .string, default: "", traits: [.ours],
-      inert: .noSpans, "OTLP endpoint for spans from agents and built-in proxies."),
+      "OTLP collector for the spans of this agent's proxies. Takes precedence over Zipkin."),
     Setting(
       "tracing.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
-      inert: .noSpans, "OTLP protocol: http/protobuf, http/json or grpc."),
+      "OTLP protocol: http/protobuf or grpc. With http/json, proxies send protobuf as well."),
     Setting(
-      "tracing.otlp.headers", .stringMap, traits: [.ours, .secret], inert: .noSpans, "Headers of OTLP requests."),
+      "tracing.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers of OTLP requests. Every proxy gets them."),
     Setting(
-      "tracing.sample_ratio", .double, default: 1, traits: [.ours], inert: .noSpans,
+      "tracing.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
+      "CA certificates for a collector with HTTPS, on the machine of the proxy."),
+    Setting(
+      "tracing.sample_ratio", .double, default: 1, traits: [.ours],
       "Fraction of requests to trace, 0 to 1."),
     Setting(
       "tracing.service_name", .string, default: "consul", traits: [.ours], inert: .noSpans,

@@ -14,7 +14,7 @@ extension Translation {
         "rds": requests.routes == nil
           ? ["configSource": fromControlPlane, "routeConfigName": .string(requests.routeTable)] : nil,
         "httpFilters": .array(filters(requests, chain.callers)),
-        "tracing": tracing[requests.envoyTracingJSON] ?? ["randomSampling": [:]],
+        "tracing": tracing[requests.envoyTracingJSON] ?? defaultTracing,
         "http2ProtocolOptions": isHTTP2(requests.protocol) ? [:] : nil,
         "upgradeConfigs": [["upgradeType": "websocket"]],
         "accessLog": filterLog,

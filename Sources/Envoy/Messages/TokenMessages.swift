@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProxyConfiguration
 
@@ -75,7 +76,7 @@ extension JWTProvider {
 
   /// The server that has the keys; nil for keys that are known beforehand.
   var keyCluster: Dynamic? {
-    guard let remote = jsonWebKeySet?.remote, let server = WebServer(remote.uri) else { return nil }
+    guard let remote = jsonWebKeySet?.remote, let server = WebAddress(remote.uri) else { return nil }
     let settings = remote.jwksCluster
     let discovery = settings?.discoveryType ?? ""
     let timeout = settings?.connectTimeout ?? .zero
@@ -145,25 +146,5 @@ extension JWKSTLSCertificate {
         ])
       },
     ])
-  }
-}
-
-/// The server in a URL.
-struct WebServer {
-  let host: String
-  let port: Int
-  let isSecure: Bool
-
-  /// Nil for what is no URL with a host.
-  init?(_ address: String) {
-    guard let scheme = address.firstRange(of: "://") else { return nil }
-    isSecure = address[..<scheme.lowerBound].lowercased() == "https"
-    let place = address[scheme.upperBound...].prefix { !"/?#".contains($0) }
-    let server = place.lastIndex(of: "@").map { place[place.index(after: $0)...] } ?? place
-    // Colons within brackets belong to an IPv6 address.
-    let colon = server.lastIndex(of: ":").flatMap { colon in server[colon...].contains("]") ? nil : colon }
-    host = String(server[..<(colon ?? server.endIndex)].filter { !"[]".contains($0) })
-    port = colon.flatMap { Int(server[server.index(after: $0)...]) } ?? (isSecure ? 443 : 80)
-    if host.isEmpty || !(1...65535).contains(port) { return nil }
   }
 }

@@ -43,6 +43,7 @@ extension ProxySnapshot {
     self.service = service
     datacenter = registration.datacenter
     accessLogs = instance.proxy.value.accessLogs
+    tracing = registration.tracing
     fetchTimeout = GoDuration(configured: ProxyOptions(opaque: instance.proxy.value.config).xdsFetchTimeoutMs)
     extensions = instance.proxy.value.envoyExtensions.map { ProxyExtension($0) }
     let roots = inputs.answer(ConnectCARoots())

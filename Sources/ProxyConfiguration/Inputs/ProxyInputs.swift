@@ -39,15 +39,19 @@ public struct ProxyRegistration: Sendable, Equatable {
   public var allowsByDefault: Bool
   /// Of the cluster's DNS names, without a dot at its end.
   public var domain: String
+  /// As the agent is configured.
+  public var tracing: ProxyTracing?
 
   public init(
-    node: Node, service: NodeService, datacenter: String, allowsByDefault: Bool, domain: String = "consul"
+    node: Node, service: NodeService, datacenter: String, allowsByDefault: Bool, domain: String = "consul",
+    tracing: ProxyTracing? = nil
   ) {
     self.node = node
     self.service = service
     self.datacenter = datacenter
     self.allowsByDefault = allowsByDefault
     self.domain = domain
+    self.tracing = tracing
   }
 
   /// Where a proxy listens if nobody says more: at the address of its registration, else at all of the machine.

@@ -1,0 +1,98 @@
+"""Traces and metrics of proxies, as collectors get them."""
+import concurrent.futures
+import http.server
+import json
+import threading
+
+import grpc
+from agent import eventually, get
+from mesh import Mesh, WebServer, ask, seconds
+from opentelemetry.proto.collector.trace.v1 import trace_service_pb2, trace_service_pb2_grpc
+
+KEY = {"x-api-key": "hush"}
+
+
+def otlp_spans(request, key):
+    assert key == "hush", key
+    return [(span.trace_id.hex(), attribute.value.string_value)
+            for resource in request.resource_spans for attribute in resource.resource.attributes if attribute.key == "service.name"
+            for scope in resource.scope_spans for span in scope.spans]
+
+
+class Collecting(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        if self.headers.get("Transfer-Encoding"):
+            while size := int(self.rfile.readline(), 16):
+                body += self.rfile.read(size + 2)[:-2]
+        if self.path == "/api/v2/spans":
+            self.server.spans += [(span["traceId"], span["localEndpoint"]["serviceName"]) for span in json.loads(body)]
+        elif self.path == "/v1/traces":
+            self.server.spans += otlp_spans(trace_service_pb2.ExportTraceServiceRequest.FromString(body), self.headers["x-api-key"])
+        self.send_response(200 if self.path == "/v1/traces" else 202)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+def collect(mesh):
+    """The trace and the service of each span that arrives over HTTP."""
+    server = WebServer((mesh.ip, 9411), Collecting)
+    server.spans = []
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    mesh.servers.append(server)
+    return server.spans
+
+
+def call(mesh, **more):
+    """The headers with which a request of web reaches api."""
+    mesh.speak("api")
+    mesh.service("api", 9090)
+    mesh.service("web", 8080, upstreams={"api": 9191}, **more)
+    mesh.sidecars("api", "web")
+    seconds("web reaches api", lambda: ask(f"{mesh.ip}:9191")[0] == 200, 10)
+    return ask(f"{mesh.ip}:9191")[1]["headers"]
+
+
+def expect(spans, trace):
+    eventually("a span of each proxy", lambda: {(trace, "web"), (trace, "api")} <= set(spans))
+
+
+def zipkin(binary):
+    with Mesh(binary, "127.77.9.1", {"tracing": {"zipkin": {"url": "http://127.77.9.1:9411/api/v2/spans"}}}) as mesh:
+        expect(collect(mesh), call(mesh)["x-b3-traceid"])
+
+
+def otlp(binary):
+    with Mesh(binary, "127.77.9.2", {"tracing": {"otlp": {"endpoint": "http://127.77.9.2:9411", "headers": KEY}}}) as mesh:
+        expect(collect(mesh), call(mesh)["traceparent"].split("-")[1])
+
+
+def otlp_grpc(binary):
+    spans = []
+
+    class Collector(trace_service_pb2_grpc.TraceServiceServicer):
+        def Export(self, request, context):
+            spans.extend(otlp_spans(request, dict(context.invocation_metadata()).get("x-api-key")))
+            return trace_service_pb2.ExportTraceServiceResponse()
+
+    server = grpc.server(concurrent.futures.ThreadPoolExecutor(2))
+    trace_service_pb2_grpc.add_TraceServiceServicer_to_server(Collector(), server)
+    server.add_insecure_port("127.77.9.3:4317")
+    server.start()
+    try:
+        settings = {"endpoint": "http://127.77.9.3:4317", "protocol": "grpc", "headers": KEY}
+        with Mesh(binary, "127.77.9.3", {"tracing": {"otlp": settings}}) as mesh:
+            expect(spans, call(mesh)["traceparent"].split("-")[1])
+    finally:
+        server.stop(0)
+
+
+def prometheus(binary):
+    with Mesh(binary, "127.77.9.4") as mesh:
+        call(mesh, proxy={"Config": {"envoy_prometheus_bind_addr": f"{mesh.ip}:9102"}})
+        lines = get(f"http://{mesh.ip}:9102/metrics")[1].splitlines()
+        counted = [line for line in lines if line.startswith("envoy_cluster_upstream_rq_total")
+                   and 'consul_source_service="web"' in line and 'consul_destination_service="api"' in line]
+        assert sum(int(line.split()[-1]) for line in counted) >= 2, counted
