@@ -24,13 +24,13 @@ ROUNDS ?= 100
 # Checks the Python of the tests.
 RUFF = .build-lint/bin/ruff
 
-.PHONY: build quick run test fuzz peers mesh example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install format lint system clean
+.PHONY: build quick run test fuzz peers mesh ui bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install format lint system clean
 
-build: system
+build: system bundle
 	.ci/swift release build --product proconsul
 
 # Without optimisation: a third of the wait, for a first look and for trying a change.
-quick: system
+quick: system bundle
 	.ci/swift quick build --product proconsul
 
 ifeq ($(wildcard $(BINARY)),)
@@ -42,7 +42,7 @@ run: build
 	$(BINARY) agent $(ARGUMENTS)
 endif
 
-test: system
+test: system bundle
 	.ci/swift release build --build-tests
 	@{ .ci/swift release test --skip-build 2>&1; echo $$? > $(TEST_LOG).status; } | tee $(TEST_LOG); \
 	  status=$$(cat $(TEST_LOG).status); \
@@ -63,6 +63,12 @@ peers: build
 mesh: build
 	.ci/install-python-peers
 	.build/peers-venv/bin/python -B Tests/Mesh/run $(BINARY)
+
+# The web interface in a browser. UI_ARGUMENTS=--screenshots renews the pictures of docs/ui.md.
+ui: build
+	.ci/install-system-packages browser
+	.ci/install-python-peers
+	.build/peers-venv/bin/python -B Tests/UI/run $(BINARY) $(UI_ARGUMENTS)
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres
@@ -101,7 +107,7 @@ cluster-move: build
 	python3 -B Tests/Cluster/move $(BINARY) .build/consul/consul
 	python3 -B Tests/Cluster/mesh $(BINARY) .build/consul/consul
 
-bench: system
+bench: system bundle
 	.ci/swift bench build --product proconsul
 	Tests/bench $(BENCH_BINARY)
 
@@ -120,10 +126,17 @@ format:
 lint: $(RUFF)
 	swift format lint --strict --recursive Sources Tests Package.swift
 	$(RUFF) check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- Tests .ci examples; git ls-files '*.py')
+	.ci/install-system-packages ui lint
+	Sources/WebUI/lint
 
 $(RUFF):
 	python3 -m venv $(@D)/..
 	$(@D)/pip install -q ruff==0.17.7
+
+# The web interface, for the binary to embed.
+bundle: system
+	-@.ci/install-system-packages ui
+	@Sources/WebUI/bundle
 
 # Libraries that the build needs, and the tools that the tests talk to.
 system:

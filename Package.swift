@@ -151,8 +151,10 @@ let package = Package(
     room(
       "HTTPAPI",
       [
-        "Model", "Mesh", "State", "Requests", "LocalAgent", "AccessControl", "Telemetry", "HTTPEngine", logging, crypto,
+        "Model", "Mesh", "State", "Requests", "LocalAgent", "AccessControl", "Authentication", "Telemetry",
+        "HTTPEngine", logging, crypto,
       ] + nio("NIOCore", "NIOPosix")),
+    .target(name: "WebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
     room(
       "DNSServer",
       ["Model", "State", "Wire", "Requests", "AccessControl", "Descriptors", logging] + nio("NIOCore", "NIOPosix")),
@@ -166,12 +168,11 @@ let package = Package(
         "LocalAgent", "Checks",
         "ControlPlane", "HTTPAPI", "HTTPEngine", "Descriptors", "DNSServer", "AccessControl", "Authentication",
         "Telemetry",
-        "TransportSecurity", "Wire", "ConsulClient",
+        "TransportSecurity", "Wire", "ConsulClient", "WebUI",
         logging,
         metrics, httpClient, crypto,
         .product(name: "Subprocess", package: "swift-subprocess"),
         .product(name: "SystemPackage", package: "swift-system"),
-        .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
         .product(name: "UnixSignals", package: "swift-service-lifecycle"),
         ssl,
       ] + nio("NIOCore", "NIOPosix", "NIOConcurrencyHelpers")),

@@ -110,7 +110,7 @@ public struct CertificateNames: Sendable, Equatable {
   }
 
   /// Whether a name matches a host: equal ignoring case, or with `*` as the first label (RFC 6125).
-  func cover(_ host: String) -> Bool {
+  public func cover(_ host: String) -> Bool {
     let host = (host.hasSuffix(".") ? host.dropLast() : host[...]).lowercased()
     return dnsNames.contains { name in
       let name = name.lowercased()

@@ -92,8 +92,6 @@ private struct DenyingResolver: AuthorizerResolver {
         "PUT /v1/acl/bootstrap", "GET /v1/acl/token/self", "GET /v1/acl/replication",
         // Whoever logs in has no token yet; an auth method decides what it gets.
         "POST /v1/acl/login", "POST /v1/acl/logout", "POST /v1/acl/oidc/auth-url", "POST /v1/acl/oidc/callback",
-        // Says only that there is no such proxy.
-        "GET /v1/internal/ui/metrics-proxy/",
         // Tells the methods of a path.
         "OPTIONS /v1/query/",
       ])

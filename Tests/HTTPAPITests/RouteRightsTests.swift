@@ -313,7 +313,9 @@ import Testing
     "GET /v1/internal/ui/gateway-intentions/": [Case(path: "secret", needs: [.serviceRead("secret")])],
     "GET /v1/internal/federation-states/mesh-gateways": [Case(needs: instance, refusal: .hidden)],
     // Never there.
-    "GET /v1/internal/ui/metrics-proxy/": open,
+    "GET /v1/internal/ui/metrics-proxy/": [Case(needs: [.serviceReadAll, .nodeReadAll], success: 404)],
+    "GET /v1/internal/ui/catalog-overview": [Case(needs: instance, refusal: .hidden)],
+    "GET /v1/internal/ui/exported-services": [Case(needs: [.meshRead])],
     "GET /v1/operator/raft/configuration": [Case(needs: [.operatorRead])],
     "DELETE /v1/operator/raft/peer": [Case(path: "?id=a", needs: [.operatorWrite], success: 500)],
     "POST /v1/operator/raft/transfer-leader": [Case(path: "?id=b", needs: [.operatorWrite])],

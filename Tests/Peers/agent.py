@@ -52,8 +52,8 @@ def get(url, timeout=2):
 class Agent:
     """A development agent on an address of its own, and everything that was started beside it."""
 
-    def __init__(self, binary, ip, config=None):
-        self.binary, self.ip, self.config = binary, ip, config or {}
+    def __init__(self, binary, ip, config=None, node="peers", token=""):
+        self.binary, self.ip, self.config, self.node, self.token = binary, ip, config or {}, node, token
         self.folder = tempfile.mkdtemp(prefix="peers-")
         self.processes, self.servers = [], []
 
@@ -62,9 +62,9 @@ class Agent:
             "telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}, "dns_config": {"service_ttl": {"*": "0s"}},
             **self.config,
         }))
-        self.start([self.binary, "agent", "-dev", "-node=peers", f"-bind={self.ip}", f"-client={self.ip}",
+        self.start([self.binary, "agent", "-dev", f"-node={self.node}", f"-bind={self.ip}", f"-client={self.ip}",
                     f"-config-file={config}"])
-        eventually("an agent that answers", lambda: "peers" in get(f"{self.url}/v1/catalog/nodes")[1])
+        eventually("an agent that answers", lambda: self.node in get(f"{self.url}/v1/catalog/nodes?token={self.token}")[1])
         return self
 
     def __exit__(self, kind, *_):

@@ -121,6 +121,7 @@ extension HTTPSettings {
     uiEnabled = configuration.ui.enabled || !configuration.ui.directory.isEmpty
     uiDirectory = configuration.ui.directory.isEmpty ? nil : configuration.ui.directory
     uiPath = configuration.ui.contentPath
+    ui = UISettings(configuration.ui)
     coordinatesEnabled = !configuration.disableCoordinates
     aclEnabled = configuration.acl.enabled
     defaultPolicy = configuration.acl.defaultPolicy

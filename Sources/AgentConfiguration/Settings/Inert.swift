@@ -17,7 +17,7 @@ public enum Inert: Sendable, Equatable {
 
   static let noReleaseSearch = unnecessary("the agent never checks for updates")
   static let noMeshGateways = unsupported("servers connect to other datacenters directly")
-  static let noMetricsInInterface = unsupported("the built-in web UI shows no metrics")
+  static let noProviderScripts = unsupported("the web UI reads metrics from Prometheus only")
   static let noSpans = unsupported("only proxies send spans")
   static let noCirconus = unsupported("Circonus is not supported")
   static let noCloud = unsupported("hosted control planes are not supported")

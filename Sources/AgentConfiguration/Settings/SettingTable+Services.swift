@@ -178,30 +178,30 @@ extension SettingTable {
     Setting(
       "ui_config.content_path", .string, default: "/ui/", debug: "UIConfig.ContentPath", "URL path of the web UI."),
     Setting(
-      "ui_config.metrics_provider", .string, default: "", inert: .noMetricsInInterface,
+      "ui_config.metrics_provider", .string, default: "",
       debug: "UIConfig.MetricsProvider",
-      "Name of the metrics provider, such as prometheus."),
+      "With `prometheus`, the topology shows traffic."),
     Setting(
-      "ui_config.metrics_provider_files", .strings, default: [], inert: .noMetricsInInterface,
+      "ui_config.metrics_provider_files", .strings, default: [], inert: .noProviderScripts,
       debug: "UIConfig.MetricsProviderFiles",
       "Absolute paths of scripts with metrics providers."),
     Setting(
-      "ui_config.metrics_provider_options_json", .string, default: "", inert: .noMetricsInInterface,
+      "ui_config.metrics_provider_options_json", .string, default: "", inert: .noProviderScripts,
       debug: "UIConfig.MetricsProviderOptionsJSON",
       "Options of the metrics provider, as a JSON string."),
     Setting(
-      "ui_config.metrics_proxy.base_url", .string, default: "", inert: .noMetricsInInterface,
+      "ui_config.metrics_proxy.base_url", .string, default: "",
       debug: "UIConfig.MetricsProxy.BaseURL",
       "Metrics server to which the agent forwards requests."),
     Setting(
-      "ui_config.metrics_proxy.path_allowlist", .strings, inert: .noMetricsInInterface,
+      "ui_config.metrics_proxy.path_allowlist", .strings,
       debug: "UIConfig.MetricsProxy.PathAllowlist",
       "Allowed paths on the metrics server. Defaults to the two query endpoints of Prometheus."),
     Setting(
-      "ui_config.metrics_proxy.add_headers", .blocks(namedValue), inert: .noMetricsInInterface,
+      "ui_config.metrics_proxy.add_headers", .blocks(namedValue),
       "Headers for requests to the metrics server."),
     Setting(
-      "ui_config.dashboard_url_templates", .stringMap, inert: .noMetricsInInterface,
+      "ui_config.dashboard_url_templates", .stringMap,
       debug: "UIConfig.DashboardURLTemplates",
       "Dashboard URL templates by kind; `service` is the one for services."),
   ]

@@ -47,7 +47,7 @@ public struct KeySet: Sendable {
   public var count: Int { entries.count }
 
   /// Whether one of the keys matches the signature. For a token with a key ID, only keys with this ID or none are tried.
-  func verifies(_ token: SignedToken) -> Bool {
+  public func verifies(_ token: SignedToken) -> Bool {
     entries.contains { entry in
       guard token.keyID.isEmpty || entry.id.isEmpty || entry.id == token.keyID else { return false }
       guard entry.algorithm == nil || entry.algorithm == token.algorithm else { return false }

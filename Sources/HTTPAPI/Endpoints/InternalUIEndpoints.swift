@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOPosix
 import Requests
 import State
 
@@ -16,7 +17,9 @@ extension Endpoints {
       "/v1/internal/ui/gateway-intentions/", .metaOnFailure, Route(.get, .servers, InternalUI.gatewayIntentions)),
     Endpoint(
       "/v1/internal/ui/metrics-proxy/", [],
-      Route(.get, .open) { _, _, _ throws(HTTPError) in throw .notFound("Metrics proxy is not enabled") }),
+      Route(.get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward)),
+    Endpoint("/v1/internal/ui/catalog-overview", [], Route(.get, .servers, InternalUI.overview)),
+    Endpoint("/v1/internal/ui/exported-services", .metaOnFailure, Route(.get, .servers, InternalUI.exportedServices)),
     Endpoint(
       "/v1/internal/federation-states/mesh-gateways", .metaOnFailure, Route(.get, .servers, InternalUI.meshGateways)),
     Endpoint(
@@ -48,9 +51,44 @@ enum InternalUI {
     let filter = try FilterParameter<HealthEntry>(request)
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
     exchange.read(ServiceDump(), options) { answer in
-      let found = filter.apply(to: answer.value.instances) { HealthEntry($0) }
-      let summaries = UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
-      exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+      summarize(answer.value.instances.count, on: exchange.loop) {
+        let found = filter.apply(to: answer.value.instances) { HealthEntry($0) }
+        return UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
+      } then: { summaries in
+        exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  static func overview(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.read(NodeDetailsList(), request.readOptions(exchange)) { answer in
+      summarize(answer.value.reduce(0) { $0 + $1.checks.count }, on: exchange.loop) {
+        CatalogOverview(answer.value)
+      } then: { overview in
+        exchange.json { overview.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  /// Summaries of more rows than an event loop gets through in a millisecond are made off it.
+  private static func summarize<Summary: Sendable>(
+    _ rows: Int, on loop: any EventLoop, _ make: @escaping @Sendable () -> Summary,
+    then answer: @escaping @Sendable (Summary) -> Void
+  ) {
+    guard rows > 500 else { return answer(make()) }
+    NIOThreadPool.singleton.runIfActive(eventLoop: loop, make).whenSuccess(answer)
+  }
+
+  static func exportedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let peer = request.query["peer"] ?? ""
+    exchange.read(SharedServices(), options) { answer in
+      let exported = answer.value.filter { peer.isEmpty || $0.consumers.peers.contains(peer) }
+      exchange.list(exchange.head(answer, options), exported) { writer, shared in
+        var listing = UIServiceListing()
+        listing.summary.name = shared.service
+        listing.encodeJSON(&writer)
+      }
     }
   }
 

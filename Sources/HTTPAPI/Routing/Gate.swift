@@ -71,7 +71,7 @@ final class Gate: Sendable {
         return admit(request, memory, index, path: path, suffix: rest)
       case .needsSlash:
         return .answer(redirect(head, memory, to: PercentEncoding.asciiPath(path) + "/"))
-      case .none: return .answer(StartPage(api).answer(head, path: String(decoding: path, as: UTF8.self), memory))
+      case .none: return .answer(StartPage(api).answer(head, path: String(decoding: path, as: UTF8.self)))
       }
     }
   }

@@ -49,6 +49,7 @@ public struct HTTPSettings: Sendable {
   public var uiDirectory: String?
   /// Where the user interface lies (`ui_config.content_path`), with slashes at both ends.
   public var uiPath = "/ui/"
+  public var ui = UISettings()
   /// What a token without rules may do: `allow` or `deny` (`acl.default_policy`).
   public var defaultPolicy = "allow"
   /// Whether services of the mesh may connect where no intention says otherwise (`default_intention_policy`).

@@ -228,7 +228,8 @@ public struct SchemaBuilder<Root: Record> {
     _ type: any FieldValue.Type, _ operations: FieldOperations
   ) {
     fields.append(
-      Field(name, wireName: wireName, options, aliases: aliases, offset: MemoryLayout.place(of: path), type, operations))
+      Field(name, wireName: wireName, options, aliases: aliases, offset: MemoryLayout.place(of: path), type, operations)
+    )
   }
 
   /// Adds a field that messages of Protocol Buffers carry, too, under `number`.

@@ -46,7 +46,8 @@ extension Backend {
 extension PreparedQueryExecute {
   public func fetch(
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Result<PreparedQueryResult, PreparedQueryError>>, ServerError>) -> Void
+    _ completion:
+      @escaping @Sendable (Result<Answer<Result<PreparedQueryResult, PreparedQueryError>>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
     var query = self
     query.datacenter = options.datacenter.isEmpty ? backend.datacenter : options.datacenter

@@ -5,19 +5,6 @@ import NIOPosix
   import Glibc
 #endif
 
-extension Endpoints {
-  /// The web interface, where it is the operator's own (`ui_config.dir`).
-  static func userInterface(_ settings: HTTPSettings) -> [Endpoint] {
-    guard let directory = settings.uiDirectory else { return [] }
-    let serve = UserInterfaceFiles(directory: directory).serve
-    return [
-      Endpoint(
-        settings.uiPath, [.outsideAPI, .ignoresNamespace], Route(.get, .open, serve),
-        Route(.head, .open, serve))
-    ]
-  }
-}
-
 /// Files of a directory. Whatever is no file there is a page of the interface itself, which finds out from the path what to
 /// show: it gets the start page.
 struct UserInterfaceFiles: Sendable {
@@ -47,16 +34,16 @@ struct UserInterfaceFiles: Sendable {
     if bytes.count >= file.size { return bytes.withUnsafeBytes { exchange.bytes(head, $0) } }
     if exchange.isHead { return exchange.empty(head) }
     exchange.beginStream(head, .document)
-    goOn(file, bytes, exchange)
+    sendRest(file, bytes, exchange)
   }
 
-  private static func goOn(_ file: FileReader, _ bytes: [UInt8], _ exchange: Exchange) {
+  private static func sendRest(_ file: FileReader, _ bytes: [UInt8], _ exchange: Exchange) {
     guard exchange.isOpen else { return }
     guard !bytes.isEmpty else { return exchange.endStream() }
     exchange.streamPart(ByteBuffer(bytes: bytes)).whenSuccess {
       NIOThreadPool.singleton.runIfActive(eventLoop: exchange.loop) { try file.next() }.whenComplete { result in
         switch result {
-        case .success(let next): goOn(file, next, exchange)
+        case .success(let next): sendRest(file, next, exchange)
         case .failure: exchange.abortStream()
         }
       }

@@ -1,0 +1,24 @@
+import AgentConfiguration
+import HTTPAPI
+import WebUI
+
+extension UISettings {
+  init(_ settings: RuntimeConfiguration.UserInterface) {
+    self.init()
+    for index in 0..<webui_asset_count() {
+      let asset = webui_asset_at(index)
+      assets[String(cString: asset.name)] = Asset(
+        plain: UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain),
+        gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
+    }
+    metricsProvider = settings.metricsProvider
+    serviceDashboard = settings.dashboardURLTemplates["service"] ?? ""
+    let proxy = settings.metricsProxy
+    if !proxy.baseURL.isEmpty, settings.enabled || !settings.directory.isEmpty {
+      metricsProxy = MetricsProxy(
+        baseURL: proxy.baseURL, allowedPaths: proxy.pathAllowlist,
+        headers: proxy.addHeaders.map { ($0.name, $0.value) },
+        transport: ProviderClient())
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import Model
+
+/// Serves the web interface that is part of the program: its script, its styles, and one page for every other path.
+enum BuiltInInterface {
+  private static let policy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
+    + "form-action 'none'; frame-ancestors 'none'"
+
+  static func serve(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var head = ResponseHead(.ok, .html)
+    head.isFromAPI = false
+    head.headers = [
+      ("Content-Security-Policy", policy), ("X-Content-Type-Options", "nosniff"), ("Referrer-Policy", "no-referrer"),
+    ]
+    guard let asset = api.settings.ui.assets[request.suffix] else { return exchange.text(head, page(api)) }
+    head.contentType = .other(UserInterfaceFiles.contentType(request.suffix))
+    head.headers.append(("Vary", "Accept-Encoding"))
+    // Behind a load balancer, the page may have come from an agent of another release.
+    if request.query["v"] == asset.version { head.headers.append(("Cache-Control", "max-age=31536000, immutable")) }
+    if exchange.acceptsGzip { head.headers.append(("Content-Encoding", "gzip")) }
+    exchange.bytes(head, exchange.acceptsGzip ? asset.gzip : asset.plain)
+  }
+
+  private static func page(_ api: API) -> String {
+    let settings = api.settings
+    if settings.ui.assets.isEmpty { return document(head: "", body: absence) }
+    func link(_ name: String) -> String {
+      Redirect.escaped("\(settings.uiPath)\(name)?v=\(settings.ui.assets[name]?.version ?? "")")
+    }
+    let facts: KeyValuePairs = [
+      "root": settings.uiPath, "datacenter": api.backend.datacenter, "node": api.control.nodeName,
+      "version": api.control.version.human, "acls": String(settings.aclEnabled),
+      "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
+      "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,
+      "dashboard": settings.ui.serviceDashboard,
+    ]
+    let attributes = facts.map { " data-\($0.key)=\"\(Redirect.escaped($0.value))\"" }.joined()
+    return document(
+      head: """
+        <link rel="icon" href="\(link("icon.svg"))">
+        <link rel="stylesheet" href="\(link("app.css"))">
+        <script defer src="\(link("app.js"))"></script>
+        """,
+      body: "<div id=\"app\"\(attributes)></div><noscript>This interface needs JavaScript.</noscript>")
+  }
+
+  private static let absence = """
+    <h1>This binary was built without the web interface</h1>
+    <p>To get it, run <code>make build</code> on Debian, which installs esbuild and React.
+    The API works without it: <a href="/v1/catalog/services">/v1/catalog/services</a>.</p>
+    """
+
+  private static func document(head: String, body: String) -> String {
+    """
+    <!DOCTYPE html>
+    <html lang="en">
+    <head>
+    <meta charset="utf-8">
+    <meta name="viewport" content="width=device-width, initial-scale=1">
+    <title>Proconsul</title>
+    \(head)
+    </head>
+    <body>\(body)</body>
+    </html>
+
+    """
+  }
+}
+
+extension UISettings.Asset {
+  /// Checksum and length, with which every gzip file ends (RFC 1952).
+  fileprivate var version: String { String(gzip.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 36) }
+}

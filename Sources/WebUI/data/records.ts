@@ -1,0 +1,52 @@
+// The records of the API that several views show, with the fields that they use.
+
+export type Health = "passing" | "warning" | "critical";
+export type Metadata = Record<string, string> | null;
+
+export interface Check {
+  Node: string; CheckID: string; Name: string; Status: Health; Notes: string; Output: string; Type: string;
+  ServiceID: string; ServiceName: string;
+}
+
+export interface CatalogNode { ID: string; Node: string; Address: string; Meta: Metadata; TaggedAddresses: Metadata }
+
+export interface Upstream {
+  DestinationType?: string; DestinationName: string; Datacenter?: string;
+  LocalBindAddress?: string; LocalBindPort?: number; LocalBindSocketPath?: string;
+}
+
+export interface Service {
+  Kind?: string; ID: string; Service: string; Address: string; Port?: number; Tags: string[] | null; Meta: Metadata;
+  Proxy?: { DestinationServiceID?: string; Upstreams?: Upstream[] };
+}
+
+export interface Instance { Node: CatalogNode; Service: Service; Checks: Check[] }
+
+export interface ServiceSummary {
+  Kind?: string; Name: string; Tags: string[] | null; Nodes: string[] | null; InstanceCount: number;
+  ChecksPassing: number; ChecksWarning: number; ChecksCritical: number;
+  ConnectNative: boolean; ConnectedWithProxy?: boolean; ConnectedWithGateway?: boolean;
+}
+
+export interface Intention {
+  SourceName: string; SourcePeer?: string; DestinationName: string; Action?: "allow" | "deny"; Permissions?: unknown[];
+  Description?: string; Precedence?: number;
+}
+
+export interface ACLLink { ID: string; Name: string }
+
+/** What tokens and roles get their rights from. */
+export interface Grants {
+  Policies?: ACLLink[] | null;
+  Roles?: ACLLink[] | null;
+  ServiceIdentities?: { ServiceName: string; Datacenters?: string[] }[];
+  NodeIdentities?: { NodeName: string; Datacenter: string }[];
+  TemplatedPolicies?: { TemplateName: string; TemplateVariables?: { Name: string } }[];
+}
+
+export interface Token extends Grants {
+  AccessorID?: string; SecretID?: string; Description: string; Local?: boolean; AuthMethod?: string;
+  CreateTime?: string; ExpirationTime?: string; ExpirationTTL?: string;
+}
+
+export interface RaftServer { ID: string; Node: string; Address: string; Leader: boolean; Voter: boolean; LastIndex: number }

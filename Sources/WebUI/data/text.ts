@@ -1,0 +1,23 @@
+export const count = (number: number, one: string, many = `${one}s`): string =>
+  `${number.toLocaleString()} ${number === 1 ? one : many}`;
+export const dotted = (...parts: (string | number | false | null | undefined)[]): string => parts.filter(Boolean).join(" · ");
+export const json = (value: unknown): string => JSON.stringify(value, null, 2);
+export const moment = (time?: string): string | undefined => time && new Date(time).toLocaleString();
+export const hostPort = (host: string, port?: number): string =>
+  port ? `${host.includes(":") ? `[${host}]` : host}:${port}` : host;
+
+/** A record without the fields that the servers keep. */
+export function authored<Value extends object>(record: Value): Value {
+  const kept = Object.entries(record).filter(([name]) => !["CreateIndex", "ModifyIndex", "Hash"].includes(name));
+  return Object.fromEntries(kept) as Value;
+}
+
+/** Those in whose text every word of the search occurs. */
+export function matching<Item>(items: Item[], search: string, text: (item: Item) => string): Item[] {
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  if (!words.length) return items;
+  return items.filter((item) => {
+    const all = text(item).toLowerCase();
+    return words.every((word) => all.includes(word));
+  });
+}

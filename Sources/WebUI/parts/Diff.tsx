@@ -1,0 +1,29 @@
+import { structuredPatch } from "diff";
+import { useMemo } from "react";
+
+/** Comparing takes quadratic time: beyond so many lines between the first and the last difference, all count as changed. */
+const comparedLinesMax = 2000;
+const context = 3;
+
+function changes(before: string, after: string): string[] {
+  const [old, fresh] = [before, after].map((text) => (text ? text.split("\n") : []));
+  const shorter = Math.min(old.length, fresh.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && old[head] === fresh[head]) head++;
+  while (head + tail < shorter && old[old.length - 1 - tail] === fresh[fresh.length - 1 - tail]) tail++;
+  const [a, b] = [old, fresh].map((lines) => lines.slice(Math.max(head - context, 0), lines.length - Math.max(tail - context, 0)));
+  if (!shorter || a.length + b.length > comparedLinesMax) return [...a.map((line) => `-${line}`), ...b.map((line) => `+${line}`)];
+  const { hunks } = structuredPatch("", "", `${a.join("\n")}\n`, `${b.join("\n")}\n`, "", "", { context });
+  return hunks.flatMap((hunk, place) => (place ? [" ⋯", ...hunk.lines] : hunk.lines));
+}
+
+export function Diff({ before, after }: { before: string; after: string }): JSX.Element {
+  const lines = useMemo(() => changes(before, after), [before, after]);
+  if (!lines.length) return <p className="muted">The content does not change.</p>;
+  return <pre className="diff" tabIndex={0}>
+    {lines.map((line, place) => {
+      const Line = line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span";
+      return <Line key={place}>{line[0]} {line.slice(1)}</Line>;
+    })}
+  </pre>;
+}

@@ -1,0 +1,118 @@
+import { ReactNode, useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
+import { hasACLs, token } from "../data/agent";
+import { matching } from "../data/text";
+import { useParameter } from "../shell/route";
+import { LoginButton, Notice } from "./Loaded";
+
+export interface Row {
+  to: string;
+  name: string;
+  state?: ReactNode;
+  /** Why it is in that state, or what it is. */
+  detail?: string;
+  aside?: string;
+  /** The row is marked for a moment when this changes. */
+  version?: unknown;
+  /** In a tree: how deep it lies, and for a folder whether it is open. */
+  branch?: { depth: number; isOpen?: boolean; toggle?(): void };
+}
+
+interface ListProps<Item> {
+  label: string;
+  items: Item[];
+  id(item: Item): string;
+  row(item: Item): Row;
+  empty: ReactNode;
+  /** Whether items are sorted by something that changes, such as health. */
+  reorders?: boolean;
+}
+
+/** Rows that exist above and below those in sight. */
+const margin = 12;
+const scrollPositions = new Map<string, number>();
+
+function RowView({ row }: { row: Row }): JSX.Element {
+  const link = useRef<HTMLAnchorElement>(null);
+  const shown = useRef(row.version);
+  useEffect(() => {
+    if (shown.current !== row.version) link.current?.animate([{ backgroundColor: "var(--tint)" }, {}], 2000);
+    shown.current = row.version;
+  }, [row.version]);
+  const { branch } = row;
+  return <a ref={link} className={branch ? "row branch" : "row"} href={row.to} onClick={branch?.toggle} aria-expanded={branch?.isOpen}
+    aria-current={row.to.split("?")[0] === location.pathname || undefined} style={branch && { "--depth": branch.depth }}>
+    <span className="name" title={row.name}>{row.name}</span>
+    {row.state !== undefined && <span className="state">{row.state}</span>}
+    {!branch && <span className="why" title={row.detail}>{row.detail}</span>}
+    {row.aside !== undefined && <span className="aside" title={row.aside}>{row.aside}</span>}
+  </a>;
+}
+
+/** A list of any length, of which only the rows in sight exist. */
+export function List<Item>({ label, items, id, row, empty, reorders }: ListProps<Item>): JSX.Element {
+  const frame = useRef<HTMLDivElement>(null);
+  const [view, setView] = useState({ first: 0, rowHeight: 40 });
+  // Nothing moves under the pointer: while it is over the list, rows keep the places that they had.
+  const [held, setHeld] = useState<Map<string, number>>();
+  const place = (item: Item) => held?.get(id(item)) ?? Number.MAX_SAFE_INTEGER;
+  const ordered = held ? [...items].sort((a, b) => place(a) - place(b)) : items;
+  const [memory, isEmpty] = [label + location.search, !items.length];
+  useLayoutEffect(() => {
+    const element = frame.current;
+    setHeld(undefined);
+    if (!element) return;
+    const measure = () => {
+      const rowHeight = element.querySelector("li")?.offsetHeight || 40;
+      scrollPositions.set(memory, element.scrollTop);
+      setView({ first: Math.floor(element.scrollTop / rowHeight), rowHeight });
+    };
+    element.scrollTop = scrollPositions.get(memory) ?? 0;
+    element.onscroll = measure;
+    const sizes = new ResizeObserver(measure);
+    sizes.observe(element);
+    return () => sizes.disconnect();
+  }, [memory, isEmpty]);
+  if (isEmpty) return <>{empty}</>;
+  const length = Math.ceil(innerHeight / view.rowHeight) + 2 * margin;
+  const start = Math.max(0, Math.min(view.first - margin, items.length - length));
+  return <div className="list" ref={frame} onPointerLeave={() => setHeld(undefined)}
+    onPointerMove={() => reorders && !held && setHeld(new Map(items.map((item, place) => [id(item), place])))}>
+    <ul aria-label={label} style={{ height: items.length * view.rowHeight, paddingTop: start * view.rowHeight }}>
+      {ordered.slice(start, start + length).map((item, offset) =>
+        <li key={id(item)} aria-setsize={items.length} aria-posinset={start + offset + 1}><RowView row={row(item)} /></li>)}
+    </ul>
+  </div>;
+}
+
+export function Search({ label }: { label: string }): JSX.Element {
+  const [search, setSearch] = useParameter("filter");
+  return <input type="search" aria-label={`Search ${label}`} placeholder={`Search ${label}   /`} spellCheck={false}
+    value={search} onChange={({ target }) => setSearch(target.value)} />;
+}
+
+/** Switches a parameter of the address on and off. */
+export function Toggle({ name, children }: { name: string; children: string }): JSX.Element {
+  const [value, set] = useParameter(name);
+  return <button aria-pressed={!!value} onClick={() => set(value ? "" : "1")}>{children}</button>;
+}
+
+/** Nothing is there, nothing matches, or nothing may be seen. `children` say how to get the first one. */
+export function Empty({ label, children }: { label: string; children: ReactNode }): JSX.Element {
+  if (location.search) return <Notice title={`No ${label} match`}><a href={location.pathname}>Clear the search and filters</a></Notice>;
+  if (hasACLs && !token.value) return <Notice title={`No ${label} to be seen without a token`}><LoginButton /></Notice>;
+  return <Notice title={`No ${label}`}>{children}</Notice>;
+}
+
+export function SearchedList<Item>(
+  { items, text, filters, empty, ...list }: ListProps<Item> & { text(item: Item): string; filters?: ReactNode },
+): JSX.Element {
+  const [search] = useParameter("filter");
+  const found = useMemo(() => matching(items, search, text), [items, search, text]);
+  return <>
+    <div className="bar">
+      <Search label={list.label} />{filters}
+      <span className="muted" role="status">{location.search && `${found.length.toLocaleString()} found`}</span>
+    </div>
+    <List {...list} items={found} empty={<Empty label={list.label}>{empty}</Empty>} />
+  </>;
+}

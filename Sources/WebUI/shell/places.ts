@@ -1,0 +1,32 @@
+import { Access } from "../views/access/Access";
+import { Cluster } from "../views/cluster/Cluster";
+import { Peers } from "../views/cluster/Peers";
+import { Sessions } from "../views/cluster/Sessions";
+import { ConfigEntries } from "../views/config/ConfigEntries";
+import { Intentions } from "../views/intentions/Intentions";
+import { Keys } from "../views/keys/Keys";
+import { Nodes } from "../views/nodes/Nodes";
+import { Overview } from "../views/Overview";
+import { Services } from "../views/services/Services";
+
+interface Place {
+  path: string;
+  title: string;
+  /** What follows `g` on the keyboard. */
+  key: string;
+  /** Gets the rest of the path. */
+  View: (props: { path: string[] }) => JSX.Element;
+}
+
+export const places: Place[] = [
+  { path: "overview", title: "Overview", key: "o", View: Overview },
+  { path: "services", title: "Services", key: "s", View: Services },
+  { path: "nodes", title: "Nodes", key: "n", View: Nodes },
+  { path: "kv", title: "Keys", key: "k", View: Keys },
+  { path: "intentions", title: "Intentions", key: "i", View: Intentions },
+  { path: "acls", title: "Access", key: "a", View: Access },
+  { path: "config", title: "Config", key: "c", View: ConfigEntries },
+  { path: "sessions", title: "Sessions", key: "l", View: Sessions },
+  { path: "peers", title: "Peers", key: "p", View: Peers },
+  { path: "cluster", title: "Cluster", key: "m", View: Cluster },
+];

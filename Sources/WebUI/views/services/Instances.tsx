@@ -1,0 +1,56 @@
+import { agent, Call, datacenter, url } from "../../data/agent";
+import { healthOf, reason, worstCheck } from "../../data/health";
+import { Instance } from "../../data/records";
+import { dotted, hostPort } from "../../data/text";
+import { IfAllowed, Removal } from "../../parts/Actions";
+import { SearchedList } from "../../parts/List";
+import { Notice } from "../../parts/Loaded";
+import { Facts, Section, Split } from "../../parts/Page";
+import { Checks, Status } from "../../parts/Status";
+import { go, page } from "../../shell/route";
+import { instancePage } from "./links";
+
+const address = ({ Node, Service }: Instance) => hostPort(Service.Address || Node.Address, Service.Port);
+const identity = ({ Node, Service }: Instance) => `${Node.Node}/${Service.ID}`;
+
+function Deregistration({ instance: { Node, Service, Checks } }: { instance: Instance }): JSX.Element {
+  const isOwn = Node.Node === agent.node && datacenter.value === agent.datacenter;
+  const hasAgent = Checks.some((check) => check.CheckID === "serfHealth" && check.Status === "passing");
+  const call: Call = isOwn
+    ? { method: "PUT", path: url`/v1/agent/service/deregister/${Service.ID}`, cli: ["services deregister", `-id=${Service.ID}`] }
+    : { method: "PUT", path: "/v1/catalog/deregister", body: { Datacenter: datacenter.value, Node: Node.Node, ServiceID: Service.ID } };
+  return <IfAllowed right={["service", Service.Service]}>
+    <Removal verb="Deregister" subject={Service.ID} call={call} done={() => go(page("services", Service.Service, "instances"))}>
+      The instance and its checks leave the catalog and DNS. Sessions that depend on those checks end.
+      {hasAgent && !isOwn && <p className="banner warning">
+        The agent on {Node.Node} is alive and will register it again. To remove it for good, deregister it there.
+      </p>}
+    </Removal>
+  </IfAllowed>;
+}
+
+function Detail({ instance }: { instance: Instance }): JSX.Element {
+  const { Node, Service } = instance;
+  return <>
+    <div className="bar"><h2 className="gap">{Service.ID}</h2>{Service.ID !== "consul" && <Deregistration instance={instance} />}</div>
+    <Checks checks={instance.Checks} />
+    <Facts facts={{
+      Address: <code>{address(instance)}</code>, Node: <a href={page("nodes", Node.Node)}>{Node.Node}</a>, Tags: dotted(...(Service.Tags ?? [])),
+    }} />
+    <Section title="Metadata"><Facts facts={Service.Meta} /></Section>
+  </>;
+}
+
+/** Unless the address names an instance, the one that is worst off is open. */
+export function Instances({ name, instances, node, id }: { name: string; instances: Instance[]; node?: string; id?: string }): JSX.Element {
+  const open = id ? instances.find(({ Node, Service }) => Node.Node === node && Service.ID === id) : instances[0];
+  return <Split detail={open ? <Detail key={identity(open)} instance={open} /> : id && <Notice title="No such instance">It may have been deregistered.</Notice>}>
+    <SearchedList label="instances" items={instances} id={identity} reorders empty="Nothing is registered under this name."
+      text={(one) => dotted(identity(one), address(one), ...(one.Service.Tags ?? []))}
+      row={(one) => ({
+        to: instancePage(name, one.Node.Node, one.Service.ID) + location.search, name: one.Service.ID,
+        state: <Status health={healthOf(one.Checks)} />, detail: dotted(one.Node.Node, reason(worstCheck(one.Checks)) || address(one)),
+        version: healthOf(one.Checks),
+      })} />
+  </Split>;
+}

@@ -1,0 +1,56 @@
+"""Who sees and may do what."""
+import json
+
+from datacenter import MANAGEMENT, eventually, get, program
+from playwright.sync_api import expect
+
+
+def with_token(browser, _):
+    browser.use("")
+    browser.open("services", "without a token")
+    browser.press("Log in")
+    browser.fill("Secret ID of a token", "wrong")
+    browser.press("Log in with token")
+    browser.sees("not found", "dialog")
+    browser.picture("login")
+    browser.fill("Secret ID of a token", MANAGEMENT)
+    browser.press("Log in with token")
+    browser.sees("payments")
+    browser.press("Log out")
+    browser.misses("payments")
+
+
+def read_only(browser, dc):
+    browser.use(dc.reader["SecretID"])
+    for path, right in {
+        "kv/motd/edit": "key:write on motd", "intentions/exact/api/web": "intention:write on api",
+        "config/service-splitter/api": "service:write on api", "services/payments": "service:write on payments",
+    }.items():
+        browser.open(path)
+        browser.sees(f"Read-only: needs {right}", ".detail")
+        for name in "Edit", "Delete…", "Deregister…", "New key", "New intention", "New entry":
+            expect(browser.control(name)).to_have_count(0)
+    browser.open("acls/tokens", "acl:read")
+
+
+def with_provider(browser, dc):
+    issuer = f"http://{dc.ip}:29500"
+    dc.start([program("oidc-provider-mock", ".ci/install-python-peers"), "--host", dc.ip, "--port", "29500"])
+    eventually("the provider answers", lambda: get(f"{issuer}/.well-known/openid-configuration")[0] == 200, 60)
+    browser.open("acls/auth-methods/create")
+    browser.type_code(json.dumps({"Name": "company", "Type": "oidc", "Config": {
+        "OIDCDiscoveryURL": issuer, "OIDCClientID": "consul", "OIDCClientSecret": "hush", "AllowedRedirectURIs": [f"{dc.url}/ui/oidc/callback"]}}))
+    browser.save()
+    browser.misses("hush")
+    browser.open("acls/binding-rules/create")
+    browser.type_code(json.dumps({"AuthMethod": "company", "BindType": "role", "BindName": "observer"}))
+    browser.save()
+    browser.press("Nodes", "Log out", "Log in")
+    browser.fill("Name of an OIDC auth method", "company")
+    browser.press("Log in with provider")
+    browser.page.locator("input[name=sub]").fill("operator")
+    browser.page.keyboard.press("Enter")
+    browser.sees("192.0.2.1")
+    assert len(dc.call("GET", "/v1/acl/tokens?authmethod=company")) == 1
+    browser.press("Log out")
+    eventually("the token is destroyed", lambda: not dc.call("GET", "/v1/acl/tokens?authmethod=company"))

@@ -1,0 +1,155 @@
+"""What the views show."""
+import re
+import urllib.parse
+
+from axe_playwright_python.sync_playwright import Axe
+from datacenter import MANAGEMENT, Agent, get
+from playwright.sync_api import expect
+
+DOCUMENTED = {"services-1440", "services-api-topology-1440", "services-api-routing-1440", "overview-320"}
+
+
+def fits(page):
+    return page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+
+
+def every_view(browser, dc):
+    """Wide and light, narrow and dark."""
+    page, findings = browser.page, []
+    for path, text in {
+        "overview": "connection refused", "services": "disk 91%", "services/payments/instances": "connection refused",
+        "services/api/topology": "p99", "services/api/routing": "90%", "services/api/upstreams": "127.0.0.1:9000",
+        "services/api/intentions": "web → api", "services/api/tags": "version = v1", "nodes": "192.0.2.3",
+        "nodes/app-3": "connection refused", "nodes/app-3/service-instances": "payments-3", "nodes/app-3/round-trip-time": "0.52 ms",
+        "nodes/server-1/lock-sessions": "nightly job", "nodes/server-1/metadata": "consul-version",
+        "kv/config/api/database/edit": "postgres.service", "kv/config/create": "Review", "intentions/exact/payments/api": "/charge",
+        "intentions/test/api/reports": "Denied by", "intentions/create": "Review", f"acls/tokens/{dc.reader['AccessorID']}": "Reveal",
+        "acls/tokens/create": "Expires", f"acls/policies/{dc.policy}": "node_prefix", f"acls/roles/{dc.role}": "Grants",
+        "acls/auth-methods": "No auth methods", "acls/binding-rules/create": "BindType", "acls/explain": "Right or request",
+        "config/service-splitter/api": "Splits", f"sessions/{dc.session}": "Lock delay", "peers": "to east", "cluster": "alive",
+    }.items():
+        browser.open(path, text)
+        browser.misses("Loading…")
+        for width, scheme in (1440, "light"), (320, "dark"):
+            page.set_viewport_size({"width": width, "height": 640})
+            page.emulate_media(color_scheme=scheme)
+            name = re.sub(r"/[0-9a-f-]{36}", "", path).replace("/", "-") + f"-{width}"
+            findings += [f"{name}: {found['id']} {found['nodes'][0]['html'][:90]}"
+                         for found in Axe().run(page).response["violations"] if found["impact"] in ("serious", "critical")]
+            findings += [] if fits(page) else [f"{name} is wider than the screen"]
+            browser.picture(name, name in DOCUMENTED)
+    assert not findings, "\n".join(findings)
+
+
+def failing_check(browser, _):
+    browser.open("services")
+    browser.page.locator(".status.critical").click()
+    browser.sees("connection refused", ".detail .checks li")
+    browser.page.go_back()
+    browser.page.get_by_text("postgres").click()
+    browser.sees("postgres-1")
+    browser.misses("Topology")
+    expect(browser.control("Dashboard")).to_have_attribute("href", "https://grafana.example/d?service=postgres&dc=dc1")
+
+
+def live_update(browser, dc):
+    browser.open("overview", "Recent changes")
+    dc.instance("redis", status="critical", output="out of memory")
+    browser.sees("out of memory")
+    browser.sees("passing → failing")
+    browser.open("services", "out of memory")
+    second = browser.page.locator(".row").nth(1)
+    second.hover()
+    dc.instance("redis")
+    expect(second).to_contain_text(re.compile("redis.*1 instance"))
+    browser.page.mouse.move(0, 0)
+    expect(second).to_contain_text("search")
+
+
+def keyboard(browser, _):
+    keys = browser.page.keyboard
+    browser.open("overview", "Needs attention")
+    keys.type("gn")
+    browser.sees("192.0.2.1")
+    keys.type("/app")
+    browser.sees("3 found")
+    for key in "Escape", "j", "j", "j", "k", "Enter":
+        keys.press(key)
+    browser.sees("app-2", "h1")
+    keys.press("Escape")
+    browser.sees("Nodes", "h1")
+    keys.press("?")
+    browser.sees("Next and previous row", "dialog")
+
+
+def topology(browser, _):
+    browser.open("services/api/topology", "120/s · 0.5% errors")
+    browser.press("✕ denied")
+    browser.sees("reports → api", ".detail")
+
+
+def metrics_proxy(_, dc):
+    proxy = f"{dc.url}/v1/internal/ui/metrics-proxy"
+    assert get(f"{proxy}/api/v1/query?query=up")[0] == 403
+    for path in "/api/v1/admin/tsdb/snapshot", "/api/v1/query/%2e%2e/status", "/api/v1/query%3F":
+        assert get(f"{proxy}{path}?token={MANAGEMENT}")[0] == 403, path
+    assert get(f"{proxy}/api/v1/query?query=up&token={MANAGEMENT}")[0] == 200
+    assert "/api/v1/query?query=up" in [path for path, _ in dc.prometheus.requests]
+    for path, headers in dc.prometheus.requests:
+        assert headers["X-Scope"] == "shop" and MANAGEMENT not in f"{path}{headers}"
+
+
+def markup(browser, dc):
+    """Markup and 200 characters in every field that clients can set."""
+    text = "\"'><img src=x class=planted onerror=alert(1)>" + "Donaudampfschifffahrtsgesellschaftskapitän" * 4
+    name = urllib.parse.quote(text, safe="")
+    node = {"Node": text, "Address": text, "NodeMeta": {"a": text}, "TaggedAddresses": {text: text}}
+    dc.put("/v1/catalog/register", {
+        **node, "Service": {"Service": text, "ID": text, "Address": text, "Tags": [text], "Meta": {"a": text}},
+        "Check": {"CheckID": text, "Name": text, "Notes": text, "Output": text, "Type": text, "ServiceID": text, "Status": "critical"}})
+    dc.instance("caller", upstreams=[text])
+    dc.put(f"/v1/kv/{name}/{name}", text.encode())
+    dc.put(f"/v1/connect/intentions/exact?source={name}&destination={name}", {"Action": "deny", "Description": text})
+    dc.put("/v1/config", {"Kind": "service-router", "Name": "caller", "Meta": {"a": text}, "Routes": [
+        {"Match": {"HTTP": {"PathPrefix": f"/{text}", "Header": [{"Name": text, "Exact": text}]}}, "Destination": {"Service": text}}]})
+    session = dc.put("/v1/session/create", {"Name": text})["ID"]
+    policy = dc.put("/v1/acl/policy", {"Name": "marked", "Description": text, "Rules": f"# {text}"})["ID"]
+    role = dc.put("/v1/acl/role", {"Name": "marked", "Description": text})["ID"]
+    token = dc.put("/v1/acl/token", {"Description": text, "Policies": [{"Name": "global-management"}]})
+    dc.put("/v1/acl/auth-method", {"Name": "marked", "Type": "aws-iam", "Description": text, "DisplayName": text,
+                                   "Config": {"BoundIAMPrincipalARNs": ["arn:aws:iam::123456789012:role/a"]}})
+    rule = dc.put("/v1/acl/binding-rule", {"AuthMethod": "marked", "Description": text, "BindType": "role", "BindName": "marked"})["ID"]
+    browser.use(token["SecretID"])
+    browser.page.set_viewport_size({"width": 320, "height": 640})
+    for path in (
+        "overview", "services", f"services/{name}", f"services/{name}/tags", "services/caller/topology", "services/caller/upstreams",
+        "services/caller/routing", "nodes", f"nodes/{name}", f"nodes/{name}/metadata", f"nodes/{name}/service-instances",
+        f"kv/{name}/{name}/edit", f"intentions/exact/{name}/{name}", "config/service-router/caller", f"sessions/{session}",
+        f"acls/policies/{policy}", f"acls/roles/{role}", f"acls/tokens/{token['AccessorID']}", "acls/auth-methods/marked",
+        f"acls/binding-rules/{rule}",
+    ):
+        browser.open(path, "<img src=x class=planted")
+        browser.misses("Loading…")
+        assert browser.page.locator(".planted").count() == 0 and fits(browser.page), path
+
+
+def agent_gone(browser, dc):
+    """At another path, and without access control."""
+    settings = {"ui_config": {"content_path": "/my/console"}}
+    with Agent(dc.binary, "127.79.0.2", settings) as agent:
+        agent.register("before", "before", agent.ip, 80)
+        browser.page.goto(agent.url)
+        browser.press("Keys")
+        browser.sees("consul kv put")
+        browser.press("Access")
+        browser.sees("Access control is off")
+        browser.press("Services")
+        browser.sees("before")
+        assert browser.page.url == f"{agent.url}/my/console/dc1/services"
+    browser.sees("has not answered since")
+    browser.sees("before")
+    browser.picture("gone")
+    with Agent(dc.binary, "127.79.0.2", settings) as agent:
+        agent.register("after", "after", agent.ip, 80)
+        browser.sees("after")
+        browser.misses("has not answered")
