@@ -24,7 +24,7 @@ export function CommandLines({ call }: { call: Call }): JSX.Element {
 export function Commands({ call }: { call: Call }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   return <>
-    <button className="plain" onClick={() => setOpen(true)}>Command line</button>
+    <button className="plain wide-only" onClick={() => setOpen(true)}>Command line</button>
     {isOpen && <Dialog title="On the command line" close={() => setOpen(false)}><CommandLines call={call} /></Dialog>}
   </>;
 }

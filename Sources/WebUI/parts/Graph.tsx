@@ -3,11 +3,12 @@ import { ReactNode } from "react";
 
 export interface Box { id: string; title: string; note: ReactNode; to?: string; isCurrent?: boolean }
 export interface Arrow { from: string; to: string; lines: string[]; link?: string; isBroken?: boolean }
+interface GraphProps { label: string; boxes: Box[]; arrows: Arrow[] }
 
 const box = { width: 184, height: 56 };
 
 /** Boxes and labelled arrows, from left to right. Texts and links are HTML above a drawing of the arrows. */
-export function Graph({ label, boxes, arrows }: { label: string; boxes: Box[]; arrows: Arrow[] }): JSX.Element {
+function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
   const graph = new graphlib.Graph({ multigraph: true });
   graph.setGraph({ rankdir: "LR", nodesep: 20, ranksep: 72, marginx: 4, marginy: 8 });
   // The layout keeps nodes in plain objects, where some names are taken.
@@ -20,7 +21,7 @@ export function Graph({ label, boxes, arrows }: { label: string; boxes: Box[]; a
   const { width, height } = graph.graph();
   const middles = arrows.map(({ from, to }, place) => graph.edge(node(from), node(to), String(place)));
   const curve = (x0: number, y0: number, x1: number, y1: number) => `C${(x0 + x1) / 2},${y0} ${(x0 + x1) / 2},${y1} ${x1},${y1}`;
-  return <div className="graph" role="group" aria-label={label} tabIndex={0}>
+  return <div className={arrows.length ? "graph wide-only" : "graph"} role="group" aria-label={label} tabIndex={0}>
     <div style={{ width, height }}>
       <svg width={width} height={height} aria-hidden>
         {arrows.map(({ from, to, isBroken }, place) => {
@@ -44,4 +45,18 @@ export function Graph({ label, boxes, arrows }: { label: string; boxes: Box[]; a
         </a>)}
     </div>
   </div>;
+}
+
+/** A drawing, or on a phone a row for each arrow. */
+export function Graph({ label, boxes, arrows }: GraphProps): JSX.Element {
+  const ends = new Map(boxes.map(({ id, title, note, to }) => [id, <a key={id} href={to}><strong>{title}</strong><p className="muted">{note}</p></a>]));
+  return <>
+    <Drawing label={label} boxes={boxes} arrows={arrows} />
+    <ul className="checks arrows narrow-only" aria-label={label}>
+      {arrows.map(({ from, to, lines, link, isBroken }, place) => <li key={place}>
+        <div className="bar">{ends.get(from)}<span>→</span>{ends.get(to)}</div>
+        <a href={link} className={isBroken ? "broken" : undefined}>{lines.join(" · ")}</a>
+      </li>)}
+    </ul>
+  </>;
 }

@@ -11,6 +11,8 @@ export interface Row {
   /** Why it is in that state, or what it is. */
   detail?: string;
   aside?: string;
+  /** Whether it is open although the address does not name it. */
+  isCurrent?: boolean;
   /** The row is marked for a moment when this changes. */
   version?: unknown;
   /** In a tree: how deep it lies, and for a folder whether it is open. */
@@ -40,7 +42,7 @@ function RowView({ row }: { row: Row }): JSX.Element {
   }, [row.version]);
   const { branch } = row;
   return <a ref={link} className={branch ? "row branch" : "row"} href={row.to} onClick={branch?.toggle} aria-expanded={branch?.isOpen}
-    aria-current={row.to.split("?")[0] === location.pathname || undefined} style={branch && { "--depth": branch.depth }}>
+    aria-current={row.isCurrent || row.to.split("?")[0] === location.pathname || undefined} style={branch && { "--depth": branch.depth }}>
     <span className="name" title={row.name}>{row.name}</span>
     {row.state !== undefined && <span className="state">{row.state}</span>}
     {!branch && <span className="why" title={row.detail}>{row.detail}</span>}

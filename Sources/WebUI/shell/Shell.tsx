@@ -29,7 +29,6 @@ export function Shell(): JSX.Element {
   useLayoutEffect(() => void (document.documentElement.dataset.theme = colours), [colours]);
   useEffect(() => {
     if (!name) go(page("overview"), true);
-    document.querySelector(".places [aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   }, [name]);
   if (location.pathname === callbackPath) return <main><LoginCallback /></main>;
   return <>

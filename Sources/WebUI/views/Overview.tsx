@@ -42,7 +42,7 @@ function Tally({ title, to, states }: { title: string; to: string; states?: Heal
   return <a href={to}>
     <span className="muted">{title}</span><b>{states?.length.toLocaleString() ?? "–"}</b>
     {ill.map(({ health, number }) => !!number && <Status key={health} health={health}>{number} {healthWords[health]}</Status>)}
-    {!!states?.length && ill.every(({ number }) => !number) && <Status health="passing">all passing</Status>}
+    {!!states?.length && ill.every(({ number }) => !number) && <Status health="passing" />}
   </a>;
 }
 

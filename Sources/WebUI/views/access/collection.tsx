@@ -50,7 +50,7 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
     return <Split detail={detail}>
       <Loaded live={useLive<Stored[]>(list.path)}>{(all) =>
         <SearchedList label={plural.replace("-", " ")} items={[...(all ?? [])].sort((a, b) => about.title(a).localeCompare(about.title(b)))}
-          id={idOf} text={(one) => dotted(idOf(one), about.title(one), about.detail(one))} empty={purpose}
+          id={idOf} text={(one) => dotted(idOf(one), about.title(one), about.detail(one))} empty={<>Create one here, or with <code>consul acl {singular} create</code></>}
           filters={<IfAllowed right={["acl"]}><a className="button" href={page("acls", plural, "create")}>New {kind.noun}</a></IfAllowed>}
           row={(one) => ({ to: page("acls", plural, idOf(one)) + location.search, name: about.title(one), detail: about.detail(one) })} />
       }</Loaded>

@@ -50,7 +50,7 @@ export function Instances({ name, instances, node, id }: { name: string; instanc
       row={(one) => ({
         to: instancePage(name, one.Node.Node, one.Service.ID) + location.search, name: one.Service.ID,
         state: <Status health={healthOf(one.Checks)} />, detail: dotted(one.Node.Node, reason(worstCheck(one.Checks)) || address(one)),
-        version: healthOf(one.Checks),
+        version: healthOf(one.Checks), isCurrent: one === open,
       })} />
   </Split>;
 }
