@@ -59,21 +59,21 @@ fuzz: system
 peers: build
 	python3 -B Tests/Peers/run $(BINARY)
 
-# Services with an Envoy beside each: who may call whom, where requests go, certificates, gateways, restarts.
+# Services with an Envoy or the built-in proxy beside each: who may call whom, where requests go, certificates, gateways, restarts.
 mesh: build
 	.ci/install-python-peers
 	.build/peers-venv/bin/python -B Tests/Mesh/run $(BINARY)
 
 # The web interface in a browser. UI_ARGUMENTS=--screenshots renews the pictures of docs/ui.md.
 ui: build
-	.ci/install-system-packages browser
+	.ci/install-system-packages browser peers
 	.ci/install-python-peers
 	.build/peers-venv/bin/python -B Tests/UI/run $(BINARY) $(UI_ARGUMENTS)
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres
 example: build
-	.ci/install-python-peers
+	[ "$(PROXY)" = builtin ] || .ci/install-python-peers
 	examples/start $(NAME)
 
 # PostgreSQL under Patroni on three servers, whose leader is killed, as is Patroni's.
@@ -109,6 +109,9 @@ cluster-move: build
 
 bench: system bundle
 	.ci/swift bench build --product proconsul
+	.ci/install-system-packages peers load
+	.ci/install-python-peers
+	python3 -B Tests/Mesh/bench $(BENCH_BINARY)
 	Tests/bench $(BENCH_BINARY)
 
 # The reference page of all options, from the table that the agent itself reads them by.

@@ -111,6 +111,14 @@ let package = Package(
         "Certificates", logging,
       ] + nio("NIOCore", "NIOPosix")),
     room("ProxyConfiguration", ["Model", "Mesh", "Requests"]),
+    room(
+      "Proxy",
+      [
+        "Model", "Mesh", "ProxyConfiguration", "Authentication", "TransportSecurity", "Descriptors", logging, crypto,
+        ssl,
+        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+        .product(name: "NIOHPACK", package: "swift-nio-http2"),
+      ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
     room("EnvoyMessages", ["Model"]),
     room("Envoy", ["Model", "Mesh", "ProxyConfiguration", "EnvoyMessages", crypto]),
     room(
@@ -180,8 +188,7 @@ let package = Package(
       "CommandLineInterface",
       [
         "Model", "Mesh", "HCL", "Wire", "AccessControl", "Authentication", "AgentConfiguration", "Agent",
-        "Certificates",
-        "ConsulClient", crypto,
+        "Certificates", "ConsulClient", "Proxy", "ProxyConfiguration", "Telemetry", logging, crypto,
         .product(name: "Subprocess", package: "swift-subprocess"),
         .product(name: "SystemPackage", package: "swift-system"),
       ]),
@@ -192,9 +199,9 @@ let package = Package(
       dependencies: [
         "Basics", "Model", "HCL", "AgentConfiguration", "Wire", "State", "Consensus", "Gossip", "Authentication",
         "GRPC",
-        "Requests", "Server", "RPC", "HTTPAPI", "HTTPEngine", "EnvoyMessages",
+        "Requests", "Server", "RPC", "HTTPAPI", "HTTPEngine", "EnvoyMessages", "Proxy", "ProxyConfiguration", logging,
       ]
-        + nio("NIOCore"),
+        + nio("NIOCore", "NIOEmbedded"),
       path: "Tests/Fuzz", swiftSettings: strict),
     // Recordings of Consul, log lines to look at.
     support("TestSupport", ["Model", "Wire", logging] + nio("NIOCore")),
@@ -239,6 +246,7 @@ let package = Package(
       ["TestSupport", "Model", "Mesh", "State", "AccessControl", "Authentication", "Certificates"]
         + nio("NIOCore", "NIOEmbedded")),
     tests("ProxyConfiguration", ["TestSupport", "Model", "Mesh", "State", "Requests"]),
+    tests("Proxy", ["Model", "ProxyConfiguration"] + nio("NIOCore")),
     tests("EnvoyMessages", ["Model"]),
     tests("Envoy", ["TestSupport", "Model", "Mesh", "State", "Requests", "ProxyConfiguration", "EnvoyMessages"]),
     tests(

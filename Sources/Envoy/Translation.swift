@@ -97,10 +97,6 @@ struct Translation {
   }
 }
 
-extension ProxyListener {
-  fileprivate var allChains: [ListenerChain] { defaultChain.map { chains + [$0] } ?? chains }
-}
-
 extension RouteTable {
   fileprivate var clusters: [String] { hosts.flatMap(\.routes).flatMap(\.clusters).map(\.name) }
 }

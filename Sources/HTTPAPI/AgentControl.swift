@@ -58,8 +58,11 @@ public protocol AgentControl: Sendable {
   var proxies: [ConnectedProxy] { get }
   /// What a proxy of this agent has to do, as soon as its hash differs from the given one, or when the time has passed; nil
   /// where nothing is known in time. `completion` runs on `loop`.
+  ///
+  /// - Parameter unregistered: what the proxy would be registered as, if it is not.
   func snapshot(
-    ofProxy id: String, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
+    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
+    on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)?
 

@@ -29,6 +29,9 @@ public final class LocalAgent: Sendable {
     var waiters: [String: [HashWaiter]] = [:]
     /// Who follows the registration of a service, by its id.
     var observers: [String: [RegistrationObserver]] = [:]
+    /// The ids of services whose proxies the agent runs, and who hears when there are others.
+    var managed: Set<String> = []
+    var managedObserver: (@Sendable () -> Void)?
     var lastNotice: UInt64 = 0
     /// What follows the configuration of proxies and gateways, by their ids.
     var configurations: [String: FollowedQuery<ServiceConfigurationGet>] = [:]
@@ -179,7 +182,7 @@ public final class LocalAgent: Sendable {
       needsSync = changes.needsSync
       guard !changes.services.isEmpty else { return result }
       notices = core.aliasNotices(changes.services) + core.waiterNotices(changes.services)
-      notices += core.observerNotices(changes.services)
+      notices += core.observerNotices(changes.services) + core.managedNotices(changes.services)
       notices += followConfigurations(of: changes.services, &core)
       return result
     }

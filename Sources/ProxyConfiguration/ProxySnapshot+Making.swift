@@ -11,6 +11,13 @@ extension ProxySnapshot {
     return snapshot
   }
 
+  /// Fills in the instances of all clusters, for a proxy that takes everything in one piece.
+  public mutating func addEndpoints(from inputs: inout some ProxyInputs) {
+    for index in clusters.indices where clusters[index].discovery == .followed {
+      clusters[index].endpoints = clusters[index].source?.endpoints(from: &inputs) ?? []
+    }
+  }
+
   /// Notes a service that config entries make impossible to call.
   mutating func leaveOut(_ service: String, _ reason: ServerError) {
     let problem = "\(service): \(reason)"

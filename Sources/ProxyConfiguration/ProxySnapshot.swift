@@ -19,6 +19,8 @@ public struct ProxySnapshot: Record {
   /// Whose identity the proxy has: the service behind a sidecar, a gateway itself.
   public var service = ""
   public var datacenter = ""
+  /// Where in the datacenter the proxy is, if it or its node says so.
+  public var locality: Locality?
   public var trustDomain = ""
   public var identity = ProxyIdentity()
   public var listeners: [ProxyListener] = []
@@ -30,6 +32,8 @@ public struct ProxySnapshot: Record {
   /// Certificates that listeners refer to by name.
   public var certificates: [ProxyCertificate] = []
   public var accessLogs = AccessLogsConfig()
+  /// Where Prometheus is answered, as `host:port`; "" for nowhere.
+  public var metricsAddress = ""
   /// Nil sends no spans.
   public var tracing: ProxyTracing?
   /// How long the proxy waits for instances and routes that it has just heard of. Zero leaves it to the proxy.
@@ -48,6 +52,7 @@ public struct ProxySnapshot: Record {
     $0.field("Kind", \.kind)
     $0.field("Service", \.service)
     $0.field("Datacenter", \.datacenter)
+    $0.field("Locality", \.locality, .omitEmpty)
     $0.field("TrustDomain", \.trustDomain)
     $0.field("Identity", \.identity)
     $0.field("Listeners", \.listeners)
@@ -56,6 +61,7 @@ public struct ProxySnapshot: Record {
     $0.field("TokenProviders", \.tokenProviders, .omitEmpty)
     $0.field("Certificates", \.certificates, .omitEmpty)
     $0.field("AccessLogs", \.accessLogs, .omitEmpty)
+    $0.field("MetricsAddress", \.metricsAddress, .omitEmpty)
     $0.field("Tracing", \.tracing, .omitEmpty)
     $0.field("FetchTimeout", \.fetchTimeout, [.omitEmpty, .durationText])
     $0.field("Extensions", \.extensions, .omitEmpty)

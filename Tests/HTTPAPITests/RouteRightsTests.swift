@@ -47,7 +47,7 @@ import Testing
     "PUT /v1/agent/check/pass/", "PUT /v1/agent/check/warn/", "PUT /v1/agent/check/fail/",
     "PUT /v1/agent/check/update/", "DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader",
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
-    "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip",
+    "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
   ]
 
   /// What needs no right, or asks for none of its own.
@@ -257,6 +257,7 @@ import Testing
     "GET /v1/agent/connect/proxy/": [
       Case(path: "secret/snapshot", needs: [.serviceWrite("secret")], success: 404)
     ],
+    "POST /v1/agent/connect/proxy/": [Case(path: "new/snapshot", body: proxy, needs: [.serviceWrite("secret")])],
     "GET /v1/agent/metrics": [Case(needs: [.agentRead("s1")])],
     "GET /v1/agent/metrics/stream": [Case(needs: [.agentRead("s1")], isStream: true)],
     "GET /v1/agent/monitor": [Case(needs: [.agentRead("s1")], isStream: true)],

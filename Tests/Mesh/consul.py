@@ -17,8 +17,8 @@ def alternates(mesh, caller, called, address):
     seconds(f"{caller} reaches {called} again", lambda: greeting(address) == called, 5)
 
 
-def builtin(binary):
-    """An Envoy and a proxy of Consul call each other, and each of them asks who may."""
+def old_proxy(binary):
+    """A sidecar and a proxy of Consul call each other, and each of them asks who may."""
     if not os.path.exists(CONSUL):
         raise Skipped("there is no Consul (Tests/Cluster/get-consul)")
     with Mesh(binary, "127.78.3.1") as mesh:

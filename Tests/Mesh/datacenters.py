@@ -62,7 +62,8 @@ def calls(binary):
         api, db, web = f"{one.ip}:9191", f"{one.ip}:9192", f"{two.ip}:9191"
 
         def leaving():
-            return here.statistic("mesh_gateway_remote.dc2.downstream_cx_total")
+            lines = get(f"http://{here.admin}/stats/prometheus")[1].splitlines()
+            return sum(int(line.split()[-1]) for line in lines if line.startswith("envoy_cluster_upstream_cx_total") and "dc2" in line)
 
         seconds("web reaches db through the gateway there", lambda: greeting(db) == "db", 10)
         assert leaving() == 0, "the gateway here is not asked for that"

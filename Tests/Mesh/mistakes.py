@@ -10,7 +10,7 @@ def absence(binary):
     with Mesh(binary, "127.78.5.1") as mesh:
         mesh.speak("nobody")
         mesh.service("web", 8080, upstreams={"nobody": 9191, "unknown": 9192})
-        proxy = mesh.begin_envoy("-sidecar-for", "web")
+        proxy = mesh.begin_proxy("-sidecar-for", "web")
         eventually("a connected proxy", lambda: "web" in mesh.consul("connect", "proxies"))
         seconds("the proxy is ready", proxy.is_ready, 2)
         assert who(f"{mesh.ip}:9191") == 503

@@ -7,7 +7,10 @@ import threading
 import grpc
 from agent import eventually, get
 from mesh import Mesh, WebServer, ask, seconds
-from opentelemetry.proto.collector.trace.v1 import trace_service_pb2, trace_service_pb2_grpc
+from opentelemetry.proto.collector.trace.v1 import (
+    trace_service_pb2,
+    trace_service_pb2_grpc,
+)
 
 KEY = {"x-api-key": "hush"}
 

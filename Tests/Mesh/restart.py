@@ -1,4 +1,5 @@
 """The agent goes away and comes back: proxies go on with what they have, and hear of changes again."""
+import json
 import signal
 
 from agent import eventually, get
@@ -13,7 +14,7 @@ class Restartable(Mesh):
         eventually("an agent that answers", lambda: "mesh" in get(f"{self.url}/v1/catalog/nodes")[1])
 
     def __enter__(self):
-        self.write("agent.json", '{"connect": {"enabled": true}}')
+        self.write("agent.json", json.dumps({"connect": {"enabled": True}, **self.config}))
         self.begin()
         return self
 

@@ -1,4 +1,5 @@
 """A host whose traffic all goes through its proxy: a network namespace, so that no rule concerns anything else."""
+import importlib
 import os
 import socket
 import subprocess
@@ -21,18 +22,22 @@ NETWORK = """
 def redirection(binary):
     """Programs call services by virtual names, and know nothing of the mesh."""
     program("nft", "Debian: nftables")
-    apart = [program("unshare", "Debian: util-linux"), "--net"]
-    attempt = subprocess.run([*apart, "sh", "-ec", NETWORK], capture_output=True, text=True, check=False)
+    apart(binary, "transparent", "inside")
+
+
+def apart(binary, module, function):
+    """Runs a test in a network namespace of its own."""
+    unshare = [program("unshare", "Debian: util-linux"), "--net"]
+    attempt = subprocess.run([*unshare, "sh", "-ec", NETWORK], capture_output=True, text=True, check=False)
     if attempt.returncode:
         raise Skipped(f"there can be no network namespace: {attempt.stderr.strip()}")
-    result = subprocess.run([*apart, sys.executable, "-B", __file__, binary], check=False,
+    result = subprocess.run([*unshare, sys.executable, "-B", __file__, binary, Mesh.kind, module, function], check=False,
                             env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
     assert result.returncode == 0, "see above"
 
 
 def inside(binary):
-    subprocess.run(["sh", "-ec", NETWORK], check=True)
-    # Envoy has a user of its own, who may read what this one may.
+    # The proxy has a user of its own, who may read what this one may.
     user = [program("setpriv", "Debian: util-linux"), f"--reuid={PROXY_USER}", "--clear-groups",
             "--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
     with Mesh(binary, "127.78.4.1") as mesh:
@@ -43,7 +48,7 @@ def inside(binary):
         mesh.service("web", 8080, upstreams={"shop": 9191}, proxy={"Mode": "transparent"})
         mesh.consul("intention", "create", "-allow", "web", "api")
         mesh.sidecars("api")
-        proxy = mesh.begin_envoy("-sidecar-for", "web", before=user)
+        proxy = mesh.begin_proxy("-sidecar-for", "web", before=user)
         seconds("the proxy is ready", proxy.is_ready, 10)
         mesh.consul("connect", "redirect-traffic", f"-proxy-uid={PROXY_USER}", "-proxy-id=web-sidecar-proxy",
                     f"-consul-dns-ip={mesh.ip}", "-consul-dns-port=8600")
@@ -58,4 +63,6 @@ def inside(binary):
 
 
 if __name__ == "__main__":
-    inside(sys.argv[1])
+    subprocess.run(["sh", "-ec", NETWORK], check=True)
+    Mesh.kind = sys.argv[2]
+    getattr(importlib.import_module(sys.argv[3]), sys.argv[4])(sys.argv[1])

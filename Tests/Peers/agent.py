@@ -77,7 +77,7 @@ class Agent:
                 process.wait(10)
             except subprocess.TimeoutExpired:
                 process.kill()
-        if kind is AssertionError:
+        if kind not in (None, Skipped):
             for name in sorted(os.listdir(self.folder)):
                 if name.endswith(".log"):
                     with open(os.path.join(self.folder, name), encoding="utf-8", errors="replace") as log:

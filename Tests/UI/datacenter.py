@@ -105,7 +105,7 @@ class Datacenter(Agent):
             {"Kind": "service-intentions", "Name": "payments", "Sources": [
                 {"Name": "api", "Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/charge"}}]}]},
             {"Kind": "service-intentions", "Name": "*", "Sources": [{"Name": "api", "Action": "allow"}]},
-            {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "api", "Consumers": [{"Peer": "east"}]}]},
+            {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "search", "Consumers": [{"Peer": "east"}]}]},
         ):
             self.put("/v1/config", entry)
         for key in "config/api/database", "config/api/features", "config/web/theme", "locks/nightly", "motd":

@@ -6,13 +6,13 @@
 ///
 /// Startup touches most of the program once: type metadata, configuration, library setup. The system counts these pages as
 /// resident for the life of the process, although an idle agent needs a third of them.
-enum ProgramPages {
+public enum ProgramPages {
   /// Releases the program's code and constants to the page cache. Pages needed again are mapped again, without disk reads while
   /// they are cached.
   ///
   /// Releases only mappings that were never written: the executable ones and the first one. The loader has relocated addresses
   /// in the other read-only mappings.
-  static func release() {
+  public static func release() {
     guard let maps = try? SmallFile.read("/proc/self/maps"), let program = readLink("/proc/self/exe") else { return }
     for line in maps.split(separator: "\n") where line.hasSuffix(program) {
       // `address-address permissions offset device inode path` (proc(5)), addresses in hexadecimal.

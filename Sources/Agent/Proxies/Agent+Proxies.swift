@@ -36,18 +36,22 @@ extension Agent {
     plane.register(in: &server)
     let listeners = try await GRPCListeners(server, configuration, security, on: group)
     plane.start()
-    state.withLock { $0.proxies = ProxyService(plane: plane, listeners: listeners) }
+    let managed = ManagedProxies(local, configuration)
+    state.withLock { $0.proxies = ProxyService(plane: plane, listeners: listeners, managed: managed) }
+    await managed.start()
   }
 
   public func snapshot(
-    ofProxy id: String, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
+    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
+    on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)? {
     guard let plane = state.withLock({ $0.proxies })?.plane else {
       completion(nil)
       return nil
     }
-    return plane.snapshot(of: id, hash: hash, token: token, wait: wait, on: loop, completion)
+    return plane.snapshot(
+      of: id, unregistered: unregistered, hash: hash, token: token, wait: wait, on: loop, completion)
   }
 
   public var proxies: [ConnectedProxy] { state.withLock { $0.proxies }?.plane.proxies ?? [] }
@@ -57,8 +61,10 @@ extension Agent {
 struct ProxyService: Sendable {
   let plane: ControlPlane
   let listeners: GRPCListeners
+  let managed: ManagedProxies
 
   func stop() async {
+    await managed.stop()
     await listeners.stop()
     plane.stop()
   }

@@ -16,7 +16,7 @@ extension SettingTable {
       "Supports AWS Lambda functions as services."),
     Setting(
       "connect.proxy.allow_managed_root", .bool, default: false, traits: [.ours],
-      inert: .unsupported("the agent does not run proxies"), "Runs built-in proxies even if the agent runs as root."),
+      "Runs built-in proxies even if the agent runs as root."),
     Setting(
       "connect.proxy.allow_managed_api_registration", .bool, default: false, traits: [.ours],
       "Also runs built-in proxies for services registered over HTTP."),

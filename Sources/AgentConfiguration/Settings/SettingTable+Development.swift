@@ -42,5 +42,5 @@ extension SettingTable {
 extension Inert {
   fileprivate static let ownBuild = unnecessary("the agent reports its own build")
   fileprivate static let noSegments = unnecessary("network segments are not supported")
-  fileprivate static let noProxyPorts = unnecessary("the agent does not run proxies")
+  fileprivate static let noProxyPorts = unnecessary("managed proxies take their ports from the range for sidecars")
 }

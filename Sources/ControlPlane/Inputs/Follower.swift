@@ -13,6 +13,8 @@ protocol AnyFollower: AnyObject, Sendable {
   /// What is asked, for people.
   var subject: String { get }
   var isNeeded: Bool { get }
+  /// How often it was read.
+  var reads: Int { get }
   func begin()
   func end()
   func release(_ dependent: any Dependent)
@@ -37,6 +39,7 @@ final class Follower<Reply: Sendable>: AnyFollower {
     var dueAt = NIODeadline.distantPast
     var pause: Scheduled<Void>?
     var failures = 0
+    var reads = 0
     var isOver = false
   }
 
@@ -65,6 +68,7 @@ final class Follower<Reply: Sendable>: AnyFollower {
   func read(for dependent: any Dependent) -> (reply: Reply?, isAnswered: Bool) {
     state.withLock { state in
       state.dependents[ObjectIdentifier(dependent)] = dependent
+      state.reads += 1
       return (state.answer?.value, state.isAnswered)
     }
   }
@@ -74,6 +78,8 @@ final class Follower<Reply: Sendable>: AnyFollower {
   }
 
   var isNeeded: Bool { state.withLock { !$0.dependents.isEmpty } }
+  var reads: Int { state.withLock { $0.reads } }
+  var isFailing: Bool { state.withLock { $0.failures > 0 } }
 
   // MARK: Asking
 

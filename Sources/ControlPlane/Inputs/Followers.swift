@@ -77,12 +77,16 @@ final class Followers: Sendable {
   /// Nobody is told any more of the changes of these answers on behalf of `dependent`.
   func release(_ followers: [any AnyFollower], _ dependent: any Dependent) {
     for follower in followers { follower.release(dependent) }
-    let unused = followers.filter { !$0.isNeeded }
+    let unused = followers.filter { !$0.isNeeded }.map { (follower: $0, reads: $0.reads) }
     guard !unused.isEmpty, table.withLock({ $0 != nil }) else { return }
-    loop.scheduleTask(in: Self.grace) { [weak self] in self?.drop(unused) }
+    // A built-in proxy lets go of everything between two of its requests: only what nobody has read since is dropped.
+    loop.scheduleTask(in: Self.grace) { [weak self] in
+      self?.drop(unused.filter { $0.follower.reads == $0.reads }.map(\.follower))
+    }
   }
 
   private func drop(_ followers: [any AnyFollower]) {
+    if followers.isEmpty { return }
     let ids = Set(followers.map { ObjectIdentifier($0) })
     let ended = table.withLock { table in
       let ended = (table ?? [:]).filter { ids.contains(ObjectIdentifier($0.value)) && !$0.value.isNeeded }
@@ -122,6 +126,8 @@ struct FollowedInputs: ProxyInputs {
   private(set) var used: [ObjectIdentifier: any AnyFollower] = [:]
   /// What it needs and has not got yet.
   private(set) var missing: Set<String> = []
+  /// Whether it has gone without an answer that is on its way, such as the instances of another datacenter.
+  private(set) var isProvisional = false
 
   init(_ followers: Followers, token: String, for dependent: any Dependent) {
     self.followers = followers
@@ -142,6 +148,7 @@ struct FollowedInputs: ProxyInputs {
   private mutating func take<Reply>(_ answer: FollowedAnswer<Reply>, isRequired: Bool) -> Reply? {
     used[ObjectIdentifier(answer.follower)] = answer.follower
     if isRequired, !answer.isAnswered { missing.insert(answer.follower.subject) }
+    if !answer.isAnswered, !answer.follower.isFailing { isProvisional = true }
     return answer.reply
   }
 }

@@ -9,27 +9,34 @@ extension ControlPlane {
   /// What a proxy of this agent has to do, for proxies other than Envoy: as soon as its hash differs from the one that the reader
   /// knows, or when the time has passed. The caller has made sure that the reader may act for the proxy.
   ///
-  /// - Parameter completion: runs on `loop`; nil where nothing is known in time.
+  /// - Parameters:
+  ///   - unregistered: what the proxy would be registered as, if it is not.
+  ///   - completion: runs on `loop`; nil where nothing is known in time.
   public func snapshot(
-    of id: String, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
+    of id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> any PendingQuery {
     let reader = SnapshotReader(hash: hash, on: loop, completion)
-    let computation = Computation(followers, token: token) { [weak reader] inputs -> HashedSnapshot? in
+    let computation = Computation(followers, token: token) { [weak reader] inputs -> Made? in
       guard let registration = reader?.registration else { return nil }
-      let snapshot = ProxySnapshot.make(for: registration, from: &inputs)
-      return inputs.missing.isEmpty ? HashedSnapshot(snapshot) : nil
+      var snapshot = ProxySnapshot.make(for: registration, from: &inputs)
+      snapshot.addEndpoints(from: &inputs)
+      return inputs.missing.isEmpty ? (HashedSnapshot(snapshot), inputs.isProvisional) : nil
     } made: { [weak reader] in
-      if let snapshot = $0 { reader?.take(snapshot) }
+      if let made = $0 { reader?.take(made) }
     }
-    let observation = registrations.observe(id) { [weak reader] in
+    let changed: @Sendable (ProxyRegistration?) -> Void = { [weak reader] in
       reader?.registration = $0
       computation.run()
     }
+    if let unregistered { changed(settings.registration(of: unregistered, on: Node())) }
+    let observation = unregistered == nil ? registrations.observe(id, changed) : nil
     reader.begin(computation, observation, wait: wait)
     return reader
   }
 }
+
+private typealias Made = (snapshot: HashedSnapshot, isProvisional: Bool)
 
 /// Who waits for the snapshot of a proxy.
 private final class SnapshotReader: PendingQuery {
@@ -37,7 +44,7 @@ private final class SnapshotReader: PendingQuery {
     var completion: (@Sendable (HashedSnapshot?) -> Void)?
     var registration: ProxyRegistration?
     var latest: HashedSnapshot?
-    var computation: Computation<HashedSnapshot?>?
+    var computation: Computation<Made?>?
     var observation: (any PendingQuery)?
     var timer: Scheduled<Void>?
   }
@@ -57,7 +64,7 @@ private final class SnapshotReader: PendingQuery {
     set { state.withLock { $0.registration = newValue } }
   }
 
-  func begin(_ computation: Computation<HashedSnapshot?>, _ observation: any PendingQuery, wait: TimeAmount) {
+  func begin(_ computation: Computation<Made?>, _ observation: (any PendingQuery)?, wait: TimeAmount) {
     let timer = loop.scheduleTask(in: wait) { self.finish() }
     let isOver = state.withLock { state in
       if state.completion != nil {
@@ -67,13 +74,15 @@ private final class SnapshotReader: PendingQuery {
     }
     guard isOver else { return }
     computation.stop()
-    observation.cancel()
+    observation?.cancel()
     timer.cancel()
   }
 
-  func take(_ snapshot: HashedSnapshot) {
-    state.withLock { $0.latest = snapshot }
-    if snapshot.hash != hash { finish() }
+  /// A provisional one waits a moment for what it lacks: after a restart of the agent, it would take working instances away.
+  func take(_ made: Made) {
+    state.withLock { $0.latest = made.snapshot }
+    guard made.snapshot.hash != hash else { return }
+    if made.isProvisional { loop.scheduleTask(in: .seconds(1)) { self.finish() } } else { finish() }
   }
 
   private func finish() {

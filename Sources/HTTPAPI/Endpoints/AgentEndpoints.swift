@@ -17,7 +17,8 @@ extension Endpoints {
     Endpoint("/v1/agent/metrics", [], Route(.get, agentRead, Agent.metrics)),
     Endpoint("/v1/agent/metrics/stream", [], Route(.get, agentRead, Agent.streamMetrics)),
     Endpoint("/v1/agent/connect/proxies", [], Route(.get, agentRead, Agent.proxies)),
-    Endpoint("/v1/agent/connect/proxy/", [], Route(.get, .asks, Agent.proxySnapshot)),
+    Endpoint(
+      "/v1/agent/connect/proxy/", [], Route(.get, .asks, Agent.proxySnapshot), Route(.post, .asks, Agent.proxySnapshot)),
     Endpoint("/v1/agent/monitor", [], Route(.get, agentRead, AgentMonitor.follow)),
     Endpoint("/v1/agent/members", [], Route(.get, .asks, Agent.members)),
     Endpoint("/v1/agent/join/", [], Route(.put, agentWrite, Agent.join)),
@@ -65,12 +66,15 @@ enum Agent {
     let path = request.suffix
     guard path.hasSuffix("/snapshot") else { throw .notFound("unknown path: \(path)") }
     let id = String(path.dropLast("/snapshot".count))
-    guard let service = api.local.service(id) else { throw .notFound("unknown service ID: \(id)") }
+    // A proxy that is not registered describes itself. It learns nothing that registering would not tell it.
+    let unregistered = request.method == .post ? try request.decode(NodeService.self) : nil
+    if let problem = unregistered.flatMap({ $0.problemText ?? PartLimits.problem($0) }) { throw .badRequest(problem) }
+    guard let service = unregistered ?? api.local.service(id) else { throw .notFound("unknown service ID: \(id)") }
     let permission = Permission.serviceWrite(service.representedService ?? service.service)
     try exchange.rights.require(permission)
     if service.representedService == nil { throw .notFound("service \(id) is no proxy") }
     let call = api.control.snapshot(
-      ofProxy: id, hash: request.query["hash"] ?? "", token: exchange.token,
+      ofProxy: id, unregistered: unregistered, hash: request.query["hash"] ?? "", token: exchange.token,
       wait: BlockingTime.timeout(request.options.maxTime), on: exchange.loop
     ) { found in
       do throws(HTTPError) { try exchange.rights.require(permission) } catch { return exchange.fail(error) }

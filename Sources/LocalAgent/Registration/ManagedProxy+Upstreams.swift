@@ -1,6 +1,23 @@
+import Basics
 import Model
 
 extension ManagedProxy {
+  /// The sidecar that it is to everybody else; nil where it is not the built-in proxy.
+  var sidecar: ServiceDefinition? {
+    guard command.isEmpty else { return nil }
+    var (definition, proxy) = (ServiceDefinition(), ConnectProxyConfig())
+    (proxy.config, proxy.upstreams) = (config, upstreams)
+    if let local = config["local_service_address"]?.string.flatMap({ WebAddress("tcp://\($0)") }) {
+      (proxy.localServiceAddress, proxy.localServicePort) = (local.host, local.port)
+    }
+    if let address = config["bind_address"]?.string, IPAddress(address)?.isUnspecified == false {
+      definition.address = address
+    }
+    definition.port = config["bind_port"].flatMap { Int($0.string ?? $0.json) } ?? 0
+    definition.proxy = Boxed(proxy)
+    return definition
+  }
+
   /// The same proxy with all its upstreams in one place: files could write them beside the settings or among them.
   ///
   /// - Throws: `serviceInvalid` for an upstream that cannot be read.

@@ -26,13 +26,17 @@ public struct ServiceRegistration: Sendable, Equatable {
     managedProxy = try definition.connect?.value.proxy.map { (proxy) throws(LocalAgentError) in
       try ManagedProxy(gathering: proxy.value)
     }
-    sidecar = try SidecarRegistration(for: service, token: token, node: node)
+    sidecar = try SidecarRegistration(for: service, managed: managedProxy, token: token, node: node)
     var connect = service.connect.value
     connect.sidecarService = nil
     connect.proxy = nil
     service.connect = Boxed(connect)
     checks = Self.registrations(of: checkTypes, service: service, token: token, node: node)
     warnings = NameWarnings.warnings(for: service)
+    if managedProxy?.command.isEmpty == false {
+      warnings.append(
+        "The proxy of service \(service.id.goQuoted) is not started: connect.proxy.command is not supported")
+    }
     self.service = service
   }
 

@@ -9,11 +9,14 @@ public struct SidecarRegistration: Sendable, Equatable {
   /// The service that the sidecar belongs to.
   private var parentID: String
   private var node: String
+  /// Whether the agent runs it.
+  private var isManaged: Bool
 
   /// - Returns: nil when `parent` asks for no sidecar.
   /// - Throws: `sidecarInvalid`, and what is wrong with the sidecar's checks.
-  init?(for parent: NodeService, token: String, node: String) throws(LocalAgentError) {
-    guard let definition = parent.connect.value.sidecarService?.value else { return nil }
+  init?(for parent: NodeService, managed: ManagedProxy?, token: String, node: String) throws(LocalAgentError) {
+    guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
+    isManaged = managed != nil
     var sidecar = NodeService(Self.complete(definition, for: parent))
     sidecar.connect = Boxed()
     sidecar.locallyRegisteredAsSidecar = true
@@ -90,7 +93,9 @@ public struct SidecarRegistration: Sendable, Equatable {
     var listening = CheckType()
     listening.name = "Connect Sidecar Listening"
     listening.tcp = AddressFamily(of: address) == .ipv6 ? "[\(address)]:\(service.port)" : "\(address):\(service.port)"
-    listening.interval = .seconds(10)
+    listening.interval = .seconds(isManaged ? 1 : 10)
+    // A managed proxy is still running when the agent comes back, and must not lose its callers until the first result.
+    if isManaged { listening.status = CheckStatus.passing.rawValue }
     return [listening, alias]
   }
 }

@@ -43,8 +43,12 @@ extension ProxySnapshot {
     self.service = service
     datacenter = registration.datacenter
     accessLogs = instance.proxy.value.accessLogs
-    tracing = registration.tracing
-    fetchTimeout = GoDuration(configured: ProxyOptions(opaque: instance.proxy.value.config).xdsFetchTimeoutMs)
+    // A mesh gateway sees no requests, and lets callers choose among its clusters.
+    if kind != ServiceKind.meshGateway { tracing = registration.tracing }
+    locality = instance.locality ?? registration.node.locality
+    let options = ProxyOptions(opaque: instance.proxy.value.config)
+    metricsAddress = options.envoyPrometheusBindAddr
+    fetchTimeout = GoDuration(configured: options.xdsFetchTimeoutMs)
     extensions = instance.proxy.value.envoyExtensions.map { ProxyExtension($0) }
     let roots = inputs.answer(ConnectCARoots())
     trustDomain = roots?.trustDomain ?? ""

@@ -23,6 +23,7 @@ struct ProxyOptions: Record {
   /// What Envoy gets in place of the cluster of the service itself.
   var envoyLocalClusterJSON = ""
   var envoyListenerTracingJSON = ""
+  var envoyPrometheusBindAddr = ""
 
   static let schema = Schema<ProxyOptions>("ProxyOptions") {
     $0.field("Protocol", \.protocol)
@@ -37,6 +38,7 @@ struct ProxyOptions: Record {
     $0.field("EnvoyPublicListenerJSON", \.envoyPublicListenerJSON)
     $0.field("EnvoyLocalClusterJSON", \.envoyLocalClusterJSON)
     $0.field("EnvoyListenerTracingJSON", \.envoyListenerTracingJSON)
+    $0.field("EnvoyPrometheusBindAddr", \.envoyPrometheusBindAddr)
   }
 }
 

@@ -66,7 +66,8 @@ extension ProxySnapshot {
     let addresses = sidecar.isTransparent && sidecar.isNear(plan.upstream) ? parts.chain.virtualAddresses : []
     // Without an address nobody can call it.
     guard plan.hasOwnListener || !addresses.isEmpty else { return }
-    let way = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
+    var way = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
+    way.http?.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
     if plan.hasOwnListener {
       listeners.append(plan.listener(way, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : ""))
     }

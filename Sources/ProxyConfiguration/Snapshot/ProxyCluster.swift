@@ -7,7 +7,7 @@ public struct ProxyCluster: Record {
   public var discovery = ClusterDiscovery.followed
   /// Whose instances these are, for `.followed`.
   public var source: EndpointSource?
-  /// For `.fixed` and `.dns`.
+  /// For `.fixed` and `.dns`; for `.followed` after `ProxySnapshot.addEndpoints`.
   public var endpoints: [ProxyEndpoint] = []
   /// For `.dns`: whether every address that DNS knows is an instance of its own, instead of one after the other being used.
   public var usesEveryAddress = false
@@ -138,6 +138,7 @@ public struct ProxyEndpoint: Record {
   public var isHealthy = true
   /// Relative to the other endpoints; 0 if not set.
   public var weight = 0
+  public var locality: Locality?
 
   public init() {}
 
@@ -154,6 +155,7 @@ public struct ProxyEndpoint: Record {
     $0.field("SocketPath", \.socketPath, .omitEmpty)
     $0.field("IsHealthy", \.isHealthy)
     $0.field("Weight", \.weight, .omitEmpty)
+    $0.field("Locality", \.locality, .omitEmpty)
   }
 }
 

@@ -162,6 +162,7 @@ public struct HTTPHandling: Record {
   public var normalization: RequestNormalization?
   /// What Envoy gets as its tracing settings, as JSON.
   public var envoyTracingJSON = ""
+  public var builtIn = BuiltInRequestOptions()
 
   public init() {}
 
@@ -172,5 +173,6 @@ public struct HTTPHandling: Record {
     $0.field("TellsCaller", \.tellsCaller, .omitEmpty)
     $0.field("Normalization", \.normalization, .omitEmpty)
     $0.field("EnvoyTracingJSON", \.envoyTracingJSON, .omitEmpty)
+    $0.field("BuiltIn", \.builtIn, .omitEmpty)
   }
 }

@@ -1,6 +1,9 @@
 import Model
 
 extension ProxyListener {
+  /// With the default chain last.
+  public var allChains: [ListenerChain] { defaultChain.map { chains + [$0] } ?? chains }
+
   init(_ name: String, _ address: String, _ port: Int, _ direction: TrafficDirection) {
     self.init()
     self.name = name
@@ -31,7 +34,7 @@ extension RouteTable {
   }
 
   /// A table with one route to one cluster.
-  init(
+  public init(
     _ name: String, to cluster: String, match: ServiceRouteHTTPMatch? = nil,
     handling: ServiceRouteDestination = ServiceRouteDestination()
   ) {

@@ -63,6 +63,7 @@ extension ProxyEndpoint {
     // A weight of 0 takes an instance out, and proxies know no such weight.
     let isHealthy = weight > 0 && (status == .passing || !onlyPassing)
     self.init(address.address, address.port, isHealthy: isHealthy, weight: max(weight, 1))
+    locality = instance.service.value.locality ?? instance.node.value.locality
   }
 }
 

@@ -60,6 +60,7 @@ extension UpstreamPlan {
     }
     var http = HTTPHandling(cluster.protocol, RouteTable(id, to: cluster.name))
     http.envoyTracingJSON = tracing
+    http.builtIn = BuiltInRequestOptions(opaque: upstream.config)
     way.http = http
     return way
   }

@@ -21,7 +21,8 @@ final class TestControl: AgentControl, Sendable {
   let nodeName = "s1"
   let proxies: [ConnectedProxy] = []
   func snapshot(
-    ofProxy id: String, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
+    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
+    on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)? {
     completion(HashedSnapshot(json: Array(#"{"ID":"\#(id)"}"#.utf8), hash: "1"))

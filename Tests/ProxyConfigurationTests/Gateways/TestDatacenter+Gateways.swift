@@ -22,9 +22,10 @@ extension TestDatacenter {
     var node = Node()
     (node.node, node.address) = ("own", "192.0.2.100")
     var inputs = StateInputs([self] + others)
-    return ProxySnapshot.make(
+    return try ProxySnapshot.make(
       for: ProxyRegistration(node: node, service: instance, datacenter: name, allowsByDefault: allowsByDefault),
-      from: &inputs)
+      from: &inputs
+    ).checkedInJSON()
   }
 
   /// Writes what the leader finds out about API gateways.

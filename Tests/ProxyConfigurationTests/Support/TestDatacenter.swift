@@ -87,7 +87,7 @@ final class TestDatacenter {
   ///   - others: the datacenters that can be reached from here.
   func sidecar(of service: String, _ proxy: String = "{}", others: [TestDatacenter] = []) throws -> ProxySnapshot {
     var inputs = StateInputs([self] + others)
-    return ProxySnapshot.make(for: try registration(of: service, proxy), from: &inputs)
+    return try ProxySnapshot.make(for: registration(of: service, proxy), from: &inputs).checkedInJSON()
   }
 
   func registration(of service: String, _ proxy: String = "{}") throws -> ProxyRegistration {
@@ -152,5 +152,13 @@ extension ProxySnapshot {
 
   func listener(_ name: String) throws -> ProxyListener {
     try #require(listeners.first { $0.name == name }, "\(listeners.map(\.name))")
+  }
+}
+
+extension ProxySnapshot {
+  /// The built-in proxy gets its snapshot as JSON, which must lose nothing.
+  func checkedInJSON() throws -> ProxySnapshot {
+    #expect(try ProxySnapshot(json: json.utf8) == self)
+    return self
   }
 }

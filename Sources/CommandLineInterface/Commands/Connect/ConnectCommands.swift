@@ -11,7 +11,9 @@ enum ConnectCommands {
       .command("envoy", "Starts Envoy as a sidecar or gateway") { EnvoyCommand.command },
       .command("expose", "Exposes a service through an ingress gateway") { ExposeCommand.command },
       .command("proxies", "Lists the proxies that an agent serves") { ProxiesCommand.command },
+      .command("proxy", "Runs the built-in proxy as a sidecar or gateway") { ProxyCommand.command },
       .command("redirect-traffic", "Sends the traffic of a host through its proxy") { RedirectTrafficCommand.command },
+      .command("tap", "Shows the live requests of a service") { TapCommand.command },
     ])
 }
 

@@ -5,11 +5,6 @@ import Model
 enum EnvoyCommand {
   static let noLog = "/dev/null"
 
-  static let proxyID = Flag.string("proxy-id", "Id of the proxy at the agent. Can also be set with CONNECT_PROXY_ID.")
-  private static let sidecarFor = Flag.string(
-    "sidecar-for",
-    "Id of a service at the agent that has exactly one sidecar: start that one. Can also be set with CONNECT_SIDECAR_FOR."
-  )
   static let nodeName = Flag.string(
     "node-name", "Node of a proxy that is registered in the catalog instead of at the agent; needs -proxy-id.")
   private static let bootstrap = Flag.bool(
@@ -50,10 +45,11 @@ enum EnvoyCommand {
             $ envoy -c web.json
         """,
       clientFlags: ClientFlags.connection,
-      flags: ClientFlags.tenancy + GatewayRegistration.flags + AgentPort.flags + PrometheusEndpoint.flags + [
-        proxyID.any, sidecarFor.any, nodeName.any, bootstrap.any, admin.any, adminLog.any, binary.any, version.any,
-        anyVersion.any, noCentralConfiguration.any, withoutOldTags.any, readyAddress.any, readyPort.any, logging.any,
-      ]
+      flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + AgentPort.flags
+        + PrometheusEndpoint.flags + [
+          nodeName.any, bootstrap.any, admin.any, adminLog.any, binary.any, version.any,
+          anyVersion.any, noCentralConfiguration.any, withoutOldTags.any, readyAddress.any, readyPort.any, logging.any,
+        ]
     ) { invocation in
       let client = try invocation.client()
       var configuration = try await configuration(invocation, client)
@@ -80,7 +76,7 @@ enum EnvoyCommand {
     var it = EnvoyBootstrap()
     it.prometheus = try PrometheusEndpoint(invocation)
     it.node = invocation[nodeName]
-    it.proxyID = invocation[proxyID].isEmpty ? invocation.environment["CONNECT_PROXY_ID"] ?? "" : invocation[proxyID]
+    it.proxyID = ProxyChoice.id(invocation)
     if !it.node.isEmpty && it.proxyID.isEmpty { throw CommandFailure("'-node-name' requires '-proxy-id'") }
     if let gateway, gateway.registers {
       it.proxyID = try await gateway.register(it.proxyID, client)
@@ -88,7 +84,7 @@ enum EnvoyCommand {
     }
     var known: NodeService?
     if it.proxyID.isEmpty {
-      let found = try await proxy(invocation, gateway, client)
+      let found = try await ProxyChoice.find(invocation, gateway, client)
       it.proxyID = found.id
       known = found
     }
@@ -141,32 +137,5 @@ enum EnvoyCommand {
     } else {
       it.readiness = gateway?.readiness
     }
-  }
-
-  /// The only sidecar of a service, or the agent's only gateway of a kind.
-  private static func proxy(
-    _ invocation: Invocation, _ gateway: GatewayRegistration?, _ client: ConsulClient
-  ) async throws -> NodeService {
-    let given = invocation[sidecarFor]
-    let service = given.isEmpty ? invocation.environment["CONNECT_SIDECAR_FOR"] ?? "" : given
-    let (filter, name): (String, String)
-    if let gateway {
-      (filter, name) = ("Kind == \(gateway.kind.goQuoted)", "\(gateway.kind) services registered with this agent")
-    } else if !service.isEmpty {
-      filter = "Kind == \"connect-proxy\" and Proxy.DestinationServiceID == \(service.goQuoted)"
-      name = "sidecar proxy registered for \(service)"
-    } else {
-      throw CommandFailure("No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required")
-    }
-    let found = try await explaining("Failed to look up the proxy at the agent") {
-      try await client.mesh.registrations(matching: filter)
-    }
-    guard let first = found.first else { throw CommandFailure("No \(name)") }
-    guard found.count == 1 else {
-      let ids = found.map(\.id).joined(separator: ", ")
-      throw CommandFailure(
-        "More than one \(name).\n    Start proxy with -proxy-id and one of the following IDs: \(ids)")
-    }
-    return first
   }
 }

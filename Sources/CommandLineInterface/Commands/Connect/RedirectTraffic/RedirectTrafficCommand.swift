@@ -38,7 +38,7 @@ enum RedirectTrafficCommand {
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + [
-        EnvoyCommand.proxyID.any, EnvoyCommand.nodeName.any, proxyUser.any, inboundPort.any, outboundPort.any,
+        ProxyChoice.proxyID.any, EnvoyCommand.nodeName.any, proxyUser.any, inboundPort.any, outboundPort.any,
         inboundPorts.any, outboundPorts.any, networks.any, users.any, resolverAddress.any, resolverPort.any,
         namespace.any, remove.any,
       ]
@@ -62,7 +62,7 @@ enum RedirectTrafficCommand {
   }
 
   private static func rules(_ invocation: Invocation) async throws -> TrafficRules {
-    let proxy = invocation[EnvoyCommand.proxyID]
+    let proxy = invocation[ProxyChoice.proxyID]
     if invocation[proxyUser].isEmpty { throw CommandFailure("-proxy-uid is required") }
     if proxy.isEmpty, invocation[inboundPort] == 0 {
       throw CommandFailure("either -proxy-id or -proxy-inbound-port are required")

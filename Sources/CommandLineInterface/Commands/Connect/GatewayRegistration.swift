@@ -2,7 +2,7 @@ import AgentConfiguration
 import ConsulClient
 import Model
 
-/// The gateway that an Envoy is to be, and how it registers itself at the agent.
+/// The gateway that a proxy is to be, and how it registers itself at the agent.
 struct GatewayRegistration {
   /// One of `ServiceKind`.
   let kind: String
@@ -29,10 +29,11 @@ struct GatewayRegistration {
 
   // MARK: - From flags
 
-  private static let gateway = Flag.string("gateway", "Start a gateway: mesh, terminating, ingress or api.")
+  static let gateway = Flag.string("gateway", "Start a gateway: mesh, terminating, ingress or api.")
   private static let meshGateway = Flag.bool("mesh-gateway", "Deprecated: use -gateway=mesh.")
-  private static let register = Flag.bool("register", "Register the gateway at the agent first.")
-  private static let service = Flag.string("service", "Name of the gateway for -register; defaults to its kind.")
+  static let register = Flag.bool("register", "Register the proxy at the agent first.")
+  static let service = Flag.string(
+    "service", "Name of the service that the proxy stands for. For a gateway it defaults to its kind.")
   private static let lan = Flag.string(
     "address", placeholder: "value",
     "Address for -register where the gateway is reached inside of the datacenter: ip:port, or a template such as "

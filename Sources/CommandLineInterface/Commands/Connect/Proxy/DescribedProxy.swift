@@ -1,0 +1,76 @@
+import ConsulClient
+import Model
+
+/// A sidecar that flags describe, instead of a registration.
+struct DescribedProxy: Sendable {
+  private static let listen = Flag.string(
+    "listen", "Address and port on which to take connections from the mesh; needs -service-addr.")
+  private static let local = Flag.string("service-addr", "Address and port of the service behind the proxy.")
+  private static let suffix = Flag.string(
+    "register-id", "Suffix of the id for -register, where a service has several proxies at the agent.")
+  private static let upstreams = Flag<[Upstream]>(
+    name: "upstream", placeholder: "value",
+    help: "A service to reach from a local port: name:port or name:address:port, with name.query for a prepared query. "
+      + "May be given several times.", defaultValue: [], shownDefault: nil
+  ) { text, all throws(FlagValueError) in all.append(try upstream(text)) }
+
+  static let flags = [listen.any, local.any, suffix.any, upstreams.any]
+
+  private(set) var service = NodeService()
+  /// Whether it takes connections from the mesh.
+  let listens: Bool
+  let registers: Bool
+
+  init(_ invocation: Invocation) throws(CommandFailure) {
+    let name = invocation[GatewayRegistration.service]
+    if name.isEmpty {
+      throw CommandFailure("-service or -proxy-id must be specified so that proxy can configure itself.")
+    }
+    let (own, behind) = (try invocation.place(Self.listen), try invocation.place(Self.local))
+    (listens, registers) = (own != nil, invocation[GatewayRegistration.register])
+    if listens, behind == nil { throw CommandFailure("-listen needs -service-addr") }
+    if registers, !listens { throw CommandFailure("-register needs -listen") }
+    var proxy = ConnectProxyConfig()
+    (proxy.destinationServiceName, proxy.upstreams) = (name, invocation[Self.upstreams])
+    (proxy.localServiceAddress, proxy.localServicePort) = (behind?.host ?? "", behind?.port ?? 0)
+    if let own, !own.host.isEmpty { proxy.config["bind_address"] = .string(own.host) }
+    (service.kind, service.service, service.proxy) = (ServiceKind.connectProxy, "\(name)-proxy", Boxed(proxy))
+    service.id = invocation[Self.suffix].isEmpty ? service.service : "\(service.service)-\(invocation[Self.suffix])"
+    if let host = own?.host, host != "0.0.0.0", host != "::" { service.address = host }
+    // Every registration has a port. Without -listen it is not opened.
+    service.port = own?.port ?? 1
+  }
+
+  private static func upstream(_ text: String) throws(FlagValueError) -> Upstream {
+    guard let colon = text.firstIndex(of: ":") else {
+      throw .message("Upstream value should be name:addr in \(text.goQuoted)")
+    }
+    let (name, rest) = (text[..<colon], String(text[colon...].dropFirst()))
+    guard let place = HostPort(rest.contains(":") ? rest : ":" + rest), (1...65535).contains(place.port) else {
+      throw .message("\(rest.goQuoted) is neither a port nor an address with a port")
+    }
+    var upstream = Upstream()
+    let ending = [".query", ".service"].first(where: name.hasSuffix) ?? ""
+    upstream.destinationType = ending == ".query" ? "prepared_query" : "service"
+    upstream.destinationName = String(name.dropLast(ending.count))
+    (upstream.localBindAddress, upstream.localBindPort) = (place.host, place.port)
+    return upstream
+  }
+
+  /// Passes its check, or registers it where the agent does not know that.
+  func keepRegistered(_ client: ConsulClient) async throws {
+    let check = "\(service.id)-ttl"
+    guard registers, try await client.send(APIRequest("PUT", "/v1/agent/check/pass/\(check)")).status != 200 else {
+      return
+    }
+    try await client.agent.register(service: [
+      "Kind": .string(service.kind), "ID": .string(service.id), "Name": .string(service.service),
+      "Address": .string(service.address), "Port": .int(Int64(service.port)),
+      "Proxy": ["DestinationServiceName": .string(service.proxy.value.destinationServiceName)],
+      "Check": [
+        "CheckID": .string(check), "Name": "proxy heartbeat", "TTL": "30s", "Status": "passing",
+        "Notes": "Built-in proxy will heartbeat this check.",
+      ],
+    ])
+  }
+}

@@ -1,0 +1,53 @@
+import ConsulClient
+import Model
+
+/// Which of the agent's proxies a command is to run.
+enum ProxyChoice {
+  static let proxyID = Flag.string("proxy-id", "Id of the proxy at the agent. Can also be set with CONNECT_PROXY_ID.")
+  private static let sidecarFor = Flag.string(
+    "sidecar-for",
+    "Id of a service at the agent that has exactly one sidecar: start that one. Can also be set with CONNECT_SIDECAR_FOR."
+  )
+
+  static let flags = [proxyID.any, sidecarFor.any]
+
+  /// "" if none is named.
+  static func id(_ invocation: Invocation) -> String {
+    invocation[proxyID].isEmpty ? invocation.environment["CONNECT_PROXY_ID"] ?? "" : invocation[proxyID]
+  }
+
+  /// Whose sidecar; "" if none is named.
+  static func service(_ invocation: Invocation) -> String {
+    invocation[sidecarFor].isEmpty ? invocation.environment["CONNECT_SIDECAR_FOR"] ?? "" : invocation[sidecarFor]
+  }
+
+  /// The only sidecar of a service, or the agent's only gateway of a kind.
+  static func find(
+    _ invocation: Invocation, _ gateway: GatewayRegistration?, _ client: ConsulClient
+  ) async throws -> NodeService {
+    let service = service(invocation)
+    let (filter, name): (String, String)
+    if let gateway {
+      (filter, name) = ("Kind == \(gateway.kind.goQuoted)", "\(gateway.kind) services registered with this agent")
+    } else if !service.isEmpty {
+      filter = "Kind == \"connect-proxy\" and Proxy.DestinationServiceID == \(service.goQuoted)"
+      name = "sidecar proxy registered for \(service)"
+    } else {
+      throw CommandFailure("No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required")
+    }
+    let found = try await explaining("Failed to look up the proxy at the agent") {
+      try await client.mesh.registrations(matching: filter)
+    }
+    guard let first = found.first else {
+      // The agent leaves out what a token may not see, without a word.
+      let policy = try? await client.send(APIRequest("GET", "/v1/status/leader")).header("X-Consul-Default-Acl-Policy")
+      throw CommandFailure("No \(name)" + (policy == "deny" ? ", or the token (-token) may not read it" : ""))
+    }
+    guard found.count == 1 else {
+      let ids = found.map(\.id).joined(separator: ", ")
+      throw CommandFailure(
+        "More than one \(name).\n    Start proxy with -proxy-id and one of the following IDs: \(ids)")
+    }
+    return first
+  }
+}

@@ -1,0 +1,116 @@
+import Basics
+import Logging
+import Mesh
+import Model
+import NIOSSL
+import ProxyConfiguration
+
+/// A snapshot with what all workers share of it. It is made off the event loops, and takes over from its predecessor what has
+/// not changed.
+struct Configuration: Sendable {
+  private(set) var snapshot = ProxySnapshot()
+  /// The URI in the proxy's own certificate.
+  private(set) var identity = ""
+  private(set) var clusters: [ProxyCluster] = []
+  private(set) var routeTables: [String: RouteTable] = [:]
+  private(set) var administration: Set<Place> = []
+  private(set) var clusterTLS: [String: NIOSSLContext] = [:]
+  /// In the order of each listener's chains.
+  private(set) var listenerTLS: [Place: [NIOSSLContext?]] = [:]
+  private(set) var breakers: [String: Breakers] = [:]
+  /// Connections to the public listener.
+  private(set) var inbound = Gauge()
+  private(set) var rateLimit: TokenBucket?
+  private(set) var logFile: LogFile?
+  /// What is left out, and why.
+  private(set) var problems: [String] = []
+  /// Whether workers would notice no difference to its predecessor.
+  private(set) var isUnchanged = false
+  private var contexts: [TLSRecipe: NIOSSLContext] = [:]
+
+  init() {}
+
+  /// - Throws: for a snapshot that must not be put into effect.
+  init(_ snapshot: ProxySnapshot, after former: Configuration, administration: Set<Place>, _ logger: Logger)
+    throws(ProxyError)
+  {
+    (self.snapshot, self.administration, inbound, problems) = (
+      snapshot, administration, former.inbound, snapshot.problems
+    )
+    if snapshot.isIncomplete { self.snapshot.keepMissingParts(of: former.snapshot) }
+    if snapshot.identity.certificate.isEmpty, !former.snapshot.identity.certificate.isEmpty {
+      throw ProxyError("the agent has no certificate for \(snapshot.service)")
+    }
+    identity =
+      SPIFFEIdentity(
+        trustDomain: snapshot.trustDomain,
+        .service(namespace: "default", datacenter: snapshot.datacenter, name: snapshot.service)
+      ).uri
+    clusters = self.snapshot.clusters + (snapshot.tracing?.cluster.map { [$0] } ?? [])
+    for cluster in clusters { breakers[cluster.name] = former.breakers[cluster.name] ?? Breakers() }
+    for table in self.snapshot.routeTables { routeTables[table.name] = table }
+    if snapshot.accessLogs.enabled {
+      logFile = former.logFile?.settings == snapshot.accessLogs ? former.logFile : LogFile(snapshot.accessLogs, logger)
+    }
+    if let address = WebAddress("http://" + snapshot.metricsAddress) {
+      self.administration.insert(.tcp(address.host, address.port))
+    }
+    try takeExtensions(former)
+    makeContexts(former)
+    isUnchanged = self.snapshot == former.snapshot && contexts.keys == former.contexts.keys
+  }
+
+  private mutating func takeExtensions(_ former: Configuration) throws(ProxyError) {
+    for item in snapshot.extensions where item.upstream.isEmpty || item.settings.name == "builtin/aws/lambda" {
+      let (name, arguments) = (item.settings.name, ExtensionArguments(item.settings.arguments.members))
+      guard (arguments["ProxyType"].isEmpty ? ServiceKind.connectProxy : arguments["ProxyType"]) == snapshot.kind else {
+        continue
+      }
+      if name == LocalRateLimit.name, case let limit = LocalRateLimit(arguments), limit.complaints.isEmpty {
+        rateLimit = former.rateLimit?.limit == limit ? former.rateLimit : TokenBucket(limit)
+      } else if item.settings.required || name == "builtin/ext-authz" {
+        throw ProxyError("the extension \(name) needs Envoy, and must not be left out")
+      } else {
+        problems.append("the extension \(name) needs Envoy")
+      }
+    }
+    let chains = snapshot.listeners.flatMap(\.allChains)
+    let written =
+      snapshot.listeners.map(\.envoyJSON) + clusters.map(\.envoyJSON) + chains.compactMap(\.http?.envoyTracingJSON)
+    if written.contains(where: { !$0.isEmpty }) { problems.append("options named envoy_…_json need Envoy") }
+  }
+
+  private mutating func makeContexts(_ former: Configuration) {
+    let snapshot = snapshot
+    func context(_ subject: String, _ describe: () throws -> TLSRecipe?) -> NIOSSLContext? {
+      do {
+        guard let recipe = try describe() else { return nil }
+        contexts[recipe] = try contexts[recipe] ?? former.contexts[recipe] ?? recipe.context()
+        return contexts[recipe]
+      } catch {
+        problems.append("TLS of \(subject): \(error)")
+        return nil
+      }
+    }
+    for cluster in clusters {
+      clusterTLS[cluster.name] = context(cluster.name) {
+        try cluster.tls.map { try TLSRecipe($0, of: cluster, snapshot) }
+      }
+    }
+    for listener in snapshot.listeners {
+      listenerTLS[listener.place] = listener.allChains.map { chain in
+        context(listener.name) { try chain.tls.map { try TLSRecipe($0, of: chain, snapshot) } }
+      }
+    }
+  }
+}
+
+extension ProxySnapshot {
+  /// What led to a service that cannot be compiled at the moment goes on working.
+  fileprivate mutating func keepMissingParts(of former: ProxySnapshot) {
+    let (places, tables, names) = (Set(listeners.map(\.place)), Set(routeTables.map(\.name)), Set(clusters.map(\.name)))
+    listeners += former.listeners.filter { $0.direction == .outbound && !places.contains($0.place) }
+    routeTables += former.routeTables.filter { !tables.contains($0.name) }
+    clusters += former.clusters.filter { !names.contains($0.name) }
+  }
+}

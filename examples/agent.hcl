@@ -1,0 +1,6 @@
+# Every proxy sends its spans to programs/traces.py.
+tracing {
+  zipkin {
+    url = "http://127.0.0.1:9411/api/v2/spans"
+  }
+}
