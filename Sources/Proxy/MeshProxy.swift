@@ -123,6 +123,8 @@ public final class MeshProxy: Sendable {
     let channel = try await ServerBootstrap(group: group)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.allowRemoteHalfClosure, value: true)
+      .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ofProxy)
+      .childChannelOption(.maxMessagesPerRead, value: 1)
       .childChannelOption(.writeBufferWaterMark, value: .ofProxy)
       .childChannelOption(.socketOption(.so_keepalive), value: 1)
       .childChannelInitializer { [workers] channel in

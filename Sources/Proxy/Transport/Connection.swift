@@ -58,6 +58,7 @@ final class Connection: ChannelDuplexHandler {
   private var isFinishing = false
   private var isAborted = false
   private var isScheduled = false
+  private var isSettling = false
 
   init(_ channel: any Channel, _ worker: Worker) throws {
     self.channel = channel
@@ -129,6 +130,13 @@ final class Connection: ChannelDuplexHandler {
     }
   }
 
+  /// Writes at once, for bytes that nothing will be added to. That saves a copy, and the receiver may be called back.
+  func pass(_ bytes: ByteBuffer) {
+    guard !isScheduled, !isSettling, output == .open, let context else { return send(bytes) }
+    usedAt = worker.second
+    context.writeAndFlush(Self.wrapOutboundOut(bytes), promise: nil)
+  }
+
   @inline(__always) func compose(_ write: (inout ByteBuffer) -> Void) {
     guard output == .open else { return }
     if pending.capacity == 0 { pending = channel.allocator.buffer(capacity: 1024) }
@@ -160,7 +168,8 @@ final class Connection: ChannelDuplexHandler {
 
   func settle() {
     if flushesPipeline, context != nil { channel.flush() }
-    isScheduled = false
+    (isScheduled, isSettling) = (false, true)
+    defer { isSettling = false }
     guard let context else { return }
     usedAt = worker.second
     if output == .ending {

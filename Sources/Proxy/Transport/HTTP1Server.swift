@@ -51,7 +51,7 @@ final class HTTP1Server: HTTP1Connection, Receiver, Stream, ChannelInboundHandle
   func received(_ bytes: ByteBuffer) {
     if isIdle, headSince == nil { headSince = connection.worker.second }
     decode(bytes, with: decoder.decode)
-    if problem == .headerOverflow || input.readableBytes > 2 * Head.sizeMax { return refuse(431, .oversizedHead) }
+    if problem == .headerOverflow || input.readableBytes > 1 << 20 { return refuse(431, .oversizedHead) }
     if problem != nil { return refuse(400, .malformedRequest) }
     dispatch()
   }

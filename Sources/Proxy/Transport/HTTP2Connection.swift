@@ -45,9 +45,10 @@ final class HTTP2Connection: Receiver, ChannelInboundHandler {
       HTTP2Setting(parameter: .initialWindowSize, value: HTTP2Stream.window),
     ]
     if accept == nil { whole.initialSettings.append(HTTP2Setting(parameter: .enablePush, value: 0)) }
-    // Against rapid resets (CVE-2023-44487), and above what the many callers behind another proxy cancel.
+    // Against rapid resets (CVE-2023-44487), and above what the many callers behind another proxy cancel. An instance can
+    // only reset what the proxy has opened, and some do so after every response.
     each.streamResetFrameRateLimit.maximumCount = 1000
-    each.streamResetFrameRateLimit.windowLength = .seconds(5)
+    each.streamResetFrameRateLimit.windowLength = accept == nil ? .microseconds(1) : .seconds(5)
     whole.controlFrameRateLimit.windowLength = .milliseconds(20)
     let codec = NIOHTTP2Handler(
       mode: accept == nil ? .client : .server, frameDelegate: Farewell(connection: connection),

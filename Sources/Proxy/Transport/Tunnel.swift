@@ -17,7 +17,7 @@ final class Tunnel: Receiver {
 
   func received(_ bytes: ByteBuffer) {
     counted(bytes.readableBytes)
-    other.send(bytes)
+    other.pass(bytes)
   }
 
   func inputEnded() { other.endOutput() }

@@ -123,6 +123,9 @@ final class Cluster {
       return worker.loop.makeFailedFuture(SocketAddressError.unsupported)
     }
     bootstrap = bootstrap.connectTimeout(timeout).channelOption(.allowRemoteHalfClosure, value: true)
+      .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ofProxy).channelOption(
+        .maxMessagesPerRead, value: 1
+      )
       .channelOption(.writeBufferWaterMark, value: .ofProxy).channelOption(.socketOption(.so_keepalive), value: 1)
     if !endpoint.socketPath.isEmpty { return bootstrap.connect(unixDomainSocketPath: endpoint.socketPath) }
     if let address = try? SocketAddress(ipAddress: endpoint.address, port: endpoint.port) {
@@ -135,6 +138,11 @@ final class Cluster {
 extension ChannelOptions.Types.WriteBufferWaterMark {
   /// Above what one turn reads, so that a connection that keeps up is never held back.
   static var ofProxy: Self { Self(low: 128 << 10, high: 320 << 10) }
+}
+
+extension AdaptiveRecvByteBufferAllocator {
+  /// One large read in a turn instead of several small ones. Only connections that fill their buffer get a larger one.
+  static var ofProxy: Self { Self(minimum: 2048, initial: 2048, maximum: 256 << 10) }
 }
 
 extension ProxyCluster {
