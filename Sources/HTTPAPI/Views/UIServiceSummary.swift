@@ -42,10 +42,10 @@ struct UIServiceSummary: Record {
   static func summaries(of instances: [ServiceInstance], datacenter: String) -> [UIServiceSummary] {
     var builders: [String: Builder] = [:]
     for instance in instances {
-      let service = instance.service.value
-      builders[service.service, default: Builder(name: service.service, datacenter: datacenter)].add(instance)
-      guard service.kind == ServiceKind.connectProxy else { continue }
-      let name = service.proxy.value.destinationServiceName
+      // Fields are read where they lie: a copy of each record would take most of the time.
+      let own = instance.service.value.service
+      builders[own, default: Builder(name: own, datacenter: datacenter)].add(instance)
+      guard let name = instance.proxiedService else { continue }
       builders[name, default: Builder(name: name, datacenter: datacenter)].add(proxy: instance)
     }
     return builders.values.map(\.finished).filter { $0.instanceCount > 0 }.sorted { bytewiseLess($0.name, $1.name) }
@@ -64,12 +64,17 @@ struct UIServiceSummary: Record {
     return (found + absent).sorted { bytewiseLess($0.name, $1.name) }
   }
 
+  private struct NodeCheck: Hashable {
+    let node: String
+    let id: String
+  }
+
   private struct Builder {
     private var summary = UIServiceSummary()
     private var tags: Set<String> = []
     private var nodes: Set<String> = []
     private var sources: Set<String> = []
-    private var countedNodeChecks: Set<String> = []
+    private var countedNodeChecks: Set<NodeCheck> = []
 
     var name: String { summary.name }
 
@@ -79,26 +84,27 @@ struct UIServiceSummary: Record {
     }
 
     mutating func add(_ instance: ServiceInstance) {
-      let service = instance.service.value
+      let row = instance.service
       summary.instanceCount += 1
-      summary.kind = service.kind
-      summary.connectNative = summary.connectNative || service.connect.value.native
-      tags.formUnion(service.tags)
+      summary.kind = row.value.kind
+      if !row.value.connect.isEmptyValue, row.value.connect.value.native { summary.connectNative = true }
+      tags.formUnion(row.value.tags)
       nodes.insert(instance.node.value.node)
-      if let source = service.meta["external-source"], !source.isEmpty { sources.insert(source) }
+      if let source = row.value.meta["external-source"], !source.isEmpty { sources.insert(source) }
       add(proxy: instance)
     }
 
     /// Adds what a proxy says about its service, which is also what every instance says about its own.
     mutating func add(proxy instance: ServiceInstance) {
-      let isTransparent = instance.service.value.proxy.value.mode == "transparent"
-      summary.transparentProxy = summary.transparentProxy || isTransparent
+      let proxy = instance.service.value.proxy
+      if !proxy.isEmptyValue, proxy.value.mode == "transparent" { summary.transparentProxy = true }
       for check in instance.checks {
-        let check = check.value
-        if check.serviceID.isEmpty, !countedNodeChecks.insert("\(check.node)\u{0}\(check.checkID)").inserted {
+        if check.value.serviceID.isEmpty,
+          !countedNodeChecks.insert(NodeCheck(node: check.value.node, id: check.value.checkID)).inserted
+        {
           continue
         }
-        switch check.status {
+        switch check.value.status {
         case CheckStatus.passing.rawValue: summary.checksPassing += 1
         case CheckStatus.warning.rawValue: summary.checksWarning += 1
         default: summary.checksCritical += 1
@@ -113,6 +119,13 @@ struct UIServiceSummary: Record {
       summary.externalSources = sources.sorted(by: bytewiseLess)
       return summary
     }
+  }
+}
+
+extension ServiceInstance {
+  /// The service that it is a sidecar of.
+  fileprivate var proxiedService: String? {
+    service.value.kind == ServiceKind.connectProxy ? service.value.proxy.value.destinationServiceName : nil
   }
 }
 
@@ -135,8 +148,7 @@ struct UIServiceListing: Record {
   static func listings(
     of instances: [ServiceInstance], _ links: [GatewayService], datacenter: String
   ) -> [UIServiceListing] {
-    let proxies = instances.map(\.service.value).filter { $0.kind == ServiceKind.connectProxy }
-    let proxied = Set(proxies.map(\.proxy.value.destinationServiceName))
+    let proxied = Set(instances.compactMap { $0.proxiedService })
     let linked = Dictionary(grouping: links, by: \.gateway.name).mapValues { Set($0.map(\.service.name)).count }
     let behindGateways = Set(links.map(\.service.name))
     return UIServiceSummary.summaries(of: instances, datacenter: datacenter).map { summary in
