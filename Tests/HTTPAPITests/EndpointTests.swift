@@ -290,6 +290,10 @@ import Testing
     #expect(node["Datacenter"] == nil)
     #expect(try client.call("GET /v1/internal/ui/node/absent").status == 404)
     #expect(try client.json("GET /v1/internal/ui/nodes").array?.count == 2)
+    let counted = try client.json("GET /v1/internal/ui/catalog-overview")["Checks"]?.array?.compactMap {
+      $0["Total"]?.int
+    }
+    #expect(try counted.map { Int($0.reduce(0, +)) } == client.json("GET /v1/health/state/any").array?.count)
     let web = try #require(try client.json("GET /v1/internal/ui/services").array?.first)
     #expect(web["InstanceCount"]?.int == 2)
     #expect(web["ChecksPassing"]?.int == 1)

@@ -138,7 +138,8 @@ import Testing
   ]
 
   @Test(arguments: 1...4) func serversAgreeAndStartAgainWhateverIsSent(round: Int) throws {
-    let seed = UInt64.random(in: 0...(.max))
+    // The first seed leads to a long answer.
+    let seed = round == 1 ? 9_074_278_594_511_155_432 : UInt64.random(in: 0...(.max))
     print("round \(round), seed \(seed)")
     var bodies = RandomBodies(seed: seed)
     let client = try Client { $0.aclEnabled = true }
@@ -150,7 +151,10 @@ import Testing
       #expect((200..<600).contains(answer.status), "seed \(seed): \(request.target) \(body.prefix(300))")
     }
     for path in Self.reads {
-      let answer = try client.call("GET \(path)")
+      try client.begin("GET \(path)")
+      // Long answers take several turns.
+      client.loop.advanceTime(by: .milliseconds(100))
+      let answer = try #require(try client.response(), "seed \(seed): \(path)")
       if answer.status != 200 { continue }
       #expect(throws: Never.self, "seed \(seed): \(path)") { try Dynamic(json: Array(answer.body.utf8)) }
     }

@@ -3,14 +3,16 @@ import HTTPAPI
 import WebUI
 
 extension UISettings {
+  private static let embedded: [String: Asset] = (0..<webui_asset_count()).reduce(into: [:]) { assets, index in
+    let asset = webui_asset_at(index)
+    assets[String(cString: asset.name)] = Asset(
+      plain: UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain),
+      gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
+  }
+
   init(_ settings: RuntimeConfiguration.UserInterface) {
     self.init()
-    for index in 0..<webui_asset_count() {
-      let asset = webui_asset_at(index)
-      assets[String(cString: asset.name)] = Asset(
-        plain: UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain),
-        gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
-    }
+    assets = Self.embedded
     metricsProvider = settings.metricsProvider
     serviceDashboard = settings.dashboardURLTemplates["service"] ?? ""
     let proxy = settings.metricsProxy

@@ -88,8 +88,9 @@ import Testing
   }
 
   @Test func servicesLearnWhoCallsUnlessTheMeshHidesIt() throws {
-    func tellsCaller(_ protocol: String) throws -> Bool? {
-      try publicChain(#"{"Config": {"protocol": "\#(`protocol`)"}}"#).http?.tellsCaller
+    func tellsCaller(_ name: String) throws -> Bool? {
+      let chain = try publicChain(#"{"Config": {"protocol": "\#(name)"}}"#)
+      return chain.http?.tellsCaller
     }
     #expect(try [tellsCaller("http"), tellsCaller("HTTP2"), tellsCaller("grpc")] == [true, true, false])
     #expect(try tellsCaller("tcp") == nil)
