@@ -125,6 +125,13 @@ def intentions(browser, dc):
     browser.press("Delete…", "Delete")
     browser.misses("web → search")
     assert dc.call("GET", path) is None
+    older = dc.call("POST", "/v1/connect/intentions", {"SourceName": "web", "DestinationName": "redis", "Action": "allow", "Meta": {"a": "b"}})
+    browser.open("intentions/exact/redis/web")
+    browser.press("Edit")
+    browser.page.get_by_label("Action").select_option("deny")
+    browser.save()
+    stored = dc.call("GET", f"/v1/connect/intentions/{older['ID']}")
+    assert (stored["Action"], stored["Meta"]) == ("deny", {"a": "b"}), stored
 
 
 def config_entries(browser, dc):

@@ -31,6 +31,8 @@ export interface ServiceSummary {
 export interface Intention {
   SourceName: string; SourcePeer?: string; DestinationName: string; Action?: "allow" | "deny"; Permissions?: unknown[];
   Description?: string; Precedence?: number;
+  /** Only those that were written through the older endpoints have one. */
+  ID?: string;
 }
 
 export interface ACLLink { ID: string; Name: string }

@@ -2,7 +2,7 @@ import { agent, Call, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
 import { Intention } from "../../data/records";
-import { json } from "../../data/text";
+import { authored, json } from "../../data/text";
 import { Code } from "../../parts/Code";
 import { FormProps, Kind } from "../../parts/Editable";
 import { Choice, Field } from "../../parts/Form";
@@ -55,11 +55,15 @@ export const intention: Kind<Intention, Draft> = {
   draft: intentionDraft,
   text: ({ source, destination, action, description, permissions }) =>
     [`${source} → ${destination}`, action === byRequest ? permissions : action, description].filter(Boolean).join("\n"),
-  save: ({ source, destination, action, description, permissions }) => ({
-    method: "PUT", path: exact(source, destination),
-    body: { Description: description, ...(action === byRequest ? { Permissions: JSON.parse(permissions) } : { Action: action }) },
-    cli: action === byRequest || description ? undefined : ["intention create", "-replace", `-${action}`, ...names(source, destination)],
-  }),
+  save({ source, destination, action, description, permissions }, over) {
+    const body = { Description: description, ...(action === byRequest ? { Permissions: JSON.parse(permissions) } : { Action: action }) };
+    // By its names it would lose its ID and metadata.
+    if (over?.ID && action !== byRequest) return { method: "PUT", path: url`/v1/connect/intentions/${over.ID}`, body: { ...authored(over), ...body } };
+    return {
+      method: "PUT", path: exact(source, destination), body,
+      cli: action === byRequest || description ? undefined : ["intention create", "-replace", `-${action}`, ...names(source, destination)],
+    };
+  },
   occupied: ({ source, destination }) => exact(source, destination),
   page: ({ source, destination }) => intentionPage(source, destination),
   remove: ({ SourceName, DestinationName }) =>
