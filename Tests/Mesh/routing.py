@@ -87,6 +87,7 @@ def instances(binary):
     with Mesh(binary, "127.77.2.4") as mesh:
         mesh.speak("api")
         mesh.speak("nobody")
+        mesh.configure({"Kind": "service-resolver", "Name": "api", "LoadBalancer": {"Policy": "round_robin"}})
         mesh.service("api", 9090, "api-1")
         mesh.service("api", 9091, "api-2")
         mesh.service("web", 8080, upstreams={"api": 9191, "nobody": 9192})
