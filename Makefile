@@ -24,7 +24,7 @@ ROUNDS ?= 100
 # Checks the Python of the tests.
 RUFF = .build-lint/bin/ruff
 
-.PHONY: build quick run test fuzz peers mesh ui bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install format lint system clean
+.PHONY: build quick run test fuzz peers mesh ui bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install dist dist-test format lint system clean
 
 build: system bundle
 	.ci/swift release build --product proconsul
@@ -115,20 +115,36 @@ bench: system bundle
 	Tests/bench $(BENCH_BINARY)
 
 # The reference page of all options, from the table that the agent itself reads them by.
-docs: system
-	WRITE_DOCS=1 .ci/swift release test --filter ReferencePageTests
+docs: system bundle
+	.ci/swift release build --build-tests
+	WRITE_DOCS=1 .ci/swift release test --skip-build --filter ReferencePageTests
 
 install: build
 	install -d $(DESTDIR)$(PREFIX)/bin
 	install -m 0755 -s $(BINARY) $(DESTDIR)$(PREFIX)/bin/proconsul
 	ln -sf proconsul $(DESTDIR)$(PREFIX)/bin/consul
 
+# A tarball and a Debian package: docs/installing.md.
+dist: build
+	packaging/build $(BINARY) .build/dist
+
+DEBIAN ?= bookworm
+dist-test: build .build/debian-$(DEBIAN)
+	unshare --net --mount python3 -B Tests/package $(BINARY) .build/debian-$(DEBIAN)
+
+# From the mirror that this machine's apt uses.
+.build/debian-%:
+	.ci/install-system-packages package
+	debootstrap --variant=minbase --include=procps $* $@.new \
+	  $$(apt-get indextargets --format '$$(REPO_URI)' 'Label: Debian' | head -1) > /dev/null
+	mv $@.new $@
+
 format:
 	swift format --in-place --recursive Sources Tests Package.swift
 
 lint: $(RUFF)
 	swift format lint --strict --recursive Sources Tests Package.swift
-	$(RUFF) check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- Tests .ci examples; git ls-files '*.py')
+	$(RUFF) check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- Tests .ci examples packaging; git ls-files '*.py')
 	.ci/install-system-packages ui lint
 	Sources/WebUI/lint
 

@@ -2,6 +2,7 @@ import AgentConfiguration
 import Descriptors
 import Logging
 import Model
+import NIOCore
 import Telemetry
 import UnixSignals
 
@@ -92,10 +93,20 @@ extension Agent {
   }
 
   /// Notifies the service manager once everything listens and the cluster is joined. Without join addresses the agent is ready
-  /// at once.
+  /// at once. From then on it feeds the watchdog, as long as every event loop turns.
   private func notifyReady() async {
-    guard await pools.joined(), let problem = ServiceManager.notifyReady() else { return }
-    logger.warning("systemd notify failed", metadata: ["error": "\(problem)"])
+    func notify(_ state: String) {
+      if let problem = ServiceManager.notify(state) {
+        logger.warning("systemd notify failed", metadata: ["error": "\(problem)"])
+      }
+    }
+    guard await pools.joined() else { return }
+    notify("READY=1")
+    guard let interval = ServiceManager.watchdogInterval else { return }
+    while (try? await Task.sleep(for: interval)) != nil {
+      for loop in Array(group.makeIterator()) { try? await loop.submit {}.get() }
+      notify("WATCHDOG=1")
+    }
   }
 
   private func handle(_ signal: UnixSignal) async {

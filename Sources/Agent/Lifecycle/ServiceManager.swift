@@ -4,11 +4,19 @@
 
 /// The service manager that waits for the agent to be ready: systemd, for units with `Type=notify` (sd_notify(3)).
 enum ServiceManager {
-  /// Reports that the agent is ready.
+  /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil if nobody watches this process.
+  static var watchdogInterval: Duration? {
+    guard let limit = Environment["WATCHDOG_USEC"].flatMap({ Int64($0) }), limit > 0,
+      Environment["WATCHDOG_PID"].map({ $0 == String(getpid()) }) != false
+    else { return nil }
+    return .microseconds(limit) / 2
+  }
+
+  /// Reports a state such as `READY=1`.
   ///
   /// - Parameter socket: a path, or `@name` for an abstract socket; nil if no service manager is waiting.
   /// - Returns: the error, or nil on success or without a socket.
-  static func notifyReady(_ socket: String? = Environment["NOTIFY_SOCKET"]) -> String? {
+  static func notify(_ state: String, to socket: String? = Environment["NOTIFY_SOCKET"]) -> String? {
     guard let socket, !socket.isEmpty else { return nil }
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
@@ -20,7 +28,7 @@ enum ServiceManager {
     let descriptor = Glibc.socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     guard descriptor >= 0 else { return String(cString: strerror(errno)) }
     defer { close(descriptor) }
-    let message = Array("READY=1".utf8)
+    let message = Array(state.utf8)
     let count = withUnsafePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         sendto(descriptor, message, message.count, Int32(MSG_NOSIGNAL), $0, socklen_t(length))
