@@ -43,7 +43,7 @@ struct CatalogOverview: Record {
     }
     nodes = counts { $0.serviceID.isEmpty ? $0.node : "" }
     services = counts(by: \.serviceName)
-    checks = counts(by: \.name)
+    checks = counts { $0.name.isEmpty ? $0.checkID : $0.name }
   }
 
   static let schema = Schema<CatalogOverview>("structs.CatalogSummary") {
