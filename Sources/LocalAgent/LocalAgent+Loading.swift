@@ -138,7 +138,7 @@ private struct LoadPlan {
 
   private mutating func put(_ addition: ServiceAddition) {
     latestServices.put(addition, id: addition.service.id)
-    preview.put(addition.service, token: addition.token, origin: addition.origin)
+    preview.put(addition.service, token: addition.token, origin: addition.origin, managedProxy: addition.managedProxy)
     checkIDs.formUnion(addition.checks.map(\.check.checkID))
   }
 
@@ -176,8 +176,7 @@ private struct LoadPlan {
     var check = record.check
     check.node = agent.nodeName
     check.output = ""
-    // Whatever its last status was: a check is critical until its first result.
-    check.status = CheckStatus.critical.rawValue
+    check.status = statusUntilFirstResult(of: record).rawValue
     guard let definition = record.definition else {
       return put(CheckAddition(check: check, definition: nil, token: record.token, origin: .api))
     }
@@ -187,6 +186,15 @@ private struct LoadPlan {
     } catch {
       agent.logger.warning("cannot run stored check", metadata: ["check": "\(id)", "reason": "\(error)"])
     }
+  }
+
+  /// Critical, whatever the last status was. Only a managed proxy, which runs on while the agent restarts, starts as defined.
+  private func statusUntilFirstResult(of record: PersistedCheck) -> CheckStatus {
+    guard let sidecar = preview.service(record.check.serviceID)?.service,
+      case let parentID = sidecar.proxy.value.destinationServiceID,
+      sidecar.id == SidecarRegistration.sidecarID(of: parentID), preview.service(parentID)?.managedProxy != nil
+    else { return .critical }
+    return record.definition.flatMap { CheckStatus(rawValue: $0.status) } ?? .critical
   }
 
   private func discard(_ store: RegistrationStore, _ kind: RegistrationStore.Kind, id: String) {
