@@ -62,6 +62,9 @@ def calls(binary):
         api, db, web = f"{one.ip}:9191", f"{one.ip}:9192", f"{two.ip}:9191"
 
         def leaving():
+            if Mesh.kind == "envoy":
+                lines = get(f"http://{here.admin}/stats?filter=mesh_gateway_remote.dc2.downstream_cx_total")[1].splitlines()
+                return sum(int(line.split()[-1]) for line in lines)
             lines = get(f"http://{here.admin}/stats/prometheus")[1].splitlines()
             return sum(int(line.split()[-1]) for line in lines if line.startswith("envoy_cluster_upstream_cx_total") and "dc2" in line)
 
