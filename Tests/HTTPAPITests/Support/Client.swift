@@ -47,7 +47,8 @@ final class Client {
     local = LocalAgent(
       LocalAgentSettings(node: LocalNode(name: "s1", address: "127.0.0.1")), backend: backend, on: loop, logger: logger
     ) { aliases in
-      CheckEnvironment(eventLoopGroup: loop, nodeName: "s1", aliases: aliases, logger: logger)
+      // An embedded loop cannot open sockets, so checks get one whose time stands still: no probe ever comes due.
+      CheckEnvironment(eventLoopGroup: EmbeddedEventLoop(), nodeName: "s1", aliases: aliases, logger: logger)
     }
     gate = Gate(
       api: API(
