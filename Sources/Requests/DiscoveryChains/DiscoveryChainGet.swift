@@ -31,9 +31,11 @@ public struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
   }
 
   public func evaluate(_ state: StateSnapshot) -> QueryResult<Result<CompiledDiscoveryChain, ServerError>> {
+    // Server names end in the trust domain, which a new datacenter learns with its first roots.
+    let roots = ConnectCARoots().evaluate(state)
     let compiler = DiscoveryChainCompiler(
       datacenter: evaluateIn.isEmpty ? datacenter : evaluateIn,
-      trustDomain: ConnectCARoots().evaluate(state).value.trustDomain, overrides: overrides)
+      trustDomain: roots.value.trustDomain, overrides: overrides)
     let source = WatchedEntries(state)
     let addresses = state.virtualAddresses(of: service)
     let compiled: Result<CompiledDiscoveryChain, ServerError>
@@ -47,7 +49,9 @@ public struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
     } catch {
       compiled = .failure(.invalid(error.description))
     }
-    return QueryResult(index: state.configEntryIndex, value: compiled, watch: source.points + addresses.watch)
+    return QueryResult(
+      index: max(state.configEntryIndex, roots.index), value: compiled,
+      watch: source.points + addresses.watch + roots.watch)
   }
 
   public func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
