@@ -66,8 +66,8 @@ extension RuntimeConfiguration {
       ),
       ("UIConfig.MetricsProxy.PathAllowlist", Self.shown(ui.metricsProxy.pathAllowlist)),
       ("Services", .array(services.map { .string($0.id) })), ("Checks", .array(checks.map { .string($0.id) })),
-      ("Watches", .array(watches.map { .object($0.members) })),
-      ("ConfigEntryBootstrap", .array(configEntriesToBootstrap.map { .object($0.members) })),
+      ("Watches", .array(watches.map { Self.redacted(.object($0.members)) })),
+      ("ConfigEntryBootstrap", .array(configEntriesToBootstrap.map { Self.redacted(.object($0.members)) })),
     ]
   }
 
@@ -97,7 +97,8 @@ extension RuntimeConfiguration {
       (
         "DNSServiceTTL", .object(DynamicObject(dns.serviceTTL.map { ($0.key, .string($0.value.description)) }))
       ),
-      ("RetryJoinLAN", Self.shown(join.lan)), ("RetryJoinWAN", Self.shown(join.wan)), ("Segments", []),
+      ("RetryJoinLAN", Self.redacted(join: join.lan)), ("RetryJoinWAN", Self.redacted(join: join.wan)),
+      ("Segments", []),
     ]
   }
 
@@ -112,10 +113,7 @@ extension RuntimeConfiguration {
       ("ACLResolverSettings.Datacenter", .string(datacenter)),
       ("ACLResolverSettings.NodeName", .string(nodeName)), ("ACLResolverSettings.EnterpriseMeta", [:]),
       ("ACLTokens.DataDir", .string(dataDirectory)), ("ACLTokens.EnterpriseConfig", [:]),
-      (
-        "ConnectCAConfig",
-        .object(DynamicObject(connect.caConfig.members.map { ($0.key, Self.hidden($0.key, $0.value)) }))
-      ),
+      ("ConnectCAConfig", Self.redacted(.object(connect.caConfig.members))),
       ("DefaultIntentionPolicy", ""), ("TLS.AutoTLS", .bool(autoEncrypt.tls || autoConfig.enabled)),
       ("TLS.Domain", .string(dns.domain)), ("TLS.NodeName", .string(nodeName)), ("TLS.ServerMode", .bool(isServer)),
       ("TLS.ServerName", .string(tls.serverName)),
@@ -142,9 +140,30 @@ extension RuntimeConfiguration {
     ]
   }
 
-  /// Hides keys and tokens in the CA provider's configuration.
-  private static func hidden(_ key: String, _ value: Dynamic) -> Dynamic {
-    ["PrivateKey", "Token", "AuthMethod"].contains(key) ? "hidden" : value
+  /// Hides the secrets in a value whose members the table of options does not know.
+  private static func redacted(_ value: Dynamic) -> Dynamic {
+    switch value {
+    case .array(let elements): .array(elements.map(redacted))
+    case .object(let members): .object(DynamicObject(members.map { ($0, isSecret($0) ? "hidden" : redacted($1)) }))
+    default: value
+    }
+  }
+
+  /// Addresses of cloud auto-join carry credentials, as in `provider=aws secret_access_key=…`.
+  private static func redacted(join addresses: [String]) -> Dynamic {
+    shown(
+      addresses.map { address in
+        address.split(separator: " ").map { word in
+          let name = String(word.prefix { $0 != "=" })
+          return word.contains("=") && isSecret(name) ? "\(name)=hidden" : String(word)
+        }.joined(separator: " ")
+      })
+  }
+
+  private static func isSecret(_ name: String) -> Bool {
+    let name = name.lowercased().filter { $0 != "_" }
+    let endings = ["token", "privatekey", "apikey", "password", "authmethod", "header", "headers"]
+    return name.contains("secret") || endings.contains { name.hasSuffix($0) }
   }
 
   private static func shown(_ interface: TLS.Interface) -> Members {
