@@ -1,4 +1,4 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 // One target per room; dependencies point downwards only. See docs/architecture.md.
@@ -50,11 +50,21 @@ let package = Package(
   products: [
     .executable(name: "proconsul", targets: ["proconsul"]),
     .library(name: "ConsulClient", targets: ["ConsulClient"]),
+    .library(name: "ConsulLifecycle", targets: ["ConsulLifecycle"]),
+    .library(name: "ConsulConfiguration", targets: ["ConsulConfiguration"]),
+    .library(name: "ConsulGRPC", targets: ["ConsulGRPC"]),
+  ],
+  traits: [
+    .default(enabledTraits: ["TLS"]),
+    .trait(name: "TLS", description: "HTTPS to the agent, and mutual TLS in the mesh. Compiles BoringSSL."),
+    .trait(name: "GRPC", description: "The name resolver for grpc-swift-2."),
   ],
   dependencies: [
     .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
+    .package(url: "https://github.com/apple/swift-async-algorithms", from: "1.1.4"),
     .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
     .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+    .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
     .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
@@ -62,6 +72,8 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
     .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+    .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
+    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
@@ -86,8 +98,8 @@ let package = Package(
     room(
       "Wire",
       ["Model", crypto, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")] + nio("NIOCore")),
-    room("Consensus", [logging]),
-    room("Gossip", ["Model", "Descriptors", logging, crypto] + nio("NIOCore", "NIOPosix")),
+    room("Consensus", ["Telemetry", logging]),
+    room("Gossip", ["Model", "Descriptors", "Telemetry", logging, crypto] + nio("NIOCore", "NIOPosix")),
     room("Mesh", ["Model"]),
     room("State", ["Model", "Mesh"]),
     room("AccessControl", ["Model", "HCL"]),
@@ -101,6 +113,7 @@ let package = Package(
     room(
       "GRPC",
       [
+        "Telemetry",
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "NIOHPACK", package: "swift-nio-http2"),
       ] + nio("NIOCore")),
@@ -114,8 +127,8 @@ let package = Package(
     room(
       "Proxy",
       [
-        "Model", "Mesh", "ProxyConfiguration", "Authentication", "TransportSecurity", "Descriptors", logging, crypto,
-        ssl,
+        "Model", "Mesh", "ProxyConfiguration", "Authentication", "TransportSecurity", "Descriptors", "Telemetry",
+        logging, crypto, ssl,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "NIOHPACK", package: "swift-nio-http2"),
       ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
@@ -138,7 +151,7 @@ let package = Package(
       "RPC",
       [
         "Model", "Wire", "State", "Consensus", "AccessControl", "TransportSecurity", "Descriptors", "Certificates",
-        "GRPC", "Requests", "Server", logging, ssl, .product(name: "NIOHPACK", package: "swift-nio-http2"),
+        "GRPC", "Requests", "Server", "Telemetry", logging, ssl, .product(name: "NIOHPACK", package: "swift-nio-http2"),
       ] + nio("NIOCore", "NIOPosix", "NIOTLS", "NIOConcurrencyHelpers")),
     room(
       "Checks",
@@ -151,7 +164,8 @@ let package = Package(
         .product(name: "NIOHTTPCompression", package: "swift-nio-extras"),
       ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
     room(
-      "LocalAgent", ["Model", "Wire", "State", "Requests", "Checks", "AccessControl", logging, crypto] + nio("NIOCore")),
+      "LocalAgent",
+      ["Model", "Wire", "State", "Requests", "Checks", "AccessControl", "Telemetry", logging, crypto] + nio("NIOCore")),
     room(
       "HTTPEngine",
       ["Descriptors", ssl, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")]
@@ -165,10 +179,30 @@ let package = Package(
     .target(name: "WebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
     room(
       "DNSServer",
-      ["Model", "State", "Wire", "Requests", "AccessControl", "Descriptors", logging] + nio("NIOCore", "NIOPosix")),
+      ["Model", "State", "Wire", "Requests", "AccessControl", "Descriptors", "Telemetry", logging]
+        + nio("NIOCore", "NIOPosix")),
     room(
       "ConsulClient",
-      ["Model", "TransportSecurity", httpClient, ssl] + nio("NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS")),
+      [
+        "Model", .target(name: "TransportSecurity", condition: .when(traits: ["TLS"])),
+        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
+      ] + nio("NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS")),
+    room(
+      "ConsulLifecycle",
+      ["ConsulClient", "Model", logging, .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]),
+    room(
+      "ConsulConfiguration",
+      [
+        "ConsulClient", "Model", .product(name: "Configuration", package: "swift-configuration"),
+        .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
+      ]),
+    room(
+      "ConsulGRPC",
+      [
+        "ConsulClient", .product(name: "GRPCCore", package: "grpc-swift-2", condition: .when(traits: ["GRPC"])),
+        .product(
+          name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport", condition: .when(traits: ["GRPC"])),
+      ]),
     room(
       "Agent",
       [
@@ -188,7 +222,7 @@ let package = Package(
       "CommandLineInterface",
       [
         "Model", "Mesh", "HCL", "Wire", "AccessControl", "Authentication", "AgentConfiguration", "Agent",
-        "Certificates", "ConsulClient", "Proxy", "ProxyConfiguration", "Telemetry", logging, crypto,
+        "Certificates", "ConsulClient", "Proxy", "ProxyConfiguration", "Requests", "Telemetry", logging, crypto,
         .product(name: "Subprocess", package: "swift-subprocess"),
         .product(name: "SystemPackage", package: "swift-system"),
       ]),
@@ -280,7 +314,8 @@ let package = Package(
       ["Model", "State", "Requests", "Server", "RPC", "LocalAgent", "Checks", "AccessControl", "HTTPEngine"]
         + nio("NIOCore", "NIOEmbedded", "NIOPosix")),
     tests("DNSServer", ["Model", "Wire", "Requests", "Server"]),
-    tests("ConsulClient", ["Model", "Certificates", ssl] + nio("NIOCore", "NIOPosix", "NIOHTTP1")),
+    tests(
+      "ConsulClient", ["ConsulConfiguration", "Model", "Certificates", ssl] + nio("NIOCore", "NIOPosix", "NIOHTTP1")),
     tests(
       "Agent",
       [

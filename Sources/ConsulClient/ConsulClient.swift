@@ -1,7 +1,8 @@
 // ConsulClient: the HTTP API of an agent as Swift calls, for programs and for the commands of this binary.
 //
 // It owns connections to an agent (`Connection`), the API calls (`Endpoints`), and client-side recipes built from them
-// (`Recipes`: locks, semaphores, watches). It knows nothing of an agent's internals, only the JSON fields of records.
+// (`Recipes`: locks, semaphores, watches; `Following`: sequences, balancing, mesh TLS). It knows nothing of an agent's internals,
+// only the JSON fields of records.
 //
 //     Watch, Lock ─ Endpoints (kv, session, catalog …) ─ ConsulClient.perform ─ Transport ─ network
 
@@ -30,7 +31,7 @@ public final class ConsulClient: Sendable {
     self.transport = transport
   }
 
-  /// Closes idle connections. The client cannot be used afterwards.
+  /// Closes all connections. The client cannot be used afterwards.
   public func shutdown() async {
     await transport.shutdown()
   }
@@ -95,6 +96,7 @@ public final class ConsulClient: Sendable {
       method: request.method,
       origin: "\(address.isSecure ? "https" : "http")://\(address.authority)",
       path: prefix + PercentEncoding.path(request.path) + (text.isEmpty ? "" : "?" + text),
-      headers: headers, body: request.body, timeout: request.timeout)
+      headers: headers, body: request.body, timeout: request.timeout,
+      isBlocking: query.contains { $0.name == "index" || $0.name == "hash" })
   }
 }

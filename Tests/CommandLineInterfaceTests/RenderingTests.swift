@@ -139,7 +139,7 @@ struct RenderingTests {
         "_node_maintenance":{"Node":"s1","Notes":"upgrade"}}
         """#.utf8))
     #expect(
-      MaintCommand.report(json.object ?? DynamicObject()) == """
+      MaintCommand.report(try .init(from: json, DecodingContext(.api))) == """
         Node:
           Name:   s1
           Reason: upgrade
@@ -149,7 +149,7 @@ struct RenderingTests {
           Reason: fix
 
         """)
-    #expect(MaintCommand.report(DynamicObject()) == "")
+    #expect(MaintCommand.report([:]) == "")
   }
 
   @Test(

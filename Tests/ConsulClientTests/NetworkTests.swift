@@ -33,6 +33,37 @@ struct NetworkTests {
     try await server.stop()
   }
 
+  @Test("Blocking queries hold up no other request, and end by cancellation or timeout")
+  func waiting() async throws {
+    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.5.1", port: 8500))
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "127.117.5.1:8500")))
+    var never = APIRequest("GET", "/never")
+    never.add("index", "1")
+    let watches = (1...50).map { _ in Task { [never] in try await client.send(never) } }
+    let burst = (1...500).map { number in Task { try await client.perform(APIRequest("PUT", "/\(number)")).text } }
+    for (number, task) in zip(1..., burst) { #expect(try await task.value.hasPrefix("PUT /\(number) ")) }
+    for watch in watches {
+      watch.cancel()
+      await #expect(throws: CancellationError.self) { try await watch.value }
+    }
+    never.timeout = .milliseconds(10)
+    let late = await #expect(throws: ClientError.self) { try await client.send(never) }
+    #expect(late?.description.hasSuffix("timed out") == true)
+    try await server.stop()
+  }
+
+  @Test("A body that breaks off is an error, and the next request gets a new connection")
+  func cutShort() async throws {
+    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.6.1", port: 8500))
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "127.117.6.1:8500")))
+    await #expect(throws: ClientError.self) { try await client.send(APIRequest("GET", "/cut")) }
+    #expect(try await client.send(APIRequest("PUT", "/")).status == 200)
+    var forged = APIRequest("GET", "/")
+    forged.token = "a\r\nX-Other: b"
+    await #expect(throws: ClientError.self) { try await client.send(forged) }
+    try await server.stop()
+  }
+
   @Test("A Unix domain socket is a valid address")
   func unixSocket() async throws {
     let path = "/tmp/consul-client-\(getpid()).sock"
@@ -119,6 +150,7 @@ private final class EchoHandler: ChannelInboundHandler {
       line += " authorization=\(header("Authorization"))"
       bodySize = 0
     case .body(let part): bodySize += part.readableBytes
+    case .end where line.contains("/never"): break
     case .end:
       var text = ByteBuffer(string: "\(line) body=\(bodySize)")
       if line.contains("/v1/snapshot ") { text.writeRepeatingByte(0, count: Self.archiveSize) }
@@ -126,6 +158,10 @@ private final class EchoHandler: ChannelInboundHandler {
       head.headers.add(name: "Content-Length", value: String(text.readableBytes))
       head.headers.add(name: "X-Consul-Index", value: "42")
       context.write(wrapOutboundOut(.head(head)), promise: nil)
+      if line.contains("/cut") {
+        context.flush()
+        return context.close(promise: nil)
+      }
       context.write(wrapOutboundOut(.body(.byteBuffer(text))), promise: nil)
       context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }

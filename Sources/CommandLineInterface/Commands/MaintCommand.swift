@@ -40,7 +40,7 @@ enum MaintCommand {
     guard changes || id.isEmpty else { throw CommandFailure("Service requires either -enable or -disable") }
     let agent = try invocation.client().agent
     guard changes else {
-      let checks = try await explaining("Error getting checks") { try await agent.checks() }
+      let checks = try await explaining("Error getting checks") { try await agent.healthChecks() }
       let report = report(checks)
       if !report.isEmpty { invocation.console.out(report) }
       return 0
@@ -56,15 +56,14 @@ enum MaintCommand {
   }
 
   /// The maintenance checks of an agent: the node's first, then those of services by their ids.
-  static func report(_ checks: DynamicObject) -> String {
-    func text(_ check: Dynamic, _ member: String) -> String { check[member]?.string ?? "" }
+  static func report(_ checks: [String: HealthCheck]) -> String {
     var blocks: [String] = []
     for (id, check) in checks.sorted(by: { $0.key < $1.key }) {
       if id == "_node_maintenance" {
-        blocks.append(Lines.block(["Node:", "  Name:   \(text(check, "Node"))", "  Reason: \(text(check, "Notes"))"]))
+        blocks.append(Lines.block(["Node:", "  Name:   \(check.node)", "  Reason: \(check.notes)"]))
       } else if id.hasPrefix("_service_maintenance:") {
         blocks.append(
-          Lines.block(["Service:", "  ID:     \(text(check, "ServiceID"))", "  Reason: \(text(check, "Notes"))"]))
+          Lines.block(["Service:", "  ID:     \(check.serviceID)", "  Reason: \(check.notes)"]))
       }
     }
     return blocks.joined(separator: "\n")

@@ -143,6 +143,11 @@ public struct QueryMetadata: Sendable, Equatable {
 public struct Answer<Value: Sendable>: Sendable {
   public var value: Value
   public var metadata: QueryMetadata
+
+  /// Another value with the same metadata, so that a watch reports only the changes that matter.
+  public func map<Other>(_ transform: (Value) throws -> Other) rethrows -> Answer<Other> {
+    Answer<Other>(value: try transform(value), metadata: metadata)
+  }
 }
 
 extension Duration {

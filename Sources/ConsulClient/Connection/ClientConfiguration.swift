@@ -80,7 +80,7 @@ extension ClientConfiguration {
     partition = value("CONSUL_PARTITION")
   }
 
-  private static func boolean(_ text: String) -> Bool? {
+  static func boolean(_ text: String) -> Bool? {
     switch text {
     case "1", "t", "T", "TRUE", "true", "True": true
     case "0", "f", "F", "FALSE", "false", "False": false

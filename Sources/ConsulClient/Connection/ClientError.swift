@@ -26,6 +26,14 @@ public enum ClientError: Error, Equatable, CustomStringConvertible {
     }
   }
 
+  /// Whether the same request may succeed later: there was no response, a server error, or overload.
+  public var isTemporary: Bool {
+    switch self {
+    case .noResponse, .unexpectedStatus(429, _): true
+    default: isServerError
+    }
+  }
+
   /// Whether the agent returned a server error (5xx), which may be temporary.
   public var isServerError: Bool {
     if case .unexpectedStatus(let code, _) = self { return (500..<600).contains(code) }

@@ -1,92 +1,84 @@
-import Basics
-import Glibc
-import NIOCore
-import NIOPosix
-import NIOSSL
-import NIOTLS
-import Synchronization
-import TransportSecurity
+#if TLS
+  import Basics
+  import Glibc
+  import NIOCore
+  import NIOPosix
+  import NIOSSL
+  import NIOTLS
+  import Synchronization
+  import TransportSecurity
 
-/// The agent's certificate is not trusted or names another host.
-struct CertificateRefused: Error {
-  let reason: String
-}
-
-/// Verifies the names in the agent's certificate.
-///
-/// The TLS library would accept a certificate for the peer's address when a name is expected, and would not report the names in
-/// a rejected certificate.
-struct ServerNameCheck: Sendable {
-  /// A DNS name or an IP address.
-  let expected: String
-
-  /// Checks the certificate after the handshake, and closes the connection if it names another host.
-  func check(_ channel: any Channel) -> EventLoopFuture<Void> {
-    channel.eventLoop.flatSubmit {
-      do {
-        let tls = try channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self)
-        guard let certificate = tls.peerCertificate else { throw CertificateRefused(reason: "tls: no certificate") }
-        let failure = HandshakeFailure(expected: expected, now: time(nil))
-        if let reason = failure.refusal(certificate) { throw CertificateRefused(reason: reason) }
-        return channel.eventLoop.makeSucceededVoidFuture()
-      } catch {
-        channel.close(promise: nil)
-        return channel.eventLoop.makeFailedFuture(error)
-      }
-    }
+  /// The agent's certificate is not trusted or names another host.
+  struct CertificateRefused: Error {
+    let reason: String
   }
 
-  /// Determines what is wrong with a rejected server certificate, over a new connection. Sends no request.
+  /// Verifies the names in the agent's certificate.
   ///
-  /// - Returns: Nil if unknown, or if only the CA is not trusted.
-  func reason(at host: String, port: Int) async -> String? {
-    var configuration = TLSConfiguration.makeClientConfiguration()
-    configuration.certificateVerification = .none
-    configuration.trustRoots = .certificates([])
-    let name = IPAddress(expected) == nil ? expected : nil
-    guard let context = try? NIOSSLContext(configuration: configuration) else { return nil }
-    let look = CapturedCertificate()
-    let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(3))
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
-          try channel.pipeline.syncOperations.addHandlers([tls, CertificateCapture(tls, look)])
-          channel.eventLoop.scheduleTask(in: .seconds(5)) { channel.close(promise: nil) }
-        }
+  /// The TLS library would accept a certificate for the peer's address when a name is expected, and would not report the names in
+  /// a rejected certificate.
+  struct ServerNameCheck: Sendable {
+    /// A DNS name or an IP address.
+    let expected: String
+
+    func check(_ certificate: NIOSSLCertificate) throws {
+      if let reason = HandshakeFailure(expected: expected, now: time(nil)).refusal(certificate) {
+        throw CertificateRefused(reason: reason)
       }
-    guard let channel = try? await bootstrap.connect(host: host, port: port).get() else { return nil }
-    try? await channel.closeFuture.get()
-    return look.certificate.withLock { $0 }.flatMap {
-      HandshakeFailure(expected: expected, now: time(nil)).refusal($0)
+    }
+
+    /// Determines what is wrong with a rejected server certificate, over a new connection. Sends no request.
+    ///
+    /// - Returns: Nil if unknown, or if only the CA is not trusted.
+    func reason(at host: String, port: Int) async -> String? {
+      var configuration = TLSConfiguration.makeClientConfiguration()
+      configuration.certificateVerification = .none
+      configuration.trustRoots = .certificates([])
+      let name = IPAddress(expected) == nil ? expected : nil
+      guard let context = try? NIOSSLContext(configuration: configuration) else { return nil }
+      let look = CapturedCertificate()
+      let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(3))
+        .channelInitializer { channel in
+          channel.eventLoop.makeCompletedFuture {
+            let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
+            try channel.pipeline.syncOperations.addHandlers([tls, CertificateCapture(tls, look)])
+            channel.eventLoop.scheduleTask(in: .seconds(5)) { channel.close(promise: nil) }
+          }
+        }
+      guard let channel = try? await bootstrap.connect(host: host, port: port).get() else { return nil }
+      try? await channel.closeFuture.get()
+      return look.certificate.withLock { $0 }.flatMap {
+        HandshakeFailure(expected: expected, now: time(nil)).refusal($0)
+      }
     }
   }
-}
 
-/// The server certificate seen in a handshake.
-private final class CapturedCertificate: Sendable {
-  let certificate = Mutex<NIOSSLCertificate?>(nil)
-}
-
-/// Captures the server's certificate, even if the handshake fails, and closes the connection.
-private final class CertificateCapture: ChannelInboundHandler {
-  typealias InboundIn = ByteBuffer
-
-  private let tls: NIOSSLClientHandler
-  private let look: CapturedCertificate
-
-  init(_ tls: NIOSSLClientHandler, _ look: CapturedCertificate) {
-    self.tls = tls
-    self.look = look
+  /// The server certificate seen in a handshake.
+  private final class CapturedCertificate: Sendable {
+    let certificate = Mutex<NIOSSLCertificate?>(nil)
   }
 
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    if case .handshakeCompleted? = event as? TLSUserEvent { take(context) }
-  }
+  /// Captures the server's certificate, even if the handshake fails, and closes the connection.
+  private final class CertificateCapture: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { take(context) }
+    private let tls: NIOSSLClientHandler
+    private let look: CapturedCertificate
 
-  private func take(_ context: ChannelHandlerContext) {
-    if let certificate = tls.peerCertificate { look.certificate.withLock { $0 = certificate } }
-    context.close(promise: nil)
+    init(_ tls: NIOSSLClientHandler, _ look: CapturedCertificate) {
+      self.tls = tls
+      self.look = look
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+      if case .handshakeCompleted? = event as? TLSUserEvent { take(context) }
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { take(context) }
+
+    private func take(_ context: ChannelHandlerContext) {
+      if let certificate = tls.peerCertificate { look.certificate.withLock { $0 = certificate } }
+      context.close(promise: nil)
+    }
   }
-}
+#endif

@@ -8,6 +8,8 @@ struct WireRequest: Sendable {
   var headers: [(name: String, value: String)]
   var body: [UInt8]?
   var timeout: Duration?
+  /// Whether it waits for a change.
+  var isBlocking = false
 
   var url: String { origin + path }
 }

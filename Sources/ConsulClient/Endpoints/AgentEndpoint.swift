@@ -78,6 +78,7 @@ public struct AgentEndpoint: Sendable {
   }
 
   /// The agent's checks by id, as JSON objects.
+  @available(*, deprecated, message: "use healthChecks(), which returns records")
   public func checks() async throws -> DynamicObject {
     try await client.perform(APIRequest("GET", "/v1/agent/checks")).members()
   }

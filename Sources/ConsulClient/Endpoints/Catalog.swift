@@ -66,6 +66,55 @@ public struct Catalog: Sendable {
     }
     return Answer(value: services, metadata: response.metadata)
   }
+
+  /// The instances that are registered on a node.
+  public func instances(onNode node: String, _ options: QueryOptions = QueryOptions()) async throws -> Answer<
+    [Consul.Service]
+  > {
+    try await client.read(APIRequest("GET", "/v1/catalog/node-services/" + node, options))
+      .map { (list: Dynamic) in try list.elements("Services").map { try $0.read("Services") } }
+  }
+
+  /// Registers a node that has no agent, with a service and checks. An agent would remove what it does not know from its own node.
+  public func register(
+    _ node: Consul.Node, service: Consul.Service? = nil, checks: [Consul.HealthCheck] = [],
+    _ options: QueryOptions = QueryOptions()
+  ) async throws {
+    var members = try node.document().object ?? DynamicObject()
+    (members["NodeMeta"], members["Meta"]) = (members["Meta"], nil)
+    members["Service"] = try service?.document()
+    members["Checks"] = .array(try checks.map { try $0.document() })
+    members["Datacenter"] = .string(datacenter(options))
+    try await client.perform(APIRequest("PUT", "/v1/catalog/register", options, body: Dynamic.object(members).body))
+  }
+
+  /// Removes a node with everything on it.
+  public func deregister(node: String, _ options: QueryOptions = QueryOptions()) async throws {
+    try await deregister(["Node": node], options)
+  }
+
+  public func deregister(service id: String, onNode node: String, _ options: QueryOptions = QueryOptions()) async throws
+  {
+    try await deregister(["Node": node, "ServiceID": id], options)
+  }
+
+  public func deregister(check id: String, onNode node: String, _ options: QueryOptions = QueryOptions()) async throws {
+    try await deregister(["Node": node, "CheckID": id], options)
+  }
+
+  private func deregister(_ names: KeyValuePairs<String, String>, _ options: QueryOptions) async throws {
+    // Without an id, the whole node would go.
+    if let empty = names.first(where: \.value.isEmpty) {
+      throw ClientError.configuration("\(empty.key) must not be empty")
+    }
+    let members = DynamicObject(names.map { ($0, .string($1)) } + [("Datacenter", .string(datacenter(options)))])
+    try await client.perform(APIRequest("PUT", "/v1/catalog/deregister", options, body: Dynamic.object(members).body))
+  }
+
+  /// Writes to the catalog name it in their bodies.
+  private func datacenter(_ options: QueryOptions) -> String {
+    options.datacenter ?? client.configuration.datacenter ?? ""
+  }
 }
 
 extension ConsulClient {

@@ -32,6 +32,12 @@ public struct Events: Sendable {
     }
   }
 
+  /// The latest events that the agent has received, oldest first.
+  public func list(name: String? = nil, _ options: QueryOptions = QueryOptions()) async throws -> Answer<[Consul.Event]>
+  {
+    try await client.read(APIRequest("GET", "/v1/event/list", options, ["name": name]))
+  }
+
   /// - Returns: the event's id.
   public func fire(
     _ name: String, payload: [UInt8] = [], target: Target = Target(), _ options: QueryOptions = QueryOptions()

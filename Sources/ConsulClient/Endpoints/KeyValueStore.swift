@@ -23,6 +23,11 @@ public struct KVPair: Sendable, Equatable {
     lockIndex = 0
   }
 
+  public init(key: String, text: String) { self.init(key: key, value: Array(text.utf8)) }
+
+  /// The value as UTF-8.
+  public var text: String { String(decoding: value, as: UTF8.self) }
+
   init(_ json: Dynamic) throws(ClientError) {
     // JSON cannot represent a key that is not UTF-8, so its bytes are in an extra field.
     let bytes = try json.bytes(KVEntry.keyBytesMember)

@@ -13,6 +13,27 @@ public struct MeshEndpoint: Sendable {
     try await client.perform(APIRequest("PUT", "/v1/connect/ca/configuration", body: configuration.body))
   }
 
+  /// The root certificates, from the agent's cache.
+  public func roots(_ options: QueryOptions = QueryOptions()) async throws -> Answer<Consul.Roots> {
+    try await client.read(APIRequest("GET", "/v1/agent/connect/ca/roots", options))
+  }
+
+  /// The certificate of a service with its key. The agent renews it in time.
+  public func leaf(for service: String, _ options: QueryOptions = QueryOptions()) async throws -> Answer<
+    Consul.LeafCertificate
+  > {
+    try await client.read(APIRequest("GET", "/v1/agent/connect/ca/leaf/" + service, options))
+  }
+
+  /// Whether intentions allow the holder of a SPIFFE ID to connect to a service.
+  public func authorize(_ identity: String, toCall service: String) async throws -> (isAllowed: Bool, reason: String) {
+    let body: Dynamic = ["Target": .string(service), "ClientCertURI": .string(identity)]
+    var request = APIRequest("POST", "/v1/agent/connect/authorize", body: body.body)
+    request.timeout = .seconds(10)
+    let answer = try await client.perform(request).json()
+    return (try answer.flag("Authorized"), try answer.text("Reason"))
+  }
+
   /// The CA root certificates as a JSON object.
   public func authorityRoots(_ options: QueryOptions = QueryOptions()) async throws -> Dynamic {
     try await client.perform(APIRequest("GET", "/v1/connect/ca/roots", options)).json()

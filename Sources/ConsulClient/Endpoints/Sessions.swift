@@ -45,7 +45,19 @@ public struct Sessions: Sendable {
     return response.status == 200
   }
 
+  /// Nil if it does not exist.
+  public func read(_ id: String, _ options: QueryOptions = QueryOptions()) async throws -> Answer<Consul.Session?> {
+    try await client.read(APIRequest("GET", "/v1/session/info/" + id, options)).map { (found: [Session]) in found.first
+    }
+  }
+
+  /// The sessions of the datacenter.
+  public func all(_ options: QueryOptions = QueryOptions()) async throws -> Answer<[Consul.Session]> {
+    try await client.read(APIRequest("GET", "/v1/session/list", options))
+  }
+
   /// The sessions of the datacenter, as JSON objects.
+  @available(*, deprecated, message: "use all(), which returns records")
   public func list(_ options: QueryOptions = QueryOptions()) async throws -> Answer<[Dynamic]> {
     let response = try await client.perform(APIRequest("GET", "/v1/session/list", options))
     return Answer(value: try response.list(), metadata: response.metadata)

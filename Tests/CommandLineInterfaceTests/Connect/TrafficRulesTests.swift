@@ -53,8 +53,8 @@ struct TrafficRulesTests {
           "Expose": {"Checks": true, "Paths": [{"ListenerPort": 21500, "Path": "/health", "LocalPathPort": 8080}]}}}
         """#.utf8))
     var rules = TrafficRules(proxyUser: "1234", inboundPort: 0)
-    rules.follow(
-      service, checks: [["ServiceID": "web", "ExposedPort": 21501], ["ServiceID": "db", "ExposedPort": 21502]])
+    let checks: Dynamic = [["ServiceID": "web", "ExposedPort": 21501], ["ServiceID": "db", "ExposedPort": 21502]]
+    rules.follow(service, checks: try .init(from: checks, DecodingContext(.api)))
     #expect(rules.inboundPort == 21001)
     #expect(rules.outboundPort == 15002)
     #expect(rules.excludedInboundPorts == [21500, 9102, 21501])

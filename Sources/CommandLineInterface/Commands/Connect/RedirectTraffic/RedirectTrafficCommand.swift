@@ -94,7 +94,7 @@ enum RedirectTrafficCommand {
           try await client.mesh.registration(of: proxy, onNode: invocation[EnvoyCommand.nodeName])
         }
         let isLocal = invocation[EnvoyCommand.nodeName].isEmpty && found.service.proxy.value.expose.checks
-        let checks = isLocal ? try await client.agent.checks().map(\.value) : []
+        let checks = isLocal ? try await client.agent.healthChecks().map(\.value) : []
         rules.follow(found.service, checks: checks)
       }
       if invocation.values.has(inboundPort) { rules.inboundPort = invocation[inboundPort] }
@@ -128,7 +128,7 @@ extension TrafficRules {
   /// Takes the proxy's ports from its registration, and leaves alone what it makes reachable without mutual TLS.
   ///
   /// - Parameter checks: the agent's checks, some of which the proxy exposes at ports of their own.
-  mutating func follow(_ service: NodeService, checks: [Dynamic]) {
+  mutating func follow(_ service: NodeService, checks: [HealthCheck]) {
     let proxy = service.proxy.value
     let options = proxy.config.members
     inboundPort = options["bind_port"]?.int.flatMap { Int(exactly: $0) } ?? service.port
@@ -137,8 +137,8 @@ extension TrafficRules {
     for option in ["envoy_prometheus_bind_addr", "envoy_stats_bind_addr"] {
       if let place = options[option]?.string.flatMap({ HostPort($0) }) { excludedInboundPorts.append(place.port) }
     }
-    for check in checks where check["ServiceID"]?.string == proxy.destinationServiceID {
-      if let port = check["ExposedPort"]?.int, port > 0 { excludedInboundPorts.append(Int(port)) }
+    for check in checks where check.serviceID == proxy.destinationServiceID {
+      if check.exposedPort > 0 { excludedInboundPorts.append(check.exposedPort) }
     }
   }
 }

@@ -1,0 +1,124 @@
+import NIOCore
+import NIOHTTP1
+import NIOTLS
+
+/// Why there was no response, where the system has no error for it.
+enum ConnectionFailure: String, Error {
+  case closed = "EOF"
+  case timedOut = "request timed out"
+  case tooLarge = "the response is too large"
+  case shutDown = "the client is shut down"
+}
+
+/// One HTTP/1.1 connection, which carries one request at a time.
+final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
+  // Sendable: mutable state is used on the channel's event loop only.
+  typealias InboundIn = HTTPClientResponsePart
+
+  private struct Exchange {
+    let head: EventLoopPromise<HTTPResponseHead>
+    let body: BodyStream.Continuation
+    var isSent = false
+    var keepsAlive = false
+  }
+
+  /// Shorter than the idle timeouts of common load balancers.
+  private static let idleTime = TimeAmount.seconds(30)
+
+  let channel: any Channel
+  private let handshake: EventLoopPromise<Void>
+  private let becameIdle: @Sendable (AgentConnection) -> Void
+  private var exchange: Exchange?
+  private var requestCount = 0
+  /// Ends a handshake or a request that takes too long, and an idle connection.
+  private var timer: Scheduled<Void>?
+  private var failure: (any Error)?
+
+  init(_ channel: any Channel, becameIdle: @escaping @Sendable (AgentConnection) -> Void) {
+    self.channel = channel
+    self.becameIdle = becameIdle
+    handshake = channel.eventLoop.makePromise()
+  }
+
+  /// Completes with the TLS handshake.
+  var secured: EventLoopFuture<Void> { handshake.futureResult }
+
+  /// Cancelling the task, or dropping the body before its end, closes the connection.
+  ///
+  /// - Parameter timeout: until the head of the response.
+  func send(_ request: HTTPRequestHead, _ bytes: [UInt8], timeout: TimeAmount?) async throws -> (
+    HTTPResponseHead, BodyStream
+  ) {
+    let loop = channel.eventLoop
+    let (body, continuation) = BodyStream.makeStream()
+    let head = loop.makePromise(of: HTTPResponseHead.self)
+    let number = try await loop.submit { self.begin(Exchange(head: head, body: continuation), request, bytes, timeout) }
+      .get()
+    let abandon: @Sendable () -> Void = { [self] in
+      loop.execute { [self] in if requestCount == number, exchange != nil { fail(CancellationError()) } }
+    }
+    continuation.onTermination = { if case .cancelled = $0 { abandon() } }
+    return (
+      try await withTaskCancellationHandler(operation: { try await head.futureResult.get() }, onCancel: abandon), body
+    )
+  }
+
+  /// - Returns: the number of the request.
+  private func begin(_ new: Exchange, _ request: HTTPRequestHead, _ bytes: [UInt8], _ timeout: TimeAmount?) -> Int {
+    (exchange, requestCount) = (new, requestCount + 1)
+    if let failure {
+      fail(failure)
+      return requestCount
+    }
+    close(after: timeout)
+    channel.write(HTTPClientRequestPart.head(request), promise: nil)
+    if !bytes.isEmpty { channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: bytes))), promise: nil) }
+    channel.writeAndFlush(HTTPClientRequestPart.end(nil)).whenSuccess { self.exchange?.isSent = true }
+    return requestCount
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    guard let current = exchange else { return fail(ConnectionFailure.closed) }
+    switch unwrapInboundIn(data) {
+    case .head(let head):
+      close(after: nil)
+      exchange?.keepsAlive = head.isKeepAlive
+      current.head.succeed(head)
+    case .body(let bytes): current.body.yield(Array(bytes.readableBytesView))
+    case .end:
+      exchange = nil
+      if current.keepsAlive, current.isSent {
+        close(after: Self.idleTime)
+        becameIdle(self)
+      } else {
+        fail(ConnectionFailure.closed)
+      }
+      current.body.finish()
+    }
+  }
+
+  func channelActive(context: ChannelHandlerContext) { close(after: Self.idleTime) }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    if case .handshakeCompleted? = event as? TLSUserEvent { handshake.succeed() }
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(error) }
+
+  func handlerRemoved(context: ChannelHandlerContext) { fail(ConnectionFailure.closed) }
+
+  private func close(after time: TimeAmount?) {
+    timer?.cancel()
+    timer = time.map { channel.eventLoop.scheduleTask(in: $0) { self.fail(ConnectionFailure.timedOut) } }
+  }
+
+  private func fail(_ error: any Error) {
+    let (first, current) = (failure ?? error, exchange)
+    (failure, exchange) = (first, nil)
+    close(after: nil)
+    handshake.fail(first)
+    current?.head.fail(first)
+    current?.body.finish(throwing: first)
+    channel.close(promise: nil)
+  }
+}

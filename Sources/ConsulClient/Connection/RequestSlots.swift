@@ -1,0 +1,51 @@
+import NIOCore
+import Synchronization
+
+/// Limits how many requests are under way, first come, first served.
+final class RequestSlots: Sendable {
+  private struct State {
+    var free: Int
+    var waiting = CircularBuffer<AsyncStream<Slot>.Continuation>()
+  }
+
+  /// Free again when it is released.
+  final class Slot: Sendable {
+    private let owner: RequestSlots
+    /// False if it was made for a task that had given up.
+    fileprivate let isTaken = Atomic(true)
+
+    fileprivate init(_ owner: RequestSlots) { self.owner = owner }
+
+    deinit { if isTaken.load(ordering: .relaxed) { owner.passOn() } }
+  }
+
+  private let state: Mutex<State>
+
+  init(_ count: Int) { state = Mutex(State(free: count)) }
+
+  func take() async throws -> Slot {
+    let (turn, waiter) = AsyncStream.makeStream(of: Slot.self)
+    let isFree = state.withLock { state in
+      defer { if state.free > 0 { state.free -= 1 } else { state.waiting.append(waiter) } }
+      return state.free > 0
+    }
+    if isFree { return Slot(self) }
+    for await slot in turn { return slot }
+    throw CancellationError()
+  }
+
+  private func passOn() {
+    while let waiter = nextWaiter() {
+      let slot = Slot(self)
+      if case .enqueued = waiter.yield(slot) { return }
+      slot.isTaken.store(false, ordering: .relaxed)
+    }
+  }
+
+  private func nextWaiter() -> AsyncStream<Slot>.Continuation? {
+    state.withLock { state in
+      if state.waiting.isEmpty { state.free += 1 }
+      return state.waiting.popFirst()
+    }
+  }
+}
