@@ -33,6 +33,8 @@ public final class ControlPlane: Sendable {
     public var updatesPerSecond = 250.0
     /// How many proxies the datacenter has, and how many servers can serve them; nil where proxies stay wherever they are.
     public var load: (@Sendable () -> (proxies: Int, servers: Int))?
+    /// Nil admits any number of proxies.
+    public var overload: Overload?
     /// Where proxies send spans.
     public var tracing: ProxyTracing?
 
@@ -78,6 +80,10 @@ public final class ControlPlane: Sendable {
 
   public func register(in server: inout GRPCServer) {
     server.register(Self.path) { [self] request, call in
+      guard settings.overload?.admitsProxy(beside: streams.withLock({ $0.count })) ?? true else {
+        call.finish(ServerShare.exceeded)
+        return RefusedStream()
+      }
       let stream = ProxyStream(self, call, token: request.metadata.first(name: "x-consul-token") ?? "")
       streams.withLock { $0[ObjectIdentifier(stream)] = stream }
       count()
@@ -133,8 +139,8 @@ public final class ControlPlane: Sendable {
 
   private func count() {
     let (all, anonymous) = streams.withLock { ($0.count, $0.values.count { $0.access.token.isEmpty }) }
-    ControlPlaneMetrics.streams.set(Double(all))
-    ControlPlaneMetrics.unauthenticated.set(Double(anonymous))
+    ControlPlaneMetrics.streams.set(all)
+    ControlPlaneMetrics.unauthenticated.set(anonymous)
   }
 
   /// Whether a proxy that names this node, or none, is registered with the agent.
@@ -150,6 +156,10 @@ public final class ControlPlane: Sendable {
     else { return nil }
     return settings.registration(of: service.value, on: found.node.value)
   }
+}
+
+private final class RefusedStream: GRPCCallHandler {
+  func received(_ message: ByteBuffer) {}
 }
 
 /// The services that are registered with the agent.

@@ -24,6 +24,8 @@ public struct GRPCSettings: Sendable {
   public var pingIntervalMin = TimeAmount.seconds(15)
   /// Maximum bytes that a call may have buffered before it must stop sending.
   public var outboundBytesMax = 256 << 10
+  /// Where a server counts its connections and calls.
+  public var metrics = GRPCMetrics.agents
 
   public init() {}
 }

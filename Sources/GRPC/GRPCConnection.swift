@@ -76,6 +76,7 @@ public final class GRPCConnection: @unchecked Sendable {
       channel.eventLoop.makeCompletedFuture {
         let handler = GRPCClientCallHandler(call, head: begin, message, bytesMax: settings.messageBytesMax)
         try channel.pipeline.syncOperations.addHandler(handler)
+        GRPCMetrics.client.count(call: channel)
       }
     }.whenFailure { error in call.end(GRPCStatus(.unavailable, "\(error)")) }
     return call

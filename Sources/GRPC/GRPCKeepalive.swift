@@ -23,7 +23,10 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
     strikes = PingStrikes(interval: settings.pingIntervalMin, limit: Self.strikesMax)
   }
 
+  private var metrics: GRPCMetrics { isServer ? settings.metrics : .client }
+
   func handlerAdded(context: ChannelHandlerContext) {
+    metrics.connections.add(1)
     if context.channel.isActive { schedule(context, in: settings.pingInterval) }
   }
 
@@ -82,7 +85,10 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
     context.fireChannelInactive()
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
+  func handlerRemoved(context: ChannelHandlerContext) {
+    metrics.connections.add(-1)
+    timer?.cancel()
+  }
 }
 
 /// The peer accepts no more calls on this connection.

@@ -119,6 +119,7 @@ final class GRPCServerCallHandler: ChannelInboundHandler {
       let method = try server.method(path)
       if let text = headers.first(name: "grpc-timeout") { try limit(call, text) }
       let request = GRPCRequest(path: path, authority: headers.first(name: ":authority") ?? "", metadata: headers)
+      server.settings.metrics.count(call: context.channel)
       handler = method(request, call)
     } catch {
       call.finish(error)

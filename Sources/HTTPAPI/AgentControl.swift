@@ -21,6 +21,8 @@ public protocol AgentControl: Sendable {
 
   /// The health of the servers, as their leader sees it.
   func autopilotState(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<AutopilotState>
+  /// Examines this agent and, with the token, the servers of its datacenter.
+  func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis>
   /// Takes a server out of consensus, by its id or its address.
   func removePeer(_ request: RaftRemovePeerRequest, on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Hands leadership over to a server, or with "" to the one that is furthest along.

@@ -3,6 +3,7 @@ import LocalAgent
 import Logging
 import NIOPosix
 import Requests
+import Telemetry
 
 /// # HTTPAPI
 ///
@@ -35,13 +36,18 @@ public final class API: Sendable {
   let router = Router(Endpoints.all)
   /// Whether every token may do everything: lists then need no filtering.
   let isOpen: Bool
+  let audit: AuditLog?
+  /// Nil admits everything.
+  let overload: Overload?
+  let ledger: RequestLedger
 
   /// - Parameters:
   ///   - cache: shared with the agent's other front ends; nil makes one.
   ///   - leaves: the same.
   public init(
     backend: any Backend, resolver: any AuthorizerResolver, control: any AgentControl, local: LocalAgent,
-    settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil
+    settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil,
+    audit: AuditLog? = nil, overload: Overload? = nil
   ) {
     self.backend = backend
     self.cache = cache ?? AgentCache(backend: backend)
@@ -52,6 +58,9 @@ public final class API: Sendable {
     self.local = local
     replaceableSettings = Replaceable(settings)
     self.logger = logger
+    self.audit = audit
+    self.overload = overload
+    ledger = RequestLedger(resolver)
     isOpen = resolver is OpenResolver
     dryRun = (resolver as? DryRunResolver)?.ledger
   }

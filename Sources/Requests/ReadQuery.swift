@@ -14,6 +14,8 @@ public protocol ReadQuery: Sendable {
   associatedtype Response: FieldValue
   /// The RPC method, such as `KVS.Get`.
   static var method: String { get }
+  /// Where the time is recorded that such reads take, unless they block; nil where nobody wants to know.
+  static var duration: MetricSample? { get }
   /// The answer in one version of the state. Pure; runs where the request arrived.
   func evaluate(_ state: StateSnapshot) -> QueryResult<Reply>
   /// Whether everyone may ask, with a token that nobody knows, too.
@@ -58,6 +60,7 @@ public protocol ReadQuery: Sendable {
 }
 
 extension ReadQuery {
+  public static var duration: MetricSample? { nil }
   public var isOpen: Bool { false }
   public func with(_ server: ServerContext) -> Self { self }
   public func includesMetadata(_ reply: Reply) -> Bool { true }

@@ -2,16 +2,34 @@ import Telemetry
 
 /// What requests count. Found once; counting goes straight to the counters.
 enum RequestMetrics {
-  private static let registry = MetricsRegistry.shared
+  static let catalogService = LookupCounters("catalog.service")
+  static let catalogConnect = LookupCounters("catalog.connect")
+  static let healthService = LookupCounters("health.service")
+  static let healthConnect = LookupCounters("health.connect")
 
-  static let kvs = registry.sample("kvs.apply", isHot: true)
-  static let register = registry.sample("catalog.register", isHot: true)
-  static let deregister = registry.sample("catalog.deregister")
-  static let session = registry.sample("session.apply")
-  static let sessionRenewal = registry.sample("session.renew")
-  static let transaction = registry.sample("txn.apply")
-  static let serviceQuery = LabelledCounter("catalog.service.query", label: "service")
-  static let serviceNotFound = LabelledCounter("catalog.service.not-found", label: "service")
-  static let connectQuery = LabelledCounter("catalog.connect.query", label: "service")
-  static let connectNotFound = LabelledCounter("catalog.connect.not-found", label: "service")
+  /// For the `duration` of a query or write.
+  static func duration(_ name: String, isHot: Bool = false) -> MetricSample? {
+    MetricsRegistry.shared.sample(name, isHot: isHot)
+  }
+}
+
+/// Counts lookups of instances by service.
+struct LookupCounters {
+  private let all: LabelledCounter
+  private let withTag: LabelledCounter
+  private let withTags: LabelledCounter
+  private let empty: LabelledCounter
+
+  init(_ prefix: String) {
+    func counter(_ name: String) -> LabelledCounter { LabelledCounter("\(prefix).\(name)", label: "service") }
+    (all, withTag, withTags, empty) = (
+      counter("query"), counter("query-tag"), counter("query-tags"), counter("not-found")
+    )
+  }
+
+  func count(_ service: String, tags: [String], found: Int) {
+    all.increment(service)
+    if !tags.isEmpty { (tags.count == 1 ? withTag : withTags).increment(service) }
+    if found == 0 { empty.increment(service) }
+  }
 }

@@ -29,6 +29,8 @@ public enum ServerError: Error, Equatable, CustomStringConvertible {
   case shuttingDown
   /// More requests than `limits.request_limits` allows; `elsewhere` if another server may answer.
   case rateLimited(elsewhere: Bool)
+  /// More work than the agent can do (`Overload`); nothing was carried out.
+  case overloaded(elsewhere: Bool)
   /// More requests for certificates than the authority signs.
   case signingLimit
   /// The request needs the service mesh, which is switched off.
@@ -50,6 +52,8 @@ public enum ServerError: Error, Equatable, CustomStringConvertible {
     case .invalid(let text), .rejected(let text), .storage(let text): text
     case .shuttingDown: "server is shutting down"
     case .rateLimited(true): "rate limit exceeded, try again later or against a different server"
+    // With the words on which agents of Consul try again.
+    case .overloaded(let elsewhere): "agent is overloaded: \(Self.rateLimited(elsewhere: elsewhere))"
     case .signingLimit: "Rate limit reached, try again later"
     case .meshDisabled: "Connect must be enabled in order to use this endpoint"
     case .rateLimited(false):
@@ -61,7 +65,7 @@ public enum ServerError: Error, Equatable, CustomStringConvertible {
 
 extension ServerError {
   /// Whether it says that the token may not have what was asked for, not that something went wrong.
-  var isRefusal: Bool {
+  public var isRefusal: Bool {
     switch self {
     case .permissionDenied, .denied, .tokenNotFound, .notBootstrapped: true
     default: false

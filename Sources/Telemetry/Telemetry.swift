@@ -1,5 +1,5 @@
 /// # Telemetry
 ///
-/// Logs and metrics of the process: log records and their sinks (`Logs/`), metric aggregation (`Metrics/`) and export
-/// (`Export/`). It owns formats and outputs and knows nothing of the other rooms, which use it through swift-log,
-/// swift-metrics, or the counters of `MetricsRegistry.shared` where nanoseconds matter.
+/// What a process reports about itself: log records and their sinks (`Logs/`), metrics (`Metrics/`) and their export (`Export/`),
+/// spans (`Tracing/`) and the audit log (`Audit/`). It owns formats and outputs and knows nothing of the other rooms, which use
+/// it through swift-log, swift-metrics, or the counters of `MetricsRegistry.shared` where nanoseconds matter.

@@ -128,10 +128,10 @@ import Testing
   }
 
   @Test func unsupportedOptionsLogAWarning() throws {
-    let loaded = try load("audit { enabled = true } tracing { service_name = \"z\" }")
+    let loaded = try load("audit { enabled = true } telemetry { circonus_api_app = \"z\" }")
     #expect(
       loaded.configuration.inertWarnings == [
-        "The 'tracing.service_name' option has no effect: only proxies send spans."
+        "The 'telemetry.circonus_api_app' option has no effect: Circonus is not supported."
       ])
     #expect(try load("", development: true).configuration.inertWarnings.isEmpty)
     #expect(try load("ports { grpc = -1 } disable_update_check = true").configuration.inertWarnings.isEmpty)

@@ -48,6 +48,12 @@ import Testing
     (
       "/v1/operator/autopilot/state", #"{"Healthy":true,"Leader":§,"Voters":[§],"Servers":{§:{"Name":§,"Meta":{§:§}}}}"#
     ),
+    ("/v1/operator/diagnose", #"{"Status":"warning","Findings":[{"Check":§,"Finding":§,"Remedy":§}]}"#),
+    ("/v1/agent/requests", #"{"Clients":[{"Address":§,"Route":§}],"Slow":[{"Path":§}]}"#),
+    (
+      "/v1/internal/ui/nodes",
+      #"[{"Node":"n","Services":[{"ID":§}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]}]"#
+    ),
     ("/v1/operator/keyring", #"[{"Datacenter":§,"Keys":{§:1},"PrimaryKeys":{§:1},"NumNodes":1}]"#),
     (
       "/v1/agent/connect/proxies",
@@ -62,7 +68,7 @@ import Testing
     "info", "maint", "config list -kind=service-defaults", "intention list", "intention match db", "intention get a b",
     "acl policy list", "acl role list", "acl token list", "acl auth-method list", "acl binding-rule list",
     "acl templated-policy list", "operator raft list-peers", "operator autopilot state", "keyring -list",
-    "connect proxies",
+    "connect proxies", "operator diagnose", "operator requests", "catalog doctor",
   ])
   func `A list shows names and nothing else`(_ command: String) async throws {
     let server = try AnsweringServer("127.118.4.1") { path in

@@ -328,6 +328,8 @@ import Testing
     "POST /v1/operator/keyring": [Case(body: #"{"Key":"a"}"#, needs: [.keyringWrite])],
     "PUT /v1/operator/keyring": [Case(body: #"{"Key":"a"}"#, needs: [.keyringWrite])],
     "DELETE /v1/operator/keyring": [Case(body: #"{"Key":"a"}"#, needs: [.keyringWrite])],
+    "GET /v1/operator/diagnose": [Case(needs: [.operatorRead])],
+    "GET /v1/agent/requests": [Case(needs: [.agentRead("s1")])],
     "GET /v1/operator/usage": [Case(needs: [.operatorRead])],
     "PUT /v1/acl/bootstrap": open,
     "GET /v1/acl/replication": open,

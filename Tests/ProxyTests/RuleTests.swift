@@ -1,6 +1,7 @@
 import Basics
 import Model
 import ProxyConfiguration
+import Telemetry
 import Testing
 
 @testable import Proxy

@@ -102,10 +102,10 @@ final class GossipPools: Sendable {
   private func open(
     _ options: GossipPool.Options, _ pool: MemberTable.Pool, _ group: any EventLoopGroup
   ) async throws(AgentError) -> GossipPool {
-    let metrics = MemberMetrics(network: pool == .lan ? "lan" : "wan")
+    var options = options
+    options.network = pool == .lan ? "lan" : "wan"
     do throws(GossipError) {
       return try await GossipPool.start(options, group: group, logger: logger) { [members, events, shutDown] event in
-        metrics.count(event)
         Self.take(event, of: pool, members, events, nameLost: shutDown)
       }
     } catch {

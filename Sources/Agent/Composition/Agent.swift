@@ -56,7 +56,11 @@ public final class Agent: Sendable {
   let state: Mutex<State>
   let nodeID: String
   let logger: Logger
-  let group: MultiThreadedEventLoopGroup
+  let loops: EventLoops
+  var group: MultiThreadedEventLoopGroup { loops.clients }
+  /// Nil if switched off.
+  let overload: Overload?
+  private let audit: AuditLog?
   let cluster: ClusterConnections
   let server: ServerNode?
   let backend: any Backend
@@ -109,7 +113,10 @@ public final class Agent: Sendable {
     nodeID = try NodeIdentity.load(
       configured: configuration.nodeID, dataDirectory: dataDirectory, usesHost: !configuration.disableHostNodeID)
     keyrings = try KeyringStore(configuration, dataDirectory: dataDirectory)
-    group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
+    audit = try LogSetup.audit(configuration.audit)
+    overload = .make(configuration.limits.overload)
+    loops = EventLoops(isServer: configuration.isServer)
+    let group = loops.clients
     let loop = group.next()
     members = MemberTable(datacenter: configuration.datacenter)
     let usesTLS = security.usesTLSForRPC
@@ -121,7 +128,8 @@ public final class Agent: Sendable {
     self.credentials = credentials
     cluster = try ClusterConnections(
       configuration, nodeID: nodeID, members: members, security: security, dataDirectory: dataDirectory,
-      keyrings: keyrings, automatic: automatic, credentials: credentials, group: group)
+      keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit, loops: loops
+    )
     server = cluster.backend.server
     backend = cluster.backend
     cache = AgentCache(backend: backend, views: cluster.views)
@@ -159,7 +167,7 @@ public final class Agent: Sendable {
     let configuration = configuration
     try await load(configuration)
     try await cluster.start()
-    try await pools.start(on: group)
+    try await pools.start(on: loops.cluster)
     cluster.backend.gossip.set(pools)
     cluster.form(configuration, on: group.next())
     cluster.balance(on: group.next())
@@ -169,7 +177,8 @@ public final class Agent: Sendable {
     let resolver = requestAuthorizer(configuration)
     let api = API(
       backend: backend, resolver: resolver, control: self, local: local,
-      settings: httpSettings(configuration), logger: LogOutput.logger("agent.http"), cache: cache, leaves: leaves)
+      settings: httpSettings(configuration), logger: LogOutput.logger("agent.http"), cache: cache, leaves: leaves,
+      audit: audit, overload: overload)
     let http = HTTPServer(api: api, group: group)
     for port in configuration.portsWithoutCertificate(security) {
       logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])
@@ -238,11 +247,12 @@ public final class Agent: Sendable {
     await cluster.stop()
     let local = local
     let server = server
-    await Self.offLoops {
+    await Self.offLoops { [audit] in
       local.stop()
       server?.shutdown()
+      audit?.flush()
     }
-    try? await group.shutdownGracefully()
+    await loops.shutDown()
   }
 
   /// Runs blocking work off the event loops and waits for it.

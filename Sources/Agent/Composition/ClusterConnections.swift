@@ -40,8 +40,9 @@ struct ClusterConnections: Sendable {
   init(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, security: TransportSecurity,
     dataDirectory: String?, keyrings: KeyringStore, automatic: AutoConfiguration?,
-    credentials: AgentCredentials, group: MultiThreadedEventLoopGroup
+    credentials: AgentCredentials, overload: Overload?, audit: AuditLog?, loops: EventLoops
   ) throws(AgentError) {
+    let group = loops.clients
     self.members = members
     self.automatic = automatic
     let outgoing = OutgoingSecurity(security, members: members)
@@ -53,7 +54,7 @@ struct ClusterConnections: Sendable {
     let client = RPCClient(
       group: group, settings: calls, logger: LogOutput.logger("agent.server.rpc"))
     let hold = TimeAmount.nanoseconds(configuration.performance.rpcHoldTimeout.nanoseconds)
-    guard configuration.isServer else {
+    guard let serverPort = loops.serverPort else {
       let servers = ServerList()
       backend = ClusterBackend(
         datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold)
@@ -86,12 +87,12 @@ struct ClusterConnections: Sendable {
     raft.addressOf = { [members] in members.server(id: $0)?.rpcAddress }
     raft.compatibility = CompatibilityFilter(
       members: members, folder: dataDirectory ?? "/tmp", logger: LogOutput.logger("agent.server.raft"))
-    let connections = RaftConnections(id: nodeID, address: address, group: group, settings: raft)
+    let connections = RaftConnections(id: nodeID, address: address, group: loops.cluster, settings: raft)
     let server = try ServerSetup.make(
       configuration, nodeID: nodeID, members: members, usesTLS: security.usesTLSForRPC, dataDirectory: dataDirectory,
       autoConfiguration: try AutoConfigService(
         configuration, security: security, keyrings: keyrings, members: members),
-      transport: connections, loop: group.next())
+      overload: overload, transport: connections, loop: group.next())
     backend = ClusterBackend(server, client: client, holdTimeout: hold)
     var settings = ServerListener.Settings()
     settings.handshakeTimeout = .nanoseconds(configuration.limits.rpcHandshakeTimeout.nanoseconds)
@@ -113,10 +114,14 @@ struct ClusterConnections: Sendable {
       SubscribeService(server, group: group, connections: streams).register(in: &grpc)
     }
     views = nil
+    var methods = RPCMethods.Settings()
+    methods.audit = configuration.audit.rpcEnabled ? audit : nil
+    methods.vitals = { Vitals(server, security, dataDirectory: dataDirectory ?? "", members) }
     listener = ServerListener(
       ServerProtocols(
-        methods: RPCMethods(backend, server: server), raft: connections, uncertified: uncertified, grpc: grpc),
-      group: group, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
+        methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
+        grpc: grpc),
+      group: serverPort, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
   }
 
   /// Settings for `auto_encrypt`: any agent that can reach the servers gets a certificate.

@@ -25,4 +25,24 @@ enum LogSetup {
     }
     return sinks
   }
+
+  /// Nil if there is none.
+  static func audit(_ audit: RuntimeConfiguration.Audit) throws(AgentError) -> AuditLog? {
+    guard audit.enabled else { return nil }
+    let logger = LogOutput.logger("agent.audit")
+    guard !audit.sinks.isEmpty else {
+      logger.warning("the audit log needs a sink: audit { sink \"NAME\" { path = \"FILE\" } }")
+      return nil
+    }
+    do {
+      let files = try audit.sinks.map { sink in
+        let rotation = LogRotation(
+          sizeLimit: sink.rotateBytes, ageLimit: sink.rotateDuration.nanoseconds, keptFiles: sink.rotateMaxFiles)
+        return try RotatingFile(path: sink.path, rotation: rotation, mode: sink.mode)
+      }
+      return AuditLog(files, includesValues: audit.includesValues, logger: logger)
+    } catch {
+      throw .configuration("Failed to open the audit log: \(error)")
+    }
+  }
 }

@@ -15,7 +15,8 @@ import Telemetry
 enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
-    dataDirectory: String?, autoConfiguration: AutoConfigService?, transport: any RaftTransport, loop: any EventLoop
+    dataDirectory: String?, autoConfiguration: AutoConfigService?, overload: Overload?, transport: any RaftTransport,
+    loop: any EventLoop
   ) throws(AgentError) -> ServerNode {
     let address = configuration.addresses.advertiseLAN.with(port: configuration.ports.server)
     var settings = ServerNode.Settings(
@@ -25,6 +26,7 @@ enum ServerSetup {
     if configuration.sessionTTLMin > .zero { settings.sessionTTLMinimum = configuration.sessionTTLMin }
     settings.autopilot = AutopilotConfiguration(configuration.autopilot)
     settings.requestLimits = RequestLimits(configuration.limits)
+    settings.overload = overload
     settings.coordinates.period = configuration.raft.coordinateUpdatePeriod
     settings.coordinates.batchSize = configuration.raft.coordinateUpdateBatchSize
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches

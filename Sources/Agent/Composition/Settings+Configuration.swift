@@ -108,6 +108,7 @@ extension HTTPSettings {
     usesStreaming = configuration.useStreamingBackend
     defaultQueryTime = configuration.defaultQueryTime
     maxQueryTime = configuration.maxQueryTime
+    slowThreshold = configuration.telemetry.slowRequestThreshold
     kvValueLimit = configuration.limits.kvMaxValueSize
     transactionLimit = configuration.limits.transactionMaxRequestLength
     connectionsPerClient = configuration.limits.httpMaxConnectionsPerClient

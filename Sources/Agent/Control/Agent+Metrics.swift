@@ -1,10 +1,12 @@
 import AgentConfiguration
+import Basics
 import CoreMetrics
 import DNSServer
 import HTTPAPI
 import Model
 import Requests
 import Server
+import Synchronization
 import Telemetry
 import Wire
 
@@ -19,6 +21,7 @@ extension MetricsSettings {
     hostName = telemetry.disableHostname ? nil : NodeIdentity.hostName
     allowedPrefixes = telemetry.allowedPrefixes
     blockedPrefixes = telemetry.blockedPrefixes
+    exportsOTLP = !telemetry.otlp.endpoint.isEmpty
     filterDefault = telemetry.filterDefault
     prometheusRetention = telemetry.prometheusRetention.nanoseconds / 1_000_000_000
     if telemetry.prometheusRetention > .zero { prometheusRetention = max(prometheusRetention, 1) }
@@ -52,6 +55,14 @@ extension Agent {
       let host = HostMetrics(dataDirectory: configuration.dataDirectory)
       registry.addCollector { host.collect(into: $0) }
     }
+    // A series per service suits only systems with labels.
+    if let server, telemetry.prometheusRetention > .zero || !telemetry.otlp.endpoint.isEmpty {
+      let census = Mutex(ServiceCensus())
+      registry.addCollector { registry in
+        let counts = server.isLeader ? census.withLock { $0.take(server.store.current, now: WallClock.seconds) } : [:]
+        registry.setGauges("catalog.service.count", label: "service", counts)
+      }
+    }
     driver.start()
   }
 
@@ -60,6 +71,7 @@ extension Agent {
     if let expiry = security.certificateExpiry {
       registry.gauge("agent.tls.cert.expiry").set(Double(expiry - Int(time(nil))))
     }
+    registry.gauge("leaf-certs.entries_count").set(Double(leaves.count))
     guard let server else { return }
     server.collectMetrics(into: registry)
     if server.isLeader {

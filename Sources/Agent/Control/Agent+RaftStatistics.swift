@@ -15,7 +15,7 @@ extension Agent {
     switch status.lastContact {
     case nil: contact = "never"
     case .some(.zero): contact = "0"
-    case .some(let age): contact = GoDuration(nanoseconds: age.components.attoseconds / 1_000_000_000).description
+    case .some(let age): contact = GoDuration(age).description
     }
     return [
       ("applied_index", String(status.appliedIndex)), ("commit_index", String(status.commitIndex)),

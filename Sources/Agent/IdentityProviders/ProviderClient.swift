@@ -19,7 +19,7 @@ public struct ProviderClient: ProviderTransport {
 
   public init() {}
 
-  private static func configuration(_ tls: TLSConfiguration) -> HTTPClient.Configuration {
+  static func configuration(_ tls: TLSConfiguration) -> HTTPClient.Configuration {
     var settings = HTTPClient.Configuration()
     settings.tlsConfiguration = tls
     settings.redirectConfiguration = .disallow

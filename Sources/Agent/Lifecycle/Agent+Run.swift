@@ -51,6 +51,8 @@ extension Agent {
     defer { if !configuration.pidFile.isEmpty { SmallFile.remove(configuration.pidFile) } }
     let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1)
     agent.startMetrics()
+    let exports = [agent.exportSpans(), agent.exportMetrics()]
+    defer { for export in exports { export?.cancel() } }
     do {
       try await agent.start()
     } catch {
@@ -104,7 +106,7 @@ extension Agent {
     notify("READY=1")
     guard let interval = ServiceManager.watchdogInterval else { return }
     while (try? await Task.sleep(for: interval)) != nil {
-      for loop in Array(group.makeIterator()) { try? await loop.submit {}.get() }
+      await loops.turn()
       notify("WATCHDOG=1")
     }
   }

@@ -15,6 +15,7 @@ extension Agent {
   /// - Throws: `AgentError.listen` for an address that cannot be had.
   func startProxies(_ configuration: RuntimeConfiguration, _ resolver: any AuthorizerResolver) async throws {
     var settings = ControlPlane.Settings(configuration)
+    settings.overload = overload
     if let server, configuration.performance.enableXDSLoadBalancing {
       settings.load = { [members] in
         let instances = server.store.current.usage().instancesByKind
@@ -32,7 +33,9 @@ extension Agent {
       settings, cache: cache, leaves: leaves, resolver: resolver,
       registrations: AgentRegistrations(local: local, configuration), on: group.next(),
       logger: LogOutput.logger("agent.envoy"))
-    var server = GRPCServer(settings: GRPCSettings(configuration))
+    var grpc = GRPCSettings(configuration)
+    grpc.metrics = .proxies
+    var server = GRPCServer(settings: grpc)
     plane.register(in: &server)
     let listeners = try await GRPCListeners(server, configuration, security, on: group)
     plane.start()

@@ -146,6 +146,25 @@ extension RuntimeConfiguration {
       }
     }
 
+    public struct Overload: Sendable, Equatable {
+      public var enabled: Bool
+      public var maxDelay: GoDuration
+      /// 0: by the size of the memory.
+      public var maxWatches: Int
+      public var maxProxies: Int
+
+      init(_ reader: inout SettingReader) {
+        enabled = reader.bool("limits.overload.enabled")
+        maxDelay = reader.interval("limits.overload.max_delay")
+        maxWatches = reader.int("limits.overload.max_watches")
+        maxProxies = reader.int("limits.overload.max_proxies")
+        if min(maxWatches, maxProxies) < 0 {
+          reader.problem("limits.overload: max_watches and max_proxies must not be negative")
+        }
+      }
+    }
+
+    public var overload: Overload
     public var httpMaxConnectionsPerClient: Int
     public var httpsHandshakeTimeout: GoDuration
     public var rpcHandshakeTimeout: GoDuration
@@ -164,6 +183,7 @@ extension RuntimeConfiguration {
     public var xdsUpdateMaxPerSecond: Double
 
     init(_ reader: inout SettingReader) {
+      overload = Overload(&reader)
       httpMaxConnectionsPerClient = reader.int("limits.http_max_conns_per_client")
       httpsHandshakeTimeout = reader.duration("limits.https_handshake_timeout")
       rpcHandshakeTimeout = reader.duration("limits.rpc_handshake_timeout")

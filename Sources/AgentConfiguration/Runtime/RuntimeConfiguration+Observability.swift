@@ -29,6 +29,25 @@ extension RuntimeConfiguration {
   }
 
   public struct Telemetry: Sendable, Equatable {
+    public struct OTLP: Sendable, Equatable {
+      /// Empty: none.
+      public var endpoint: String
+      public var encoding: Tracing.Encoding
+      public var headers: [String: String]
+      public var interval: GoDuration
+      public var caFile: String
+
+      init(_ reader: inout SettingReader) {
+        endpoint = reader.collector("telemetry.otlp.endpoint")
+        encoding = reader.choice("telemetry.otlp.protocol", as: Tracing.Encoding.self) ?? .httpProtobuf
+        headers = reader.stringMap("telemetry.otlp.headers")
+        interval = reader.interval("telemetry.otlp.interval")
+        caFile = reader.string("telemetry.otlp.ca_file")
+      }
+    }
+
+    public var otlp: OTLP
+    public var slowRequestThreshold: GoDuration
     public var disableHostname: Bool
     public var enableHostMetrics: Bool
     public var disablePerTenancyUsageMetrics: Bool
@@ -47,6 +66,8 @@ extension RuntimeConfiguration {
     public var circonus: [String: String]
 
     init(_ reader: inout SettingReader, warnings: inout [String]) {
+      otlp = OTLP(&reader)
+      slowRequestThreshold = reader.duration("telemetry.slow_request_threshold")
       disableHostname = reader.bool("telemetry.disable_hostname")
       enableHostMetrics = reader.bool("telemetry.enable_host_metrics")
       disablePerTenancyUsageMetrics = reader.bool("telemetry.disable_per_tenancy_usage_metrics")
@@ -104,24 +125,19 @@ extension RuntimeConfiguration {
     /// Fraction of requests to trace, 0 to 1.
     public var sampleRatio: Double
     public var serviceName: String
+    public var tracesAgent: Bool
 
     init(_ reader: inout SettingReader) {
-      zipkinURL = reader.string("tracing.zipkin.url")
-      otlpEndpoint = reader.string("tracing.otlp.endpoint")
+      zipkinURL = reader.collector("tracing.zipkin.url")
+      otlpEndpoint = reader.collector("tracing.otlp.endpoint")
       otlpEncoding = reader.choice("tracing.otlp.protocol", as: Encoding.self) ?? .httpProtobuf
       otlpHeaders = reader.stringMap("tracing.otlp.headers")
       caFile = reader.string("tracing.ca_file")
       sampleRatio = reader.double("tracing.sample_ratio")
+      tracesAgent = reader.bool("tracing.agent")
       serviceName = reader.string("tracing.service_name")
       if !(0...1).contains(sampleRatio) {
         reader.problem("tracing.sample_ratio: invalid value: \(sampleRatio). Must be between 0 and 1")
-      }
-      for (path, url) in [("tracing.zipkin.url", zipkinURL), ("tracing.otlp.endpoint", otlpEndpoint)] {
-        if !url.isEmpty, !url.hasPrefix("http://"), !url.hasPrefix("https://") {
-          reader.problem("\(path): invalid URL: \(url), must begin with http:// or https://")
-        } else if !url.isEmpty, WebAddress(url) == nil {
-          reader.problem("\(path): invalid URL: \(url), must name a host and a valid port")
-        }
       }
     }
   }
@@ -131,7 +147,7 @@ extension RuntimeConfiguration {
       public var name: String
       public var path: String
       public var format: String
-      public var mode: String
+      public var mode: UInt32
       public var rotateDuration: GoDuration
       public var rotateBytes: Int
       public var rotateMaxFiles: Int
@@ -139,11 +155,13 @@ extension RuntimeConfiguration {
 
     public var enabled: Bool
     public var rpcEnabled: Bool
+    public var includesValues: Bool
     public var sinks: [Sink]
 
     init(_ reader: inout SettingReader) {
       enabled = reader.bool("audit.enabled")
       rpcEnabled = reader.bool("audit.rpc_enabled")
+      includesValues = reader.bool("audit.include_values")
       sinks = []
       for (name, block) in reader.values.object("audit.sink") {
         let path = "audit.sink[\(name)]"
@@ -152,14 +170,30 @@ extension RuntimeConfiguration {
             reader.problem("\(path).\(key): invalid value: \"\(value)\", must be one of: \(allowed)")
           }
         }
+        let mode = UInt32(block["mode"]?.string ?? "0600", radix: 8).flatMap { $0 <= 0o777 ? $0 : nil }
+        if enabled, mode == nil { reader.problem("\(path).mode: must be octal, such as \"0600\"") }
+        if enabled, (block["path"]?.string ?? "").isEmpty { reader.problem("\(path).path: is required") }
         sinks.append(
           Sink(
             name: name, path: block["path"]?.string ?? "", format: block["format"]?.string ?? "json",
-            mode: block["mode"]?.string ?? "",
+            mode: mode ?? 0o600,
             rotateDuration: reader.duration(block["rotate_duration"]?.string ?? "", named: "\(path).rotate_duration"),
             rotateBytes: Int(clamping: block["rotate_bytes"]?.int ?? 0),
             rotateMaxFiles: Int(clamping: block["rotate_max_files"]?.int ?? 0)))
       }
     }
+  }
+}
+
+extension SettingReader {
+  /// The URL of a collector, or "".
+  fileprivate mutating func collector(_ path: String) -> String {
+    let url = string(path)
+    if !url.isEmpty, !url.hasPrefix("http://"), !url.hasPrefix("https://") {
+      problem("\(path): invalid URL: \(url), must begin with http:// or https://")
+    } else if !url.isEmpty, WebAddress(url) == nil {
+      problem("\(path): invalid URL: \(url), must name a host and a valid port")
+    }
+    return url
   }
 }

@@ -18,7 +18,6 @@ public enum Inert: Sendable, Equatable {
   static let noReleaseSearch = unnecessary("the agent never checks for updates")
   static let noMeshGateways = unsupported("servers connect to other datacenters directly")
   static let noProviderScripts = unsupported("the web UI reads metrics from Prometheus only")
-  static let noSpans = unsupported("only proxies send spans")
   static let noCirconus = unsupported("Circonus is not supported")
   static let noCloud = unsupported("hosted control planes are not supported")
   static let ownLogStore = unnecessary("the Raft log has its own format with checksums")

@@ -10,7 +10,8 @@ public enum ReferencePage {
     ("Access control", SettingTable.accessControl), ("Gossip encryption", SettingTable.encryption),
     ("TLS", SettingTable.tls), ("Automatic TLS and configuration", SettingTable.automaticTLS),
     ("Service mesh", SettingTable.mesh), ("Raft", SettingTable.raft), ("Gossip", SettingTable.gossip),
-    ("Telemetry", SettingTable.telemetry), ("Services, checks and watches", SettingTable.definitions),
+    ("Telemetry", SettingTable.telemetry), ("Traces and audit log", SettingTable.tracingAndAudit),
+    ("Services, checks and watches", SettingTable.definitions),
     ("Consul Enterprise options", SettingTable.enterprise),
     ("Development and tests", SettingTable.development),
   ]

@@ -20,15 +20,18 @@ extension SettingTable {
     Setting(
       "connect.proxy.allow_managed_api_registration", .bool, default: false, traits: [.ours],
       "Also runs built-in proxies for services registered over HTTP."),
+  ]
+
+  static let tracingAndAudit: [Setting] = [
     Setting(
       "tracing.zipkin.url", .string, default: "", traits: [.ours],
-      "Zipkin collector for the spans of this agent's proxies."),
+      "Zipkin collector for the spans of this agent and its proxies."),
     Setting(
       "tracing.otlp.endpoint", .string, default: "", traits: [.ours],
-      "OTLP collector for the spans of this agent's proxies. Takes precedence over Zipkin."),
+      "OTLP collector for the spans of this agent and its proxies. Takes precedence over Zipkin."),
     Setting(
       "tracing.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
-      "OTLP protocol: http/protobuf or grpc. With http/json, proxies send protobuf as well."),
+      "OTLP protocol: http/protobuf or grpc. With http/json, protobuf is sent as well."),
     Setting(
       "tracing.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers of OTLP requests. Every proxy gets them."),
     Setting(
@@ -38,8 +41,19 @@ extension SettingTable {
       "tracing.sample_ratio", .double, default: 1, traits: [.ours],
       "Fraction of requests to trace, 0 to 1."),
     Setting(
-      "tracing.service_name", .string, default: "consul", traits: [.ours], inert: .noSpans,
-      "Service name in the agent's spans."),
+      "tracing.service_name", .string, default: "consul", traits: [.ours],
+      "Service name in the agent's spans and OTLP metrics."),
+    Setting(
+      "tracing.agent", .bool, default: true, traits: [.ours],
+      "Traces the agent's own requests (HTTP, RPC, Raft) if there is a collector; false leaves it to proxies."),
+    Setting("audit.enabled", .bool, default: false, traits: [.ours], "Writes an audit log to the sinks."),
+    Setting("audit.sink", .namedBlocks(auditSink), traits: [.ours], "Audit log sinks by name."),
+    Setting(
+      "audit.rpc_enabled", .bool, default: false, traits: [.ours],
+      "Also audits the calls of other agents to this server."),
+    Setting(
+      "audit.include_values", .bool, default: false, traits: [.ours],
+      "Also logs written values: those of keys and events, and the rules of policies."),
   ]
 
   static let raft: [Setting] = [
@@ -164,6 +178,18 @@ extension SettingTable {
     Setting(
       "telemetry.statsite_address", .string, default: "", reload: .telemetry, debug: "Telemetry.StatsiteAddr",
       "statsite server (TCP), host:port."),
+    Setting("telemetry.otlp.endpoint", .string, default: "", traits: [.ours], "OTLP collector for metrics."),
+    Setting(
+      "telemetry.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
+      "OTLP protocol: http/protobuf or grpc."),
+    Setting("telemetry.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers of OTLP requests."),
+    Setting("telemetry.otlp.interval", .duration, default: "10s", traits: [.ours], "Time between two exports."),
+    Setting(
+      "telemetry.otlp.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
+      "CA certificates for a collector with HTTPS."),
+    Setting(
+      "telemetry.slow_request_threshold", .duration, default: "1s", traits: [.ours],
+      "Logs HTTP requests that take longer, other than blocking queries; 0s logs none."),
     Setting(
       "telemetry.dogstatsd_addr", .string, default: "", reload: .telemetry, debug: "Telemetry.DogstatsdAddr",
       "DogStatsD server (UDP), host:port."),
@@ -233,10 +259,6 @@ extension SettingTable {
     Setting(
       "dns_config.prefer_namespace", .bool, default: false, traits: [.enterprise],
       "Interprets the label before `service` as a namespace."),
-    Setting("audit.enabled", .bool, default: false, traits: [.enterprise], "Writes an audit log."),
-    Setting("audit.sink", .namedBlocks(auditSink), traits: [.enterprise], "Audit log sinks by name."),
-    Setting(
-      "audit.rpc_enabled", .bool, default: false, traits: [.enterprise], "Also audits RPC requests."),
     Setting(
       "snapshot_agent", .object, inert: .unnecessary("only `consul snapshot agent` reads it"),
       "Options of the snapshot agent."),
@@ -279,7 +301,7 @@ extension SettingTable {
     Setting("format", .string, "Format of the events: json."),
     Setting("path", .string, "File for the events."),
     Setting("delivery_guarantee", .string, "Delivery guarantee: best-effort."),
-    Setting("mode", .string, "Permission bits of the file."),
+    Setting("mode", .string, "Permission bits of the file, in octal; by default 0600."),
     Setting("rotate_duration", .duration, "Time after which the file is rotated."),
     Setting("rotate_bytes", .int, "Size in bytes after which the file is rotated."),
     Setting("rotate_max_files", .int, "Number of archived files to keep."),

@@ -62,6 +62,18 @@ extension SettingTable {
       "limits.request_limits.write_rate", .double, default: -1, reload: .requestLimits,
       "Maximum writes per second on a server; -1: unlimited."),
     Setting(
+      "limits.overload.enabled", .bool, default: true, traits: [.ours],
+      "Refuses requests with 429 when the agent cannot keep up."),
+    Setting(
+      "limits.overload.max_delay", .duration, default: "1s", traits: [.ours],
+      "How long reads and writes may queue before some are refused."),
+    Setting(
+      "limits.overload.max_watches", .int, default: 0, traits: [.ours],
+      "Maximum blocking queries; 0: one per 16 KiB of memory."),
+    Setting(
+      "limits.overload.max_proxies", .int, default: 0, traits: [.ours],
+      "Maximum connected Envoys; 0: one per 256 KiB of memory."),
+    Setting(
       "xds.update_max_per_second", .double, default: 250, reload: .proxies, debug: "XDSUpdateRateLimit",
       "Maximum configuration updates per second, for all proxies together."),
   ]

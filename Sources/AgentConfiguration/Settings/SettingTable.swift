@@ -5,7 +5,8 @@ public enum SettingTable {
   /// In the order of the reference page.
   public static let all: [Setting] =
     general + addresses + ports + cluster + node + logging + checks + limits + performance + dns + http + userInterface
-    + accessControl + encryption + tls + automaticTLS + mesh + raft + gossip + telemetry + definitions + enterprise
+    + accessControl + encryption + tls + automaticTLS + mesh + raft + gossip + telemetry + tracingAndAudit + definitions
+    + enterprise
     + development + deprecated
 
   /// The deprecated names, with the type of their replacement.

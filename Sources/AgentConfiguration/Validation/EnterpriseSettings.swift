@@ -10,14 +10,15 @@ enum EnterpriseSettings {
     ("autopilot.disable_upgrade_migration", ["autopilot.disable_upgrade_migration"]),
     ("dns_config.prefer_namespace", ["dns_config.prefer_namespace"]),
     ("partition", ["partition"]),
-    ("audit", ["audit.enabled", "audit.sink", "audit.rpc_enabled"]),
+    ("audit", ["audit.enabled", "audit.rpc_enabled"]),
     ("license_path", ["license_path"]),
     ("reporting.license.enabled", ["reporting.license.enabled"]),
     ("reporting.snapshot_retention_time", ["reporting.snapshot_retention_time"]),
   ]
 
   static func warnings(_ values: SettingValues) -> [String] {
-    names.filter { $0.paths.contains { values[$0] != nil } }
+    // The audit log does work, given a sink.
+    names.filter { $0.paths.contains { values[$0] != nil } && ($0.shown != "audit" || values["audit.sink"] == nil) }
       .map { "\"\($0.shown)\" is a Consul Enterprise configuration and will have no effect" }
   }
 }

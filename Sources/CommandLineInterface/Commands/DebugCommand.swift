@@ -1,22 +1,27 @@
 import ConsulClient
 import Glibc
 import Model
-import Synchronization
 import Wire
 
 /// `consul debug`: collects diagnostic data from an agent.
 enum DebugCommand {
   private static let durationFlag = Flag<GoDuration?>.optionalDuration(
     "duration", "How long to capture logs and metrics: at least 10s, by default 2m.")
+  private static let intervalFlag = Flag<GoDuration?>.optionalDuration(
+    "interval", "Time between two diagnoses: at least 5s, by default 30s.")
   private static let capture = Flag.strings(
-    "capture", "What to capture: agent, host, members, metrics or logs. May be given several times; by default all.")
+    "capture",
+    "What to capture: agent, host, members, metrics, logs or diagnosis. May be given several times; by default all.")
   private static let output = Flag.string(
     "output", placeholder: "path", "Output path; by default a name with the time, in the current directory."
   )
   private static let archive = Flag.bool(
     "archive", default: true, "Write a compressed archive instead of a directory.")
 
-  private static let targets = ["agent", "host", "logs", "members", "metrics"]
+  private static let targets = ["agent", "diagnosis", "host", "logs", "members", "metrics"]
+  /// Consul's other names. There is no Go runtime to profile; diagnoses and slow requests answer the same question.
+  private static let aliases = ["cluster": "members", "pprof": "diagnosis"]
+  private static let shortestInterval = GoDuration.seconds(5)
   private static let shortest = GoDuration.seconds(10)
 
   static var command: Command {
@@ -24,13 +29,13 @@ enum DebugCommand {
       usage: "Usage: consul debug [options]",
       about: """
         Collects diagnostic data from an agent: configuration, statistics, host, cluster members and, for some minutes,
-        metrics and the full log. Secrets are removed from the configuration, but check the log before you share the
-        archive.
+        metrics, the full log, and diagnoses with the busiest clients. Tokens, keys and passwords of the configuration are
+        redacted. The log has the names of keys and the output of checks, so read it before you share the archive.
 
             $ consul debug -duration=5m -capture=metrics -capture=logs
         """,
       clientFlags: ClientFlags.connection,
-      flags: [durationFlag.any, capture.any, output.any, archive.any],
+      flags: [durationFlag.any, intervalFlag.any, capture.any, output.any, archive.any],
       run: run)
   }
 
@@ -41,7 +46,15 @@ enum DebugCommand {
     guard duration >= shortest else {
       throw CommandFailure("Capture validation failed: duration must be longer than \(shortest)")
     }
-    let wanted = invocation[capture].isEmpty ? targets : invocation[capture]
+    let interval = invocation[intervalFlag] ?? min(.seconds(30), duration)
+    guard interval >= shortestInterval else {
+      throw CommandFailure("Capture validation failed: interval must be longer than \(shortestInterval)")
+    }
+    guard interval <= duration else {
+      throw CommandFailure(
+        "Capture validation failed: duration (\(duration)) must be longer than interval (\(interval))")
+    }
+    let wanted = invocation[capture].isEmpty ? targets : invocation[capture].map { aliases[$0] ?? $0 }
     if let unknown = wanted.first(where: { !targets.contains($0) }) {
       throw CommandFailure("Capture validation failed: unknown target: \(unknown)")
     }
@@ -54,77 +67,32 @@ enum DebugCommand {
       "==> Collecting \(wanted.joined(separator: ", ")) of \(agent["Config"]?["NodeName"]?.string ?? "the agent")")
     console.out("    for \(duration); interrupt to stop earlier.")
     let files = DebugFiles()
-    files.set("index.json", index(agent, wanted, duration))
+    files.set("index.json", index(agent, wanted, duration, interval))
     if wanted.contains("agent") { files.set("agent.json", pretty(agent)) }
-    for (target, place) in [("host", "/v1/agent/host"), ("members", "/v1/agent/members?wan=1")]
-    where wanted.contains(target) {
-      try await collect(target, place, client, files, console)
+    let capture = DebugCapture(client: client, files: files, console: console)
+    if wanted.contains("host") { try await capture.fetch("host", "/v1/agent/host") }
+    if wanted.contains("members") {
+      let isServer = agent["Config"]?["Server"]?.bool == true
+      try await capture.fetch("members", "/v1/agent/members", ["wan": isServer ? "1" : nil])
+      if isServer { try await capture.fetch("members-lan", "/v1/agent/members") }
     }
-    try await follow(client, wanted, duration, files)
+    try await capture.follow(wanted, for: duration, every: interval)
     try save(files, to: path, isArchive: invocation[archive], time: now, console)
     return 0
   }
 
-  private static func collect(
-    _ target: String, _ place: String, _ client: ConsulClient, _ files: DebugFiles, _ console: Console
-  ) async throws {
-    let parts = place.split(separator: "?")
-    var request = APIRequest("GET", String(parts[0]))
-    if parts.count > 1 { request.add("wan", "1") }
-    do {
-      files.set("\(target).json", pretty(try await client.perform(request).json()))
-    } catch let error as CancellationError {
-      throw error
-    } catch {
-      // A failed capture does not stop the others.
-      console.err("[WARN] no \(target): \(describe(error))")
-    }
-  }
-
-  /// Captures the streams until the time is over or the user interrupts.
-  private static func follow(
-    _ client: ConsulClient, _ wanted: [String], _ duration: GoDuration, _ files: DebugFiles
-  ) async throws {
-    var streams: [(name: String, request: APIRequest)] = []
-    if wanted.contains("metrics") {
-      streams.append(("metrics.json", APIRequest("GET", "/v1/agent/metrics/stream")))
-    }
-    if wanted.contains("logs") {
-      var request = APIRequest("GET", "/v1/agent/monitor")
-      request.add("loglevel", "trace")
-      streams.append(("consul.log", request))
-    }
-    guard !streams.isEmpty else { return }
-    do {
-      try await Interrupts.cancelling { [streams] in
-        try await withThrowingTaskGroup(of: Void.self) { tasks in
-          for (name, request) in streams {
-            tasks.addTask {
-              files.set(name, [])
-              for try await piece in try await client.stream(request) { files.append(name, piece) }
-            }
-          }
-          tasks.addTask {
-            try await Task.sleep(for: .nanoseconds(duration.nanoseconds))
-            throw CancellationError()
-          }
-          // The first error, such as the timeout, cancels the others.
-          while try await tasks.next() != nil {}
-        }
-      }
-    } catch is CancellationError {}
-  }
-
   // MARK: - Files
 
-  private static func index(_ agent: Dynamic, _ targets: [String], _ duration: GoDuration) -> [UInt8] {
+  private static func index(_ agent: Dynamic, _ targets: [String], _ duration: GoDuration, _ interval: GoDuration)
+    -> [UInt8]
+  {
     pretty([
       "AgentVersion": .string(agent["Config"]?["Version"]?.string ?? ""), "Duration": .string(duration.description),
-      "Targets": .array(targets.map { .string($0) }),
+      "Interval": .string(interval.description), "Targets": .array(targets.map { .string($0) }),
     ])
   }
 
-  private static func pretty(_ json: Dynamic) -> [UInt8] {
+  static func pretty(_ json: Dynamic) -> [UInt8] {
     Array(json.json.utf8).withUnsafeBytes { Array(prettyJSON($0)) }
   }
 
@@ -166,17 +134,5 @@ enum DebugCommand {
 
   private static func failure(_ path: String) -> CommandFailure {
     CommandFailure("Cannot write \(path): \(String(cString: strerror(errno)))")
-  }
-}
-
-/// The captured data by file name.
-private final class DebugFiles: Sendable {
-  private let contents = Mutex<[String: [UInt8]]>([:])
-
-  func set(_ name: String, _ content: [UInt8]) { contents.withLock { $0[name] = content } }
-  func append(_ name: String, _ piece: [UInt8]) { contents.withLock { $0[name, default: []] += piece } }
-
-  var all: [(name: String, content: [UInt8])] {
-    contents.withLock { $0.map { (name: $0.key, content: $0.value) } }.sorted { $0.name < $1.name }
   }
 }

@@ -1,3 +1,5 @@
+import Telemetry
+
 /// Applies entries and calls completions, on its own thread or in place.
 ///
 /// A thread switch costs tens of microseconds on an idle system. So if the apply thread is idle, `runInPlace` lets the
@@ -22,6 +24,7 @@ final class ApplyExecutor: Sendable {
 
   /// The body of the apply thread.
   func runLoop() {
+    var saturation = Saturation(thread: "fsm")
     while true {
       let work = state.waitUntil { state -> [ApplyWork]? in
         state.isRunning = false
@@ -36,7 +39,9 @@ final class ApplyExecutor: Sendable {
         return nil
       }
       if work.isEmpty { return }
+      let start = MetricClock.now
       run(work)
+      saturation.worked(since: start)
     }
   }
 

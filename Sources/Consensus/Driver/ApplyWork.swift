@@ -1,4 +1,5 @@
 import Synchronization
+import Telemetry
 
 /// Work for the apply thread, in order.
 enum ApplyWork: Sendable {
@@ -39,7 +40,9 @@ struct ApplyWorker: Sendable {
     case .fail(let completions, let error): for completion in completions { completion(.failure(error)) }
     case .call(let body): body()
     case .snapshot(let capture):
+      let start = MetricClock.now
       let writer = Result { try machine.snapshot() }.mapError { RaftError.snapshotFailed("\($0)") }
+      RaftMetrics.snapshotCreation.record(since: start)
       capture(writer, progress.index.load(ordering: .acquiring), progress.term.load(ordering: .acquiring))
     case .restore(let reader, let prepared, let finished):
       let result = Result { try machine.restore(from: reader, prepared: prepared) }.mapError {

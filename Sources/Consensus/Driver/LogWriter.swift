@@ -1,3 +1,6 @@
+import Synchronization
+import Telemetry
+
 /// The thread that writes the log while the consensus thread handles proposals and messages. Batches submitted during one write
 /// form the next, so the disk never waits for another thread.
 final class LogWriter: Sendable {
@@ -10,6 +13,8 @@ final class LogWriter: Sendable {
   }
 
   private let state = Monitor(State())
+  /// Consul measures the writes of leaders and followers under different names.
+  let isLeading = Atomic(false)
   private let log: any LogStorage
   private let limits: RaftLimits
   private let report: @Sendable (LogBatch, Result<Void, StorageError>) -> Void
@@ -27,6 +32,20 @@ final class LogWriter: Sendable {
     Result { () throws(StorageError) in try log.write(batch) }
   }
 
+  /// Writes on the calling thread.
+  func write(_ batch: LogBatch) -> Result<Void, StorageError> {
+    let start = MetricClock.now
+    let result = Self.write(batch, to: log)
+    guard batch.entryCount > 0 else { return result }
+    if isLeading.load(ordering: .relaxed) {
+      RaftMetrics.dispatch.record(since: start)
+      RaftMetrics.dispatched.set(Double(batch.entryCount))
+    } else {
+      RaftMetrics.store.record(since: start)
+    }
+    return result
+  }
+
   func runLoop() {
     while true {
       let batch = state.waitUntil { state -> LogBatch?? in
@@ -37,7 +56,7 @@ final class LogWriter: Sendable {
         return .some(state.queue.takeBatch(limits))
       }
       guard let batch else { return }
-      let result = Self.write(batch, to: log)
+      let result = write(batch)
       if case .failure(let error) = result, error.leavesLogIntact { state.withLock { $0.isHeld = true } }
       report(batch, result)
     }

@@ -1,8 +1,12 @@
+import Telemetry
+
 // The consensus thread: passes inputs to the replica and carries out its effects.
 
 extension RaftNode {
   func runLoop(_ replica: Replica) {
     var loop = ConsensusLoop()
+    var meter = ReplicaMeter()
+    meter.turnEnded(replica, since: MetricClock.now)
     // Carry out what recovery left to do before waiting for input.
     drain(replica, &loop)
     while true {
@@ -21,7 +25,7 @@ extension RaftNode {
         inbox.isWaiting = true
         return nil
       }
-      let now = SystemClock.now()
+      let (now, start) = (SystemClock.now(), MetricClock.now)
       if let received {
         for input in received.inputs { replica.handle(completed(input), now: now) }
         if !received.proposals.isEmpty { replica.handle(proposals: received.proposals[...], now: now) }
@@ -29,6 +33,7 @@ extension RaftNode {
       }
       if let due = replica.nextDeadline, due <= now { replica.tick(now: now) }
       drain(replica, &loop)
+      meter.turnEnded(replica, since: start)
     }
   }
 
@@ -49,6 +54,7 @@ extension RaftNode {
   private func drain(_ replica: Replica, _ loop: inout ConsensusLoop) {
     deliver(replica.takeOutputs(), replica)
     for job in replica.takeJobs() { RaftThread.detached(name: "raft-snapshot", job) }
+    writer.isLeading.store(replica.core.isLeader, ordering: .relaxed)
     let isAlone = replica.core.membership.latest.servers.count <= 1
     if replica.hasLogWork, mayUseWriter(&loop, isAlone: isAlone) {
       while let batch = replica.takeLogBatch() { submit(batch, &loop) }
@@ -83,7 +89,9 @@ extension RaftNode {
     }
     let isBest =
       isAlone && !isLong && entryCount <= Self.inPlaceEntriesMax && !replica.hasLogWork && inbox.withLock { $0.isEmpty }
+    let start = MetricClock.now
     if !(isBest && executor.runInPlace(work)) { executor.submit(work) }
+    RaftMetrics.enqueue.record(since: start)
   }
 
   // MARK: Writing the log
@@ -112,7 +120,7 @@ extension RaftNode {
   }
 
   private func writeInPlace(_ batch: LogBatch, _ replica: Replica, _ loop: inout ConsensusLoop) {
-    let result = LogWriter.write(batch, to: storage.log)
+    let result = writer.write(batch)
     let arrived = inbox.withLock { $0.proposals.count }
     if max(batch.entryCount, arrived) > Self.inPlaceEntriesMax { loop.overlap = Self.overlapExpected }
     replica.handle(.logWritten(batch, result), now: SystemClock.now())
@@ -146,7 +154,10 @@ extension RaftNode {
   private func completion(
     of context: RequestContext, from peer: ServerID
   ) -> @Sendable (Result<RaftResponse, PeerFailure>) -> Void {
-    { [inbox] result in Self.post(.response(result, from: peer, context), to: inbox) }
+    { [inbox, start = MetricClock.now] result in
+      Self.post(.response(result, from: peer, context), to: inbox)
+      if case .success = result { RaftMetrics.roundTrip(context, to: peer)?.record(since: start) }
+    }
   }
 
   private func publish(_ replica: Replica) {

@@ -1,4 +1,5 @@
 import Synchronization
+import Telemetry
 
 // Requests from other servers.
 
@@ -7,9 +8,13 @@ extension RaftNode {
     _ request: RaftRequest, from: RaftHeader, content: (any SnapshotContent)?,
     reply: @escaping @Sendable (RaftResponse) -> Void
   ) {
+    let (duration, start) = (RaftMetrics.handling(request), MetricClock.now)
     let token = replies.withLock { replies in
       replies.next += 1
-      replies.waiting[replies.next] = reply
+      replies.waiting[replies.next] = {
+        reply($0)
+        duration?.record(since: start)
+      }
       return replies.next
     }
     if !submit(.request(request, from: from, token: token, content: content)) {

@@ -1,3 +1,5 @@
+import Telemetry
+
 // Snapshots: taken locally, installed by the leader, restored by an operator.
 
 /// The stages of an operator's restore. Proposals are rejected meanwhile.
@@ -97,7 +99,9 @@ extension Replica {
         index: index, term: term, configuration: membership.committed,
         configurationIndex: membership.committedIndex)
       emit(job: { [storage, post] in
+        let start = MetricClock.now
         post(.snapshotWritten(Self.write(writer, position: position, to: storage.snapshots)))
+        RaftMetrics.snapshotPersistence.record(since: start)
       })
     }
   }

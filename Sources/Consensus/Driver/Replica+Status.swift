@@ -10,16 +10,7 @@ extension Replica {
 
   func status(isShutDown: Bool) -> RaftStatus {
     let applied = progress.index.load(ordering: .acquiring)
-    let state: RaftStatus.State =
-      if isShutDown || failure != nil {
-        .shutdown
-      } else {
-        switch core.role {
-        case .follower: .follower
-        case .candidate: .candidate
-        case .leader: .leader
-        }
-      }
+    let state = isShutDown || failure != nil ? .shutdown : role
     let contact: Duration? =
       core.isLeader ? .zero : core.lastContact.map { .nanoseconds(Int64(clamping: now.since($0))) }
     return RaftStatus(
@@ -35,7 +26,15 @@ extension Replica {
       isIncomplete: core.hardState.isIncomplete, failure: failure)
   }
 
-  private var peers: [PeerStatus] {
+  var role: RaftStatus.State {
+    switch core.role {
+    case .follower: .follower
+    case .candidate: .candidate
+    case .leader: .leader
+    }
+  }
+
+  var peers: [PeerStatus] {
     guard let leadership = core.leadership else { return [] }
     return leadership.progress.filter { $0.removal == nil }.map {
       PeerStatus(

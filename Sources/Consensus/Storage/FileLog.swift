@@ -1,5 +1,6 @@
 import Basics
 import Synchronization
+import Telemetry
 
 /// The write-ahead log on disk: numbered segments, appended to in batches, one write and one sync per batch.
 ///
@@ -46,6 +47,8 @@ public final class FileLog: LogStorage {
     var spares: [Segment]
     /// The file of an obsolete segment that could not be removed yet.
     var leftover: String?
+    /// When the current segment was begun, or the log opened.
+    var segmentStart = MetricClock.now
   }
 
   /// Opens the log in `directory`, creating it if it does not exist.
@@ -185,10 +188,13 @@ public final class FileLog: LogStorage {
     for operation in batch.operations { try encoder.add(operation) }
     let buffer = encoder.buffer
     precondition(origin + buffer.count <= segment.size, "a batch never crosses the end of its segment")
+    let start = MetricClock.now
     try onDisk { () throws(DiskError) in
       try segment.file.write(buffer, at: UInt64(origin))
       try segment.file.synchronize()
     }
+    RaftMetrics.diskWrite.record(since: start)
+    count(batch, through: encoder.lastIndex, beginsSegment: isFresh, &writer)
     writer.lastIndex = encoder.lastIndex
     writer.lastTerm = encoder.lastTerm
     // Reuse the buffer for the next batch, unless it is exceptionally large.
@@ -204,6 +210,18 @@ public final class FileLog: LogStorage {
       return isNew
     }
     if isNew || end > segment.size / 2 { prepareNext(&writer) }
+  }
+
+  private func count(_ batch: LogBatch, through last: LogIndex, beginsSegment: Bool, _ writer: inout Writer) {
+    RaftMetrics.appends.increment()
+    RaftMetrics.entriesWritten.increment(by: batch.entryCount)
+    RaftMetrics.bytesWritten.increment(by: batch.bytes)
+    let uncut = writer.lastIndex &+ UInt64(batch.entryCount)
+    if uncut > last { RaftMetrics.tailTruncations.increment(by: Int(clamping: uncut - last)) }
+    guard beginsSegment else { return }
+    RaftMetrics.rotations.increment()
+    RaftMetrics.segmentAge.set(Double(MetricClock.now &- writer.segmentStart) / 1e9)
+    writer.segmentStart = MetricClock.now
   }
 
   /// Prepares the next segment while the current one still has room.
@@ -233,6 +251,8 @@ public final class FileLog: LogStorage {
   private func compact(_ batch: LogBatch, _ writer: inout Writer) -> Bool {
     var hasRemoved = false
     for case .compact(let index) in batch.operations {
+      let base = recovered().baseIndex
+      defer { RaftMetrics.headTruncations.increment(by: Int(clamping: recovered().baseIndex &- base)) }
       while let path = writer.leftover ?? table.withLock({ $0.takeObsolete(through: index) }) {
         writer.leftover = path
         do throws(DiskError) {
@@ -252,6 +272,10 @@ public final class FileLog: LogStorage {
     var found: [LogEntry] = []
     var next = first
     var budget = bytesMax
+    defer {
+      RaftMetrics.entriesRead.increment(by: found.count)
+      RaftMetrics.bytesRead.increment(by: bytesMax - budget)
+    }
     while next <= last, budget > 0 {
       guard let stretch = table.withLock({ $0.stretch(from: next, through: last) }) else {
         if found.isEmpty { throw .missing(path: "\(directory): log entries \(first) to \(last)") }

@@ -24,6 +24,7 @@ public final class FileTermStorage: TermStorage {
   }
 
   public func load() throws(StorageError) -> HardState? {
+    RaftMetrics.termReads.increment()
     let disk = self.disk
     let path = self.path
     guard try onDisk({ () throws(DiskError) in try disk.exists(path) }) else { return nil }
@@ -37,6 +38,7 @@ public final class FileTermStorage: TermStorage {
 
   /// After a failure, either the old or the new state is stored: every attempt writes a new file.
   public func store(_ state: HardState) throws(StorageError) {
+    RaftMetrics.termWrites.increment()
     let temporary = path + ".tmp"
     do {
       try onDisk { () throws(DiskError) in

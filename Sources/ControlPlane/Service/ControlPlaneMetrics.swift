@@ -2,8 +2,8 @@ import Telemetry
 
 /// Under the names of Consul.
 enum ControlPlaneMetrics {
-  static let streams = MetricsRegistry.shared.gauge("xds.server.streams", [MetricLabel("version", "v3")])
-  static let unauthenticated = MetricsRegistry.shared.gauge("xds.server.streamsUnauthenticated")
+  static let streams = MetricLevel("xds.server.streams", [MetricLabel("version", "v3")])
+  static let unauthenticated = MetricLevel("xds.server.streamsUnauthenticated")
   static let streamsMax = MetricsRegistry.shared.gauge("xds.server.idealStreamsMax")
   static let drained = MetricsRegistry.shared.counter("xds.server.streamDrained")
   static let streamStart = MetricsRegistry.shared.sample("xds.server.streamStart")

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import Requests
 import State
+import Telemetry
 import Wire
 
 /// The catalog of the agent's servers: local state on a server, remote servers on a client agent.
@@ -154,6 +155,9 @@ public struct BackendCatalog: DNSCatalog {
         let read = self.readOptions(datacenter, isStale: false)
         self.backend.query(query, read, on: loop) { completion(self.answer($0, datacenter, transform)) }
       default:
+        if case .success(let answer) = result, answer.lastContactMilliseconds > 5000 {
+          MetricsRegistry.shared.counter("dns.stale_queries").increment()
+        }
         completion(self.answer(result, datacenter, transform))
       }
     }

@@ -12,6 +12,8 @@ public final class GossipPool: Sendable {
     public var settings: GossipSettings
     /// The UDP and TCP address to listen on; port 0 picks a free port.
     public var bind: NodeAddress
+    /// The label of the pool's metrics.
+    public var network = "lan"
     /// The file with known peers; nil: none.
     public var snapshotPath: String?
     /// Persists changed keys (base64, the primary key first), on a thread that may write files. Returns an error, or nil. The
@@ -90,7 +92,7 @@ public final class GossipPool: Sendable {
     let bind = options.bind
     let starting = loop.flatSubmit { () -> EventLoopFuture<Void> in
       let reactor = GossipReactor(
-        core, loop: loop, logger: logger, files: files,
+        core, network: options.network, loop: loop, logger: logger, files: files,
         publish: { core, membersChanged in
           let members = membersChanged ? core.memberList : nil
           let (statistics, coordinate, keyring) = (core.statistics, core.ownCoordinate, core.swim.codec.keyring)

@@ -2,6 +2,7 @@ import Logging
 import Model
 import NIOCore
 import NIOPosix
+import Telemetry
 
 /// Connects one core to sockets and timers. Runs on one event loop.
 final class GossipReactor {
@@ -36,12 +37,14 @@ final class GossipReactor {
   private var isStopped = false
   private var isReading = false
   private var refusals = LogThrottle()
+  private var metrics: GossipMetrics
 
   init(
-    _ core: SerfCore, loop: any EventLoop, logger: Logger, files: GossipFiles,
+    _ core: SerfCore, network: String, loop: any EventLoop, logger: Logger, files: GossipFiles,
     publish: @escaping (SerfCore, Bool) -> Void, listener: @escaping @Sendable (GossipEvent) -> Void
   ) {
     self.core = core
+    metrics = GossipMetrics(network: network)
     self.loop = loop
     self.logger = logger
     self.files = files
@@ -88,8 +91,10 @@ final class GossipReactor {
   /// Runs a step of the core and carries out its effects.
   private func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
     guard !isStopped else { return }
+    let start = MetricClock.now
     body(&core, now)
     carryOut()
+    metrics.stepEnded(core, since: start)
   }
 
   private func carryOut() {
@@ -132,7 +137,9 @@ final class GossipReactor {
   private func carryOut(_ effect: GossipEffect) {
     switch effect {
     case .network(let effect): carryOut(effect)
-    case .deliver(let event): listener(event)
+    case .deliver(let event):
+      metrics.count(event)
+      listener(event)
     case .joinFinished(let request, let joined, let failures):
       joins.removeValue(forKey: request)?.succeed((joined, failures))
     case .query(let request, let outcome):
@@ -176,6 +183,7 @@ final class GossipReactor {
 
   func received(_ packet: [UInt8], from sender: NodeAddress) {
     isReading = true
+    metrics.packetBytesReceived.increment(by: packet.count)
     do throws(GossipError) {
       let content = try codec.open(packet)
       step { core, now in core.received(content, from: sender, now) }
@@ -205,6 +213,7 @@ final class GossipReactor {
     guard let datagrams, let remote = address.socketAddress(asVersion6: isVersion6),
       let packet = try? codec.seal(message, checksum: checksum, using: &random)
     else { return }
+    metrics.packetBytesSent.increment(by: packet.count)
     // No promise is needed: packets may get lost anyway.
     datagrams.write(
       AddressedEnvelope(remoteAddress: remote, data: datagrams.allocator.buffer(bytes: packet)), promise: nil)
@@ -231,11 +240,21 @@ final class GossipReactor {
         switch result {
         case .success(let channel):
           bound.value.asked[stream] = channel
+          bound.value.count(message, size: bytes.count, sentOn: channel)
           channel.writeAndFlush(channel.allocator.buffer(bytes: bytes), promise: nil)
         case .failure(let error):
           bound.value.failed(stream, .connection("dial tcp \(address): \(Self.text(error))"))
         }
       }
+  }
+
+  private func count(_ message: StreamMessage, size: Int, sentOn channel: any Channel) {
+    metrics.streamsOpened.increment()
+    metrics.streamBytesSent.increment(by: size)
+    guard case .pushPull = message else { return }
+    channel.closeFuture.whenComplete { [sample = metrics.pushPull, start = MetricClock.now] _ in
+      sample.record(since: start)
+    }
   }
 
   private static func text(_ error: any Error) -> String {
@@ -269,6 +288,7 @@ final class GossipReactor {
       note("too many gossip streams", ["limit": "\(Self.servedStreamsMaximum)"])
       throw GossipError.tooLarge(part: "number of streams", limit: Self.servedStreamsMaximum)
     }
+    metrics.streamsAccepted.increment()
     lastServed &+= 1
     served[lastServed] = channel
     try channel.pipeline.syncOperations.addHandler(
@@ -291,6 +311,7 @@ final class GossipReactor {
     guard let channel = served[stream],
       let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
     else { return }
+    metrics.streamBytesSent.increment(by: bytes.count)
     channel.writeAndFlush(channel.allocator.buffer(bytes: bytes)).whenComplete { _ in channel.close(promise: nil) }
   }
 

@@ -29,9 +29,11 @@ struct Suspicion: Sendable {
     deadline = now + (confirmationsWanted < 1 ? minimum : maximum)
   }
 
+  var lacksConfirmations: Bool { confirmations < confirmationsWanted }
+
   /// Returns whether `accuser` is a new accuser. If so, `deadline` may have changed.
   mutating func confirm(by accuser: String) -> Bool {
-    guard confirmations < confirmationsWanted, accusers.insert(accuser).inserted else { return false }
+    guard lacksConfirmations, accusers.insert(accuser).inserted else { return false }
     confirmations += 1
     deadline = startedAt + timeout
     return true

@@ -65,6 +65,7 @@ extension SwimCore {
 
   private mutating func start(_ node: Node, _ now: GossipInstant) {
     let interval = settings.probeInterval * (healthScore + 1)
+    if healthScore > 0 { tally.degradedProbes += 1 }
     let probe = Probe(sequence: nextSequence(), target: node, sentAt: now, end: now + interval)
     self.probe = probe
     let ping = SwimMessage.ping(ping(node.name, probe.sequence))
@@ -135,6 +136,7 @@ extension SwimCore {
   private mutating func finish(succeeded: Bool, _ now: GossipInstant) {
     if succeeded { changeHealth(by: -1) }
     if let stream = probe?.streamPing, streams.removeValue(forKey: stream) != nil { effects.append(.close(stream)) }
+    if let probe { (tally.probes, tally.lastProbe) = (tally.probes + 1, now - probe.sentAt) }
     probe = nil
     if probeIsOverdue { probeNext(now) }
   }

@@ -57,6 +57,7 @@ extension SwimCore {
     take(message, address, into: &node, now)
     nodes[message.node] = node
     broadcast(.alive(node.aliveMessage), about: message.node)
+    tally.alive += 1
     if before.state.isGone {
       notices.append(.joined(node))
     } else if before.meta != node.meta || before.address != node.address {
@@ -179,6 +180,7 @@ extension SwimCore {
     node.state = .suspect
     node.changedAt = now
     nodes[message.node] = node
+    tally.suspect += 1
     startSuspicion(message, now)
   }
 
@@ -198,6 +200,7 @@ extension SwimCore {
     guard let suspicion = suspicions[name], suspicion.generation == generation, suspicion.deadline <= now,
       let node = nodes[name], node.state == .suspect
     else { return }
+    if suspicion.lacksConfirmations { tally.unconfirmedDeaths += 1 }
     // The Serf layer reports that the member failed.
     log(.debug, "marking \(name) as failed, suspect timeout reached")
     dead(Accusation(incarnation: node.incarnation, node: name, from: settings.name), now)
@@ -218,6 +221,7 @@ extension SwimCore {
     node.state = message.node == message.from ? .left : .dead
     node.changedAt = now
     nodes[message.node] = node
+    tally.dead += 1
     notices.append(.left(node))
     scheduleReclaim(of: node)
   }

@@ -66,6 +66,7 @@ struct SwimCore: Sendable {
 
   var effects: [NetworkEffect] = []
   var notices: [SwimNotice] = []
+  var tally = SwimTally()
 
   /// The token of the leave message in the queue.
   private static let leaveToken: UInt64 = 1
@@ -229,6 +230,7 @@ struct SwimCore: Sendable {
   }
 
   private mutating func gossip(_ now: GossipInstant) {
+    tally.gossipRounds += 1
     guard !broadcasts.isEmpty || userBroadcasts.contains(where: { !$0.isEmpty }) else { return }
     let (own, deadTime) = (settings.name, settings.gossipToTheDeadTime)
     let receivers = randomNodes(settings.gossipNodes) { node in

@@ -14,6 +14,8 @@ final class LoopResources: @unchecked Sendable {
   var printer = PrettyPrinter()
   /// Long responses of this loop, a piece at a time.
   let turns: TurnQueue
+  /// Counts the requests of this loop.
+  var page: RequestLedger.Page?
   private var bodies = BodyCache(limit: 8 << 20, largest: 1 << 20)
   private let sharedBodies: SharedBodies
   private var aging: Scheduled<Void>?

@@ -14,6 +14,7 @@ extension Endpoints {
     Endpoint("/v1/agent/self", [], Route(.get, agentRead, Agent.describe)),
     Endpoint("/v1/agent/version", [], Route(.get, .open, Agent.version)),
     Endpoint("/v1/agent/host", [], Route(.get, operatorRead, Agent.host)),
+    Endpoint("/v1/agent/requests", [], Route(.get, agentRead, Operations.requests)),
     Endpoint("/v1/agent/metrics", [], Route(.get, agentRead, Agent.metrics)),
     Endpoint("/v1/agent/metrics/stream", [], Route(.get, agentRead, Agent.streamMetrics)),
     Endpoint("/v1/agent/connect/proxies", [], Route(.get, agentRead, Agent.proxies)),

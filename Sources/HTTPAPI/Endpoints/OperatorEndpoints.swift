@@ -26,6 +26,7 @@ extension Endpoints {
       "/v1/operator/keyring", [], Route(.get, keyringRead, KeyringEndpoints.list),
       Route(.post, keyringWrite, KeyringEndpoints.install), Route(.put, keyringWrite, KeyringEndpoints.use),
       Route(.delete, keyringWrite, KeyringEndpoints.remove)),
+    Endpoint("/v1/operator/diagnose", [], Route(.get, read, Operations.diagnose)),
     Endpoint("/v1/operator/usage", [.consistency, .metaOnFailure], Route(.get, serversRead, Operations.usage)),
   ]
 }
@@ -44,6 +45,19 @@ enum Operations {
         writer.endObject()
       }
     }
+  }
+
+  static func diagnose(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    guard ["", api.backend.datacenter].contains(request.datacenter) else {
+      throw .badRequest("Only an agent of datacenter \(request.datacenter.goQuoted) can diagnose it")
+    }
+    exchange.answer(api.control.diagnose(token: exchange.token, on: exchange.loop)) { diagnosis in
+      exchange.json { diagnosis.encodeJSON(&$0) }
+    }
+  }
+
+  static func requests(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.answer(api.ledger.report(on: exchange.loop)) { report in exchange.json { report.encodeJSON(&$0) } }
   }
 
   static func removePeer(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

@@ -4,8 +4,8 @@ import Telemetry
 /// Counts the requests about the catalog: received, answered, failed.
 struct CallCounters: Sendable {
   let received: MetricCounter
-  let answered: MetricCounter
-  let failed: MetricCounter
+  private let answered: MetricCounter
+  private let failed: [MetricCounter]
 
   private static let names = [
     "/v1/catalog/register": "catalog_register", "/v1/catalog/deregister": "catalog_deregister",
@@ -23,7 +23,15 @@ struct CallCounters: Sendable {
     let labels = [MetricLabel("node", node)]
     received = registry.counter("client.api.\(name)", labels)
     answered = registry.counter("client.api.success.\(name)", labels)
-    failed = registry.counter("client.rpc.error.\(name)", labels)
+    // Consul has two names for one of them.
+    failed = (name == "catalog_service_nodes" ? ["rpc", "api"] : ["rpc"]).map {
+      registry.counter("client.\($0).error.\(name)", labels)
+    }
+  }
+
+  func ended(hasFailed: Bool) {
+    guard hasFailed else { return answered.increment() }
+    for counter in failed { counter.increment() }
   }
 }
 

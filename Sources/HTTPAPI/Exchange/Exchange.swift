@@ -21,8 +21,13 @@ final class Exchange: PendingResponse, @unchecked Sendable {
   let api: API
   let resources: LoopResources
   var loop: any EventLoop { resources.loop }
+  let caller: Caller
+  /// What follows the path of the endpoint; "" for blocking queries, which are never logged as slow.
+  private let suffix: String
   /// The secret of the request, or the agent's default.
-  let token: String
+  var token: String { caller.token }
+  /// Whether it counts towards the agent's limit of watches.
+  private var isWatch = false
   /// Whether the request is a blocking query.
   private let isBlocking: Bool
   let isPretty: Bool
@@ -70,13 +75,14 @@ final class Exchange: PendingResponse, @unchecked Sendable {
     self.response = response
     self.resources = resources
     self.api = api
-    self.token = token
+    caller = Caller(
+      address: request.incoming.client.address, token: token, method: request.method, route: endpoint.path)
     initialRights = rights
     self.standing = standing
     self.rightsWereChecked = rightsWereChecked
     self.serversAsk = serversAsk
-    let isRead = request.method == .get || request.method == .head
-    isBlocking = isRead && (request.options.minIndex > 0 || !(request.query["hash"] ?? "").isEmpty)
+    isBlocking = request.isBlocking
+    suffix = isBlocking ? "" : request.suffix
     isPretty = api.settings.prettyByDefault || request.query.has("pretty")
     acceptsGzip = request.incoming.acceptsGzip
     isHead = request.method == .head
@@ -87,6 +93,7 @@ final class Exchange: PendingResponse, @unchecked Sendable {
     self.calls = calls
     start = MetricClock.now
     calls?.received.increment()
+    resources.page?.count(caller, now: start) { $0.requests += 1 }
   }
 
   /// What the token may do now. A route that does not name its permission has to ask here before it answers, and once more
@@ -124,6 +131,13 @@ final class Exchange: PendingResponse, @unchecked Sendable {
     // Where refusals are only noted, each is noted once.
     if api.dryRun != nil { standing = nil }
     if standing != nil { resources.watch(self) }
+  }
+
+  /// False for a blocking query beyond the agent's limit.
+  func admitWatch() -> Bool {
+    guard isBlocking, let overload = api.overload else { return true }
+    isWatch = overload.admitWatch()
+    return isWatch
   }
 
   /// Names the permission that the request needs as long as it waits.
@@ -219,42 +233,48 @@ final class Exchange: PendingResponse, @unchecked Sendable {
   /// Answers `true` or `false`.
   func bool(_ value: Bool) { json { $0.bool(value) } }
 
-  func fail(_ error: HTTPError) {
-    hasFailed = true
-    var head = ResponseHead(error.status, .text)
+  func fail(_ error: HTTPError, meta: QueryMeta? = nil) {
+    (hasFailed, rightsWereChecked) = (true, true)
+    var head = ResponseHead(error.status, .text, meta: meta)
     if let denied = error.denied { head.headers.append(("X-Consul-Denied", denied)) }
-    rightsWereChecked = true
+    if error.status == .tooManyRequests {
+      head.headers.append(("Retry-After", "1"))
+      resources.page?.count(caller, now: start) { $0.refused += 1 }
+    }
     text(head, error.text)
   }
 
   /// Answers with what went wrong at the servers during a read.
-  func failRead(_ error: ServerError) {
-    let error = HTTPError(error)
-    guard showsMetaOnFailure else { return fail(error) }
-    hasFailed = true
-    rightsWereChecked = true
-    text(ResponseHead(error.status, .text, meta: QueryMeta()), error.text)
-  }
+  func failRead(_ error: ServerError) { failRead(HTTPError(error)) }
 
   /// Answers a failed read, whose reason was found in its request.
-  func failRead(_ error: HTTPError) {
-    hasFailed = true
-    rightsWereChecked = true
-    var head = ResponseHead(error.status, .text, meta: showsMetaOnFailure ? QueryMeta() : nil)
-    if let denied = error.denied { head.headers.append(("X-Consul-Denied", denied)) }
-    text(head, error.text)
-  }
+  func failRead(_ error: HTTPError) { fail(error, meta: showsMetaOnFailure ? QueryMeta() : nil) }
 
   func finish(_ answer: (ResponseWriter) -> Void) {
     guard let response else { return }
-    resources.unwatch(self)
-    self.response = nil
+    let time = end()
     pending = nil
     onCancel = nil
     trace?.finish(api.logger.label)
-    duration?.record(since: start)
-    if let calls { (hasFailed ? calls.failed : calls.answered).increment() }
+    duration?.record(Double(time) / 1_000_000)
+    calls?.ended(hasFailed: hasFailed)
     answer(response)
+  }
+
+  /// The request is over, with or without a response.
+  ///
+  /// - Returns: the nanoseconds that it took.
+  @discardableResult
+  private func end() -> Int64 {
+    resources.unwatch(self)
+    response = nil
+    if isWatch { api.overload?.watchEnded() }
+    let (time, threshold) = (Int64(clamping: MetricClock.now &- start), api.settings.slowThreshold.nanoseconds)
+    if time > threshold, threshold > 0, !isBlocking, streamed != .endless {
+      resources.page?.count(caller, now: start) { $0.slow += 1 }
+      api.ledger.noteSlow(caller, suffix: suffix, took: GoDuration(nanoseconds: time - time % 100_000))
+    }
+    return time
   }
 
   // MARK: streams
@@ -303,8 +323,7 @@ final class Exchange: PendingResponse, @unchecked Sendable {
 
   /// The client is gone.
   func cancel() {
-    resources.unwatch(self)
-    response = nil
+    if isOpen { end() }
     let query = pending
     let action = onCancel
     pending = nil

@@ -28,8 +28,7 @@ struct HTTPError: Error, Equatable {
     switch error {
     case .rateLimited(let elsewhere):
       self.init(elsewhere ? .tooManyRequests : .serviceUnavailable, error.description)
-    case .signingLimit: self.init(.tooManyRequests, error.description)
-    case .tooManyCalls: self.init(.tooManyRequests, error.description)
+    case .signingLimit, .tooManyCalls, .overloaded: self.init(.tooManyRequests, error.description)
     case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound:
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)

@@ -12,8 +12,7 @@ final class RequestTrace {
   init(_ request: IncomingRequest) {
     method = request.method.name
     url = Self.withoutSecret(request.target)
-    let address = request.client.address
-    client = request.client.port.map { address.contains(":") ? "[\(address)]:\($0)" : "\(address):\($0)" } ?? address
+    client = request.client.description
     start = MonotonicClock.now()
   }
 

@@ -17,11 +17,20 @@ struct Request {
 
   var method: HTTPMethod { incoming.method }
 
+  var token: String? { incoming.token(query) }
+
+  /// Whether it waits for a change.
+  var isBlocking: Bool {
+    (method.isSafe && options.minIndex > 0) || ((method.isSafe || method == .post) && !(query["hash"] ?? "").isEmpty)
+  }
+}
+
+extension IncomingRequest {
   /// The secret that the request is made with: parameter, own header, or bearer token, in this order.
-  var token: String? {
+  func token(_ query: QueryParameters) -> String? {
     if let token = query["token"], !token.isEmpty { return token }
-    if let token = incoming.header("x-consul-token"), !token.isEmpty { return token }
-    guard let value = incoming.header("authorization") else { return nil }
+    if let token = header("x-consul-token"), !token.isEmpty { return token }
+    guard let value = header("authorization") else { return nil }
     let parts = value.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: true)
     guard parts.count == 2, parts[0].lowercased() == "bearer" else { return nil }
     let token = parts[1].drop { $0 == " " }

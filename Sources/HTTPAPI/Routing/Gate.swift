@@ -28,6 +28,7 @@ struct AdmittedRequest {
   /// The index of its endpoint.
   let endpoint: Int
   let route: Route
+  var observer: RequestObserver?
 }
 
 /// Decides, for each request, whether and where it goes in: the rules that hold for all endpoints alike.

@@ -74,10 +74,13 @@ struct Endpoint: Sendable {
   let routes: [Route]
   /// The value of the `Allow` header.
   let allow: String
+  /// Whether operators need it to see and end an overload, so that it is never refused.
+  let isEssential: Bool
 
   init(_ path: String, _ traits: Traits = [], _ routes: Route...) {
     self.path = path
     self.traits = traits
+    isEssential = ["/v1/status/", "/v1/operator/", "/v1/agent/requests"].contains { path.hasPrefix($0) }
     self.routes = routes.map { route in
       var route = route
       route.duration = RequestMetrics.duration(route.method, path)

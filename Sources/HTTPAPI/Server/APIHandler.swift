@@ -1,20 +1,26 @@
 import HTTPEngine
 import NIOCore
-import Server
+import Requests
+import Telemetry
 
 /// Handles the requests of one event loop: takes them through the gate, waits for their bodies and for the lookup of their tokens,
 /// and passes them to their endpoints.
 final class APIHandler: RequestHandler {
   let gate: Gate
   let resources: LoopResources
+  private let load: LoopLoad?
 
   init(_ gate: Gate, _ resources: LoopResources) {
     self.gate = gate
     self.resources = resources
+    resources.page = gate.api.ledger.newPage()
+    load = gate.api.overload?.load(of: resources.loop)
   }
 
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep {
-    switch gate.decide(request) {
+    var decision = gate.decide(request)
+    let response = gate.api.audit != nil || Tracer.shared.isEnabled ? observe(request, &decision, response) : response
+    switch decision {
     case .malformed: return .reject
     case .answer(let direct):
       send(direct, response)
@@ -33,6 +39,7 @@ final class APIHandler: RequestHandler {
         case .success(let bytes):
           var admitted = admitted
           admitted.request.body = bytes
+          admitted.observer?.audited?.received(body: Array(bytes.readableBytesView))
           admitted.request.spooled = spool?.finish()
           resolve(admitted, response)
         case .failure(.tooLarge(let size)): send(gate.tooLarge(admitted.route, size: size), response)
@@ -40,6 +47,20 @@ final class APIHandler: RequestHandler {
         }
       }
     }
+  }
+
+  private func observe(_ request: IncomingRequest, _ decision: inout Gate.Decision, _ response: ResponseWriter)
+    -> ResponseWriter
+  {
+    var response = response
+    if case .handle(var admitted) = decision {
+      let route = (gate.router.endpoints[admitted.endpoint].path, admitted.request.isBlocking)
+      admitted.observer = RequestObserver(request, route: route, gate.api)
+      (response.observer, decision) = (admitted.observer, .handle(admitted))
+    } else {
+      response.observer = RequestObserver(request, route: nil, gate.api)
+    }
+    return response
   }
 
   /// Runs a request as soon as it is known what its token may do.
@@ -61,8 +82,17 @@ final class APIHandler: RequestHandler {
     } catch {
       return send(DirectResponse(error), response)
     }
-    gate.run(&admitted, exchange)
+    let span = admitted.observer?.span
+    let isDispensable = admitted.request.method.isSafe && !gate.router.endpoints[admitted.endpoint].isEssential
+    admit(exchange, isDispensable: isDispensable) { span.asParent { gate.run(&admitted, exchange) } }
     if exchange.isOpen { response.deferred(to: exchange) }
+  }
+
+  /// Runs a request, or refuses it because of overload. Writes are limited where they wait, on the leader.
+  private func admit(_ exchange: Exchange, isDispensable: Bool, _ run: () -> Void) {
+    guard isDispensable, let load else { return run() }
+    if exchange.admitWatch(), load.run(for: exchange.caller.hashValue, run) { return }
+    exchange.fail(HTTPError(ServerError.overloaded(elsewhere: true)))
   }
 
   private func send(_ direct: DirectResponse, _ response: ResponseWriter) {

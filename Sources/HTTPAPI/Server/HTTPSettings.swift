@@ -25,6 +25,8 @@ public struct HTTPSettings: Sendable {
   public var defaultQueryTime = GoDuration.minutes(5)
   /// How long a blocking query may wait (`max_query_time`).
   public var maxQueryTime = GoDuration.minutes(10)
+  /// Requests that take longer are logged (`telemetry.slow_request_threshold`); zero logs none.
+  public var slowThreshold = GoDuration.zero
   /// Bytes of a value of the key-value store (`limits.kv_max_value_size`).
   public var kvValueLimit = 512 * 1024
   /// Bytes of a transaction (`limits.txn_max_req_len`).

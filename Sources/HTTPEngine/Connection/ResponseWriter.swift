@@ -8,6 +8,7 @@ public struct ResponseWriter: @unchecked Sendable {
   let connection: Connection
   /// Of the request on its connection.
   let number: UInt64
+  public var observer: (any ResponseObserver)?
 
   public var loop: any EventLoop { connection.loop }
 
@@ -27,6 +28,7 @@ public struct ResponseWriter: @unchecked Sendable {
   public func send(
     _ status: HTTPStatus, _ body: UnsafeRawBufferPointer, _ headers: (inout HeadWriter) -> Void = { _ in }
   ) {
+    observer?.responding(status, body)
     if isOpen { connection.send(status, body, headers) }
   }
 
@@ -37,6 +39,7 @@ public struct ResponseWriter: @unchecked Sendable {
 
   /// Answers with a body that others may share.
   public func send(_ status: HTTPStatus, sharing body: ByteBuffer, _ headers: (inout HeadWriter) -> Void = { _ in }) {
+    observer?.responding(status, nil)
     if isOpen { connection.send(status, sharing: body, headers) }
   }
 
@@ -46,6 +49,7 @@ public struct ResponseWriter: @unchecked Sendable {
   ///
   /// - Parameter length: bytes of all parts; nil if nobody knows.
   public func begin(_ status: HTTPStatus, length: Int? = nil, _ headers: (inout HeadWriter) -> Void = { _ in }) {
+    observer?.responding(status, nil)
     if isOpen { connection.begin(status, length: length, headers) }
   }
 
@@ -67,4 +71,10 @@ public struct ResponseWriter: @unchecked Sendable {
   public func abort() {
     if isOpen { connection.abort() }
   }
+}
+
+/// Learns how a request is answered, on its event loop.
+public protocol ResponseObserver: AnyObject {
+  /// - Parameter body: nil if it is shared or sent in parts.
+  func responding(_ status: HTTPStatus, _ body: UnsafeRawBufferPointer?)
 }

@@ -1,5 +1,5 @@
 /// The methods that routes use, and the others by name.
-public enum HTTPMethod: Equatable, Sendable {
+public enum HTTPMethod: Hashable, Sendable {
   case get, put, post, delete, head, options, patch
   case other(String)
 

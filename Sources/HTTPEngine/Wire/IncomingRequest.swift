@@ -12,6 +12,10 @@ public struct IncomingRequest: Sendable {
     /// The IP address as text; "" for a Unix socket.
     public let address: String
     public let port: Int?
+
+    public var description: String {
+      port.map { address.contains(":") ? "[\(address)]:\($0)" : "\(address):\($0)" } ?? address
+    }
   }
 
   init(head: RequestHead, bytes: ByteBuffer, client: Client) {

@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import Requests
 import Synchronization
+import Telemetry
 
 /// Counters of synchronisation.
 public struct SyncCounters: Sendable, Equatable {
@@ -259,14 +260,15 @@ final class AntiEntropy: Sendable {
   }
 
   private func denied(_ action: SyncAction, reason: String) {
-    let (write, subject): (String, Logger.Metadata) =
+    let (write, metric, subject): (String, String, Logger.Metadata) =
       switch action {
-      case .updateNode: ("Node info update", ["node": "\(host.node.id)"])
-      case .registerService(let id, _): ("Service registration", ["service": "\(id)"])
-      case .registerCheck(let id): ("Check registration", ["check": "\(id)"])
-      case .deregisterService(let id): ("Service deregistration", ["service": "\(id)"])
-      case .deregisterCheck(let id): ("Check deregistration", ["check": "\(id)"])
+      case .updateNode: ("Node info update", "node.registration", ["node": "\(host.node.id)"])
+      case .registerService(let id, _): ("Service registration", "service.registration", ["service": "\(id)"])
+      case .registerCheck(let id): ("Check registration", "check.registration", ["check": "\(id)"])
+      case .deregisterService(let id): ("Service deregistration", "service.deregistration", ["service": "\(id)"])
+      case .deregisterCheck(let id): ("Check deregistration", "check.deregistration", ["check": "\(id)"])
       }
+    MetricsRegistry.shared.counter("acl.blocked.\(metric)").increment()
     logger.warning("\(write) blocked by ACLs", metadata: subject.merging(["reason": "\(reason)"]) { $1 })
     state.withLock { $0.counters.denials += 1 }
   }

@@ -1,6 +1,7 @@
 import Basics
 import Model
 import NIOCore
+import Telemetry
 
 extension Visit: Origin {
   // MARK: Bytes

@@ -1,4 +1,5 @@
 import NIOCore
+import Telemetry
 
 /// What became of one request, or of one connection that carried bytes.
 final class Passage {

@@ -1,6 +1,7 @@
 import NIOCore
 import Requests
 import Synchronization
+import Telemetry
 
 /// A pending RPC. Completed once, or cancelled.
 final class RPCCall: PendingQuery, @unchecked Sendable {
@@ -9,6 +10,7 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
   let method: String
   let body: ByteBuffer
   let timeout: TimeAmount
+  let span: OpenSpan?
   /// The loop for the completion.
   private let loop: any EventLoop
   private weak var connection: RPCConnection?
@@ -23,6 +25,7 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
     _ completion: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
   ) {
     self.method = method
+    span = Tracer.shared.step(method, .client)
     self.body = body
     self.timeout = timeout
     self.loop = loop
@@ -41,6 +44,7 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
       return completion
     }
     guard let completion else { return }
+    span?.end(with: result)
     if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
   }
 

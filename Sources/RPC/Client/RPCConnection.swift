@@ -78,7 +78,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     call.stream = id
     streams[id]?.call = call
     var bytes = ByteBuffer()
-    bytes.writeRPCMessage(RPCRequestHeader(sequence: sequence, method: call.method), body: call.body)
+    var header = RPCRequestHeader(sequence: sequence, method: call.method)
+    header.traceParent = call.span?.context.traceParent ?? ""
+    bytes.writeRPCMessage(header, body: call.body)
     handler.write(bytes, to: id)
   }
 

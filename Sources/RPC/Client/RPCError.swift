@@ -53,6 +53,8 @@ extension ServerError {
       self = .denied(refusal)
     } else if let place = text.firstRange(of: "Permission denied") {
       self = .permissionDenied(String(text[place.upperBound...].drop { $0 == ":" || $0 == " " }))
+    } else if text.contains("agent is overloaded") {
+      self = .overloaded(elsewhere: text.contains("against a different server"))
     } else if text.contains("try again later or against a different server") {
       self = .rateLimited(elsewhere: true)
     } else if text.contains("Rate limit reached, try again later") {

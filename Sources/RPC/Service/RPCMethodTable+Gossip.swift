@@ -1,6 +1,7 @@
 import AccessControl
 import Model
 import NIOCore
+import NIOPosix
 import Requests
 import Server
 
@@ -24,6 +25,15 @@ extension RPCMethodTable {
     }
     anyServer("Coordinate.ListDatacenters") { [backend] (_: AnyServerRequest, call) in
       backend.datacenterMaps(on: call.loop) { call.done(RPCList($0)) }
+    }
+  }
+
+  mutating func registerVitals(_ examine: @escaping @Sendable () -> Vitals) {
+    anyServer(Vitals.method) { (request: DCSpecificRequest, call) in
+      guard call.allows(.operatorRead, request.options.token) else { return }
+      NIOThreadPool.singleton.runIfActive(eventLoop: call.loop, examine).whenComplete {
+        call.complete($0.mapError { _ in .shuttingDown })
+      }
     }
   }
 

@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import Requests
 import Server
+import Telemetry
 import Wire
 
 /// The RPC methods of a server: for each name the type of its argument and the function that executes it.
@@ -12,6 +13,10 @@ public final class RPCMethods: Sendable {
   public struct Settings: Sendable {
     /// Limit of a request in bytes; the largest are transactions with large values.
     public var requestBytesMax = 64 << 20
+    /// Nil if calls are not audited.
+    public var audit: AuditLog?
+    /// Examines this server's process, on a thread that may block.
+    public var vitals: (@Sendable () -> Vitals)?
     public init() {}
   }
 
@@ -22,12 +27,17 @@ public final class RPCMethods: Sendable {
   let backend: ClusterBackend
   private let methods: [String: Method]
   private let services: Set<String>
+  /// The reads that may be refused under overload.
+  let dispensable: Set<String>
 
   public init(_ backend: ClusterBackend, server: ServerNode, settings: Settings = Settings()) {
     self.settings = settings
     self.backend = backend
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerAll()
+    if let vitals = settings.vitals { table.registerVitals(vitals) }
+    // Without their tokens, client agents would refuse everything.
+    dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }
     methods = table.methods
     services = Set(table.methods.keys.compactMap { $0.split(separator: ".").first.map(String.init) })
   }
@@ -44,11 +54,13 @@ public final class RPCMethods: Sendable {
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerUncertified(settings)
     methods = table.methods
-    services = []
+    (services, dispensable) = ([], [])
   }
 
   /// The names of all methods.
   public var names: [String] { methods.keys.sorted() }
+
+  func has(_ name: String) -> Bool { methods[name] != nil }
 
   /// Executes a call. `completion` runs on `loop`, once.
   /// - Returns: the pending query of a blocking call.
@@ -74,6 +86,7 @@ struct RPCMethodTable {
   let backend: ClusterBackend
   let server: ServerNode
   private(set) var methods: [String: RPCMethods.Method] = [:]
+  private(set) var reads: Set<String> = []
 
   init(backend: ClusterBackend, server: ServerNode) {
     self.backend = backend
@@ -89,6 +102,7 @@ struct RPCMethodTable {
 
   /// A read of the state. The options determine which server executes it.
   mutating func read<Query: ReadQuery>(_ query: Query.Type) {
+    reads.insert(Query.method)
     register(Query.method) { [backend, server] body, loop, completion in
       var request: Query.Request
       do throws(MessagePackError) {

@@ -1,6 +1,7 @@
 import NIOCore
 import Requests
 import Server
+import Telemetry
 import Wire
 
 /// The server side of a net/rpc session. Requests are executed one at a time (wire/rpc.md, section 4).
@@ -16,6 +17,9 @@ final class RPCSession: @unchecked Sendable {
 
   private let methods: RPCMethods
   private let loop: any EventLoop
+  /// The caller's IP address.
+  private let peer: String
+  private let load: LoopLoad?
   /// Sends bytes to the caller.
   private let send: (ByteBuffer) -> Void
   /// Ends the session.
@@ -31,11 +35,13 @@ final class RPCSession: @unchecked Sendable {
   private var isHandling = false
 
   init(
-    _ methods: RPCMethods, on loop: any EventLoop, send: @escaping (ByteBuffer) -> Void,
+    _ methods: RPCMethods, on channel: any Channel, send: @escaping (ByteBuffer) -> Void,
     consume: @escaping (Int) -> Void, violation: @escaping (String) -> Void, end: @escaping () -> Void
   ) {
     self.methods = methods
-    self.loop = loop
+    loop = channel.eventLoop
+    peer = channel.remoteAddress?.ipAddress ?? ""
+    load = methods.backend.server?.settings.overload?.load(of: loop, carriesRaft: true)
     self.send = send
     self.consume = consume
     self.violation = violation
@@ -86,9 +92,27 @@ final class RPCSession: @unchecked Sendable {
       guard let message else { return }
       state = .busy(waiting: nil)
       ServerMetrics.request.increment()
-      let header = message.header
-      let pending = methods.perform(header.method, message.body, on: loop) { [self] in answer(header, $0) }
+      handle(message.header, message.body)
+    }
+  }
+
+  private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
+    let observer = CallObserver(header, body, from: peer, methods)
+    let done: RPCMethods.Completion = { [self] result in
+      if case .failure(let failure) = result {
+        observer?.ended(error: failure.text)
+      } else {
+        observer?.ended(error: nil)
+      }
+      answer(header, result)
+    }
+    func perform() {
+      let pending = (observer?.span).asParent { methods.perform(header.method, body, on: loop, done) }
       if case .busy = state { state = .busy(waiting: pending) }
+    }
+    guard let load, methods.dispensable.contains(header.method) else { return perform() }
+    if !load.run(for: [peer, header.method].hashValue, perform) {
+      done(.failure(RPCFailure(.overloaded(elsewhere: true))))
     }
   }
 

@@ -20,7 +20,7 @@ final class RPCSessionHandler: ChannelInboundHandler, @unchecked Sendable {
   func handlerAdded(context: ChannelHandlerContext) {
     let channel = context.channel
     session = RPCSession(
-      methods, on: context.eventLoop, send: { channel.writeAndFlush($0, promise: nil) },
+      methods, on: channel, send: { channel.writeAndFlush($0, promise: nil) },
       consume: { [unowned self] in count($0, taken: true, channel) },
       violation: { channel.pipeline.fireUserInboundEventTriggered(ProtocolViolation(reason: $0)) },
       end: { channel.closeLingering() })
@@ -68,7 +68,7 @@ final class RPCStreams: YamuxDelegate {
     switch event {
     case .opened(let stream):
       sessions[stream] = RPCSession(
-        methods, on: channel.eventLoop, send: { handler.write($0, to: stream) },
+        methods, on: channel, send: { handler.write($0, to: stream) },
         consume: { handler.consume($0, of: stream) },
         violation: { [channel] in channel.pipeline.fireUserInboundEventTriggered(ProtocolViolation(reason: $0)) },
         end: { handler.close(stream) })

@@ -56,7 +56,6 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
 
   /// - Parameter seen: the last index that the subscriber knows.
   func start(_ subject: TopicSubject, seen: UInt64) {
-    ServerMetrics.streams.add(1)
     topic = publisher.subscribe(self, subject, seen: seen)
     watchPermissions()
     if let nanoseconds = permissions?.audience.lifetime() {
@@ -154,7 +153,6 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     let topic = topic
     self.topic = nil
     guard let topic else { return }
-    ServerMetrics.streams.add(-1)
     publisher.unsubscribe(self, topic)
   }
 }

@@ -1,6 +1,7 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// One policy, by its id or its name.
 public struct PolicyRead: DescribedQuery, SingleRightQuery {
@@ -106,6 +107,7 @@ public enum PoliciesContent: IndexedContent {
 /// Creates a policy, or changes the one with its id.
 public struct PolicySet: DescribedWrite {
   public static let method = "ACL.PolicySet"
+  public static let duration = RequestMetrics.duration("acl.policy.upsert")
   public var policy = ACLPolicy()
 
   public init() {}
@@ -162,6 +164,7 @@ public struct PolicySet: DescribedWrite {
 /// Deletes a policy. Answers with its name, "" when there is none.
 public struct PolicyDelete: DescribedWrite {
   public static let method = "ACL.PolicyDelete"
+  public static let duration = RequestMetrics.duration("acl.policy.delete")
   public var id = ""
 
   public init() {}

@@ -1,6 +1,7 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// One role, by its id or its name.
 public struct RoleRead: DescribedQuery, SingleRightQuery {
@@ -107,6 +108,7 @@ public enum RolesContent: IndexedContent {
 /// Creates a role, or changes the one with its id.
 public struct RoleSet: DescribedWrite {
   public static let method = "ACL.RoleSet"
+  public static let duration = RequestMetrics.duration("acl.role.upsert")
   public var role = ACLRole()
 
   public init() {}
@@ -156,6 +158,7 @@ public struct RoleSet: DescribedWrite {
 /// Deletes a role. Answers with its name, "" when there is none.
 public struct RoleDelete: DescribedWrite {
   public static let method = "ACL.RoleDelete"
+  public static let duration = RequestMetrics.duration("acl.role.delete")
   public var id = ""
 
   public init() {}

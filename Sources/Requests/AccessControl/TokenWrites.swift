@@ -1,10 +1,12 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// Creates or changes a token and answers with it.
 public struct TokenSet: DescribedWrite {
   public static let method = "ACL.TokenSet"
+  public static let duration = RequestMetrics.duration("acl.token.upsert")
 
   public var token = ACLToken()
   /// Whether the token must not exist yet; otherwise it has to.
@@ -128,6 +130,7 @@ public struct TokenSet: DescribedWrite {
 /// Makes a token like another one, with a secret of its own.
 public struct TokenClone: WriteRequest {
   public static let method = "ACL.TokenClone"
+  public static let duration = RequestMetrics.duration("acl.token.clone")
   public var accessor: String
   /// "" takes that of the original.
   public var description: String
@@ -176,6 +179,7 @@ public struct TokenClone: WriteRequest {
 /// Deletes a token. Answers false when there is none.
 public struct TokenDelete: DescribedWrite {
   public static let method = "ACL.TokenDelete"
+  public static let duration = RequestMetrics.duration("acl.token.delete")
   public var accessor = ""
   /// The secret that the request carries: a token cannot delete itself.
   public var requester = Secret()

@@ -2,6 +2,7 @@ import AccessControl
 import Authentication
 import Model
 import State
+import Telemetry
 
 /// One auth method, by its name.
 public struct AuthMethodRead: DescribedQuery, SingleRightQuery {
@@ -51,6 +52,7 @@ public enum AuthMethodStubsContent: IndexedContent {
 /// Creates an auth method, or changes the one of its name.
 public struct AuthMethodSet: DescribedWrite {
   public static let method = "ACL.AuthMethodSet"
+  public static let duration = RequestMetrics.duration("acl.authmethod.upsert")
   public var record = ACLAuthMethod()
 
   public init() {}
@@ -104,6 +106,7 @@ public struct AuthMethodSet: DescribedWrite {
 /// Deletes an auth method with its binding rules and the tokens that it made. Answers false when there is none.
 public struct AuthMethodDelete: DescribedWrite {
   public static let method = "ACL.AuthMethodDelete"
+  public static let duration = RequestMetrics.duration("acl.authmethod.delete")
   public var name = ""
 
   public init() {}

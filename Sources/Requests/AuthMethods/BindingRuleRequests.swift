@@ -2,6 +2,7 @@ import AccessControl
 import Authentication
 import Model
 import State
+import Telemetry
 
 /// One binding rule, by its id.
 public struct BindingRuleRead: DescribedQuery, SingleRightQuery {
@@ -57,6 +58,7 @@ public enum BindingRulesContent: IndexedContent {
 /// Creates a binding rule, or changes the one with its id.
 public struct BindingRuleSet: DescribedWrite {
   public static let method = "ACL.BindingRuleSet"
+  public static let duration = RequestMetrics.duration("acl.bindingrule.upsert")
   public var rule = ACLBindingRule()
 
   public init() {}
@@ -106,6 +108,7 @@ public struct BindingRuleSet: DescribedWrite {
 /// Deletes a binding rule. Answers false when there is none.
 public struct BindingRuleDelete: DescribedWrite {
   public static let method = "ACL.BindingRuleDelete"
+  public static let duration = RequestMetrics.duration("acl.bindingrule.delete")
   public var id = ""
 
   public init() {}

@@ -3,10 +3,12 @@ import Authentication
 import Basics
 import Model
 import State
+import Telemetry
 
 /// Exchanges a bearer token, which an auth method can vouch for, for a token of the cluster.
 public struct Login: DescribedWrite {
   public static let method = "ACL.Login"
+  public static let duration = RequestMetrics.duration("acl.login")
   /// The identity behind the bearer token decides.
   public static var authorisesItself: Bool { true }
   private var credentials: ACLLoginParams?
@@ -136,6 +138,7 @@ struct LoginToken {
 /// Deletes the token that carries the request, if a login made it.
 public struct Logout: DescribedWrite {
   public static let method = "ACL.Logout"
+  public static let duration = RequestMetrics.duration("acl.logout")
   /// Whoever has a token may end it.
   public static var authorisesItself: Bool { true }
   public var token = Secret()

@@ -109,9 +109,11 @@ public final class AgentCache: Sendable {
     let freshness = options.cache ?? CacheFreshness()
     let minIndex = mode == .followed ? options.minIndex : 0
     if let found = entry.found(minIndex: minIndex, freshness) {
+      CacheMetrics.hit.increment()
       completion(.success(found))
       return nil
     }
+    CacheMetrics.miss.increment()
     let waiter = CacheWaiter(entry, minIndex: minIndex, freshness, on: loop, fetch: fetch, completion: completion)
     waiter.start(atMost: BlockingTime.timeout(options.maxTime))
     return waiter
@@ -127,7 +129,7 @@ public final class AgentCache: Sendable {
       let evicted = evict(&entries)
       let new = make()
       entries[key] = new
-      CacheMetrics.count.set(Double(entries.count))
+      CacheMetrics.count.set(entries.count)
       return (new, evicted)
     }
     for entry in evicted { entry.end() }
@@ -136,7 +138,7 @@ public final class AgentCache: Sendable {
 
   private func forget(_ key: CacheKey) {
     let entry = entries.withLock { entries in
-      defer { CacheMetrics.count.set(Double(entries.count)) }
+      defer { CacheMetrics.count.set(entries.count) }
       return entries.removeValue(forKey: key)
     }
     guard let entry else { return }
@@ -195,7 +197,9 @@ final class CacheSettings: Sendable {
 }
 
 enum CacheMetrics {
-  static let count = MetricsRegistry.shared.gauge("cache.entries_count")
+  static let count = MetricLevel("cache.entries_count")
+  static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
+  static let miss = MetricsRegistry.shared.counter("cache.miss")
   static let expired = MetricsRegistry.shared.counter("cache.evict_expired")
   static let failed = MetricsRegistry.shared.counter("cache.fetch_error")
   private static let news = MetricsRegistry.shared.counter(

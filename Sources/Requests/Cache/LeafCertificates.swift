@@ -113,6 +113,8 @@ public final class LeafCertificates: Sendable {
     for entry in entries { entry.stop() }
   }
 
+  public var count: Int { state.withLock { $0.entries.count } }
+
   // MARK: For entries
 
   fileprivate var timers: any EventLoop { loop }

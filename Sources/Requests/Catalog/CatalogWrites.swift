@@ -5,7 +5,7 @@ import Telemetry
 /// Puts a node with a service and checks into the catalog.
 public struct CatalogRegister: WriteRequest {
   public static let method = "Catalog.Register"
-  public static var duration: MetricSample? { RequestMetrics.register }
+  public static let duration = RequestMetrics.duration("catalog.register", isHot: true)
   public var request: RegisterRequest
 
   public init(_ request: RegisterRequest) { self.request = request }
@@ -60,7 +60,7 @@ public struct CatalogRegister: WriteRequest {
 /// Removes a service, a check or a whole node from the catalog.
 public struct CatalogDeregister: WriteRequest {
   public static let method = "Catalog.Deregister"
-  public static var duration: MetricSample? { RequestMetrics.deregister }
+  public static let duration = RequestMetrics.duration("catalog.deregister")
   public var request: DeregisterRequest
 
   public init(_ request: DeregisterRequest) { self.request = request }

@@ -131,8 +131,8 @@ public struct CatalogServiceNodes: CacheableQuery {
 
   public func count(_ answer: [ServiceInstance]) {
     guard address.isEmpty else { return }
-    (connect ? RequestMetrics.connectQuery : RequestMetrics.serviceQuery).increment(service)
-    if answer.isEmpty { (connect ? RequestMetrics.connectNotFound : RequestMetrics.serviceNotFound).increment(service) }
+    (connect ? RequestMetrics.catalogConnect : RequestMetrics.catalogService).count(
+      service, tags: tags, found: answer.count)
   }
 
   public var request: ServiceSpecificRequest {

@@ -2,10 +2,12 @@ import AccessControl
 import Mesh
 import Model
 import State
+import Telemetry
 
 /// Creates a config entry or replaces the one of its kind and name. The answer is whether that was as expected.
 public struct ConfigEntryApply: WriteRequest {
   public static let method = "ConfigEntry.Apply"
+  public static let duration = RequestMetrics.duration("config_entry.apply")
   public var entry: ConfigEntry
   /// The modify index that the present one must have, 0 for none; nil for any.
   public var expectedIndex: UInt64?
@@ -57,6 +59,7 @@ extension ConfigEntry {
 /// Deletes a config entry. The answer is whether it was as expected; one that does not exist is no error.
 public struct ConfigEntryDelete: WriteRequest {
   public static let method = "ConfigEntry.Delete"
+  public static let duration = RequestMetrics.duration("config_entry.delete")
   public var kind: ConfigEntryKind
   public var name: String
   /// The modify index that it must have; nil for any.

@@ -1,10 +1,12 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// What a datacenter tells the others.
 public struct FederationStateGet: DescribedQuery, SingleRightQuery {
   public static let method = "FederationState.Get"
+  public static let duration = RequestMetrics.duration("federation_state.get")
   public var name = ""
 
   public init() {}
@@ -25,6 +27,7 @@ public struct FederationStateGet: DescribedQuery, SingleRightQuery {
 /// The same of all datacenters.
 public struct FederationStateList: PlainQuery, SingleRightQuery {
   public static let method = "FederationState.List"
+  public static let duration = RequestMetrics.duration("federation_state.list")
 
   public init() {}
 
@@ -38,6 +41,7 @@ public struct FederationStateList: PlainQuery, SingleRightQuery {
 /// The mesh gateways of all datacenters that have any.
 public struct FederationGateways: CacheableQuery, PlainQuery {
   public static let method = "FederationState.ListMeshGateways"
+  public static let duration = RequestMetrics.duration("federation_state.list_mesh_gateways")
 
   public init() {}
 

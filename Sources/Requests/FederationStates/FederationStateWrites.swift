@@ -1,9 +1,11 @@
 import Model
 import State
+import Telemetry
 
 /// Notes down what a datacenter tells the others, or forgets it. The leaders of all datacenters do so, about their own.
 public struct FederationStateApply: WriteRequest {
   public static let method = "FederationState.Apply"
+  public static let duration = RequestMetrics.duration("federation_state.apply")
   public var operation: FederationStateRequest.Operation
   public var state: FederationState
 

@@ -41,6 +41,11 @@ public struct HealthServiceNodes: CacheableQuery {
     return reply.limit(to: reader)
   }
 
+  public func count(_ answer: [ServiceInstance]) {
+    (connect ? RequestMetrics.healthConnect : RequestMetrics.healthService).count(
+      service, tags: tags, found: answer.count)
+  }
+
   public var request: ServiceSpecificRequest {
     var request = ServiceSpecificRequest(service, tags: tags, selection: selection)
     request.connect = connect

@@ -2,10 +2,12 @@ import AccessControl
 import Mesh
 import Model
 import State
+import Telemetry
 
 /// Creates, changes or deletes one intention. The answer is its id; "" for one that has none.
 public struct IntentionApply: WriteRequest {
   public static let method = "Intention.Apply"
+  public static let duration = RequestMetrics.duration("intention.apply")
   public var op: IntentionOp
   /// Of what is to be deleted only the id, or the ends, count.
   public var intention: Intention

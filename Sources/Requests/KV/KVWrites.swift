@@ -5,7 +5,7 @@ import Telemetry
 /// Changes one key, or deletes all under a prefix.
 public struct KVApply: WriteRequest {
   public static let method = "KVS.Apply"
-  public static var duration: MetricSample? { RequestMetrics.kvs }
+  public static let duration = RequestMetrics.duration("kvs.apply", isHot: true)
   public var op: KVOp
   public var entry: KVEntry
 

@@ -1,6 +1,7 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// What a prepared query found.
 public struct PreparedQueryResult: Sendable {
@@ -22,6 +23,7 @@ public struct PreparedQueryResult: Sendable {
 /// Carries a prepared query out in one datacenter.
 public struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
   public static let method = "PreparedQuery.Execute"
+  public static let duration = RequestMetrics.duration("prepared-query.execute")
   public static var cacheMode: CacheMode { .fetched }
 
   public var idOrName = ""
@@ -101,6 +103,7 @@ public struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
 /// Carries a query out that another place resolved, on its failover.
 public struct PreparedQueryExecuteRemote: DescribedQuery {
   public static let method = "PreparedQuery.ExecuteRemote"
+  public static let duration = RequestMetrics.duration("prepared-query.execute_remote")
   public var query = PreparedQuery()
   public var limit = 0
   public var connect = false

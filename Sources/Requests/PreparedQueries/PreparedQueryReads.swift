@@ -1,6 +1,7 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// All prepared queries.
 public struct PreparedQueryList: PlainQuery {
@@ -70,6 +71,7 @@ public enum PreparedQueriesContent: IndexedContent {
 /// What a name comes to, without carrying it out.
 public struct PreparedQueryExplain: ReadQuery {
   public static let method = "PreparedQuery.Explain"
+  public static let duration = RequestMetrics.duration("prepared-query.explain")
   public var idOrName: String
   public var agent: QuerySource
 

@@ -1,10 +1,12 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// Creates, changes or deletes a prepared query.
 public struct PreparedQueryApply: WriteRequest {
   public static let method = "PreparedQuery.Apply"
+  public static let duration = RequestMetrics.duration("prepared-query.apply")
   /// What readers without the right to it see instead of a query's token.
   public static let hiddenToken = "<hidden>"
 

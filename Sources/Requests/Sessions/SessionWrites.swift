@@ -5,7 +5,7 @@ import Telemetry
 /// Creates a session and answers with its id.
 public struct SessionCreate: WriteRequest {
   public static let method = "Session.Apply"
-  public static var duration: MetricSample? { RequestMetrics.session }
+  public static let duration = RequestMetrics.duration("session.apply")
   static let ttlMaximum = GoDuration.hours(24)
 
   public var session: Session
@@ -59,7 +59,7 @@ public struct SessionCreate: WriteRequest {
 /// Ends a session. One that does not exist is no error.
 public struct SessionDestroy: WriteRequest {
   public static let method = "Session.Apply"
-  public static var duration: MetricSample? { RequestMetrics.session }
+  public static let duration = RequestMetrics.duration("session.apply")
   public var id: String
 
   public init(id: String) { self.id = id }
@@ -95,7 +95,7 @@ public struct SessionDestroy: WriteRequest {
 /// Starts the time of a session anew. Answers nil when there is no such session.
 public struct SessionRenew: WriteRequest {
   public static let method = "Session.Renew"
-  public static var duration: MetricSample? { RequestMetrics.sessionRenewal }
+  public static let duration = RequestMetrics.duration("session.renew")
   public var id: String
 
   public init(id: String) { self.id = id }

@@ -1,10 +1,12 @@
 import AccessControl
 import Model
 import State
+import Telemetry
 
 /// Carries operations out that only read.
 public struct TxnRead: DescribedQuery {
   public static let method = "Txn.Read"
+  public static let duration = RequestMetrics.duration("txn.read")
   public var ops: [TxnOp] = []
 
   public init() {}

@@ -23,9 +23,9 @@ public struct TxnOutcome: Sendable, Equatable {
 /// Carries operations out of which some change the state.
 public struct TxnApply: WriteRequest {
   public static let method = "Txn.Apply"
+  public static let duration = RequestMetrics.duration("txn.apply")
   /// Each operation is refused on its own, among the other errors: see `TxnRules`.
   public static var authorisesItself: Bool { true }
-  public static var duration: MetricSample? { RequestMetrics.transaction }
   public var ops: [TxnOp]
 
   public init(_ ops: [TxnOp]) { self.ops = ops }

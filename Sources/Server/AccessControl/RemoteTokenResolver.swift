@@ -4,6 +4,7 @@ import Model
 import NIOCore
 import Requests
 import Synchronization
+import Telemetry
 
 /// Resolves tokens by asking the servers, on client agents and for tokens that only the primary datacenter has. Results are
 /// cached.
@@ -97,6 +98,7 @@ public final class RemoteTokenResolver: AuthorizerResolver {
     let (known, recovery) = cache.withLock { ($0.known[secret], $0.recovery) }
     if let recovery, recovery.secret == secret { return recovery.authorizer }
     guard let known else { return downAuthorizer }
+    ServerMetrics.tokenHit.increment()
     guard let authorizer = known.authorizer else { throw .notFound }
     if let expiration = known.expiration, expiration <= now() { throw .notFound }
     return authorizer
@@ -127,8 +129,13 @@ public final class RemoteTokenResolver: AuthorizerResolver {
 
   public func find(_ token: String, _ done: @escaping @Sendable () -> Void) {
     let secret = Self.secret(token)
+    ServerMetrics.tokenMiss.increment()
+    let start = MetricClock.now
     let isFirst = cache.withLock { cache in
-      cache.waiting[secret, default: []].append(done)
+      cache.waiting[secret, default: []].append {
+        ServerMetrics.tokenResolution.record(since: start)
+        done()
+      }
       return cache.waiting[secret]?.count == 1
     }
     guard isFirst else { return }

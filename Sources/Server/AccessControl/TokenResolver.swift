@@ -4,6 +4,7 @@ import Model
 import Requests
 import State
 import Synchronization
+import Telemetry
 
 /// Resolves tokens from this server's state.
 ///
@@ -68,10 +69,13 @@ public final class TokenResolver: AuthorizerResolver {
       }
       return cache.tokens[secret]
     }
+    (known == nil ? ServerMetrics.tokenMiss : ServerMetrics.tokenHit).increment()
     if let known {
       if let expiration = known.expiration, expiration <= now() { throw .notFound }
       return known.authorizer
     }
+    let start = MetricClock.now
+    defer { ServerMetrics.tokenResolution.record(since: start) }
     let found = try resolve(secret, isAnonymous: token.isEmpty, in: snapshot)
     cache.withLock { cache in
       guard cache.version == version else { return }

@@ -30,7 +30,8 @@ final class SecondaryAuthority: Sendable {
     self.logger = logger
     self.proposals = proposals
     rounds = ReplicationRounds(
-      secondary, failure: "failed to follow the certificate authority of the primary datacenter", logger: logger)
+      secondary, of: "ca-roots", failure: "failed to follow the certificate authority of the primary datacenter",
+      logger: logger)
   }
 
   func startLeading() {

@@ -65,6 +65,9 @@ public struct ServerMember: Sendable, Equatable {
   public var grpcTLSPort: Int?
   public var status: ClusterMember.Status
 
+  /// Product and version, for people.
+  public var release: String { software.description }
+
   /// Nil for a member that is not a server or has invalid tags.
   public init?(_ member: ClusterMember) {
     let tags = member.tags

@@ -5,6 +5,7 @@ import NIOCore
 import Requests
 import State
 import Synchronization
+import Telemetry
 
 /// Reconciles the gossip members with the catalog and the Raft configuration while this server leads.
 ///
@@ -132,6 +133,8 @@ final class MemberReconciler: Sendable {
   /// - Parameter removesReaped: false for a new leader: after a restart of all servers it may not know the whole pool yet.
   func reconcileAll(removesReaped: Bool = false) {
     guard isLeading else { return }
+    let start = MetricClock.now
+    defer { ServerMetrics.reconcile.record(since: start) }
     let snapshot = store.current
     let members = members.members()
     for member in members { reconcile(member, snapshot) }
@@ -143,6 +146,8 @@ final class MemberReconciler: Sendable {
 
   /// Reconciles the node with the member's name. Another member may have that name by now.
   private func reconcile(_ member: ClusterMember, _ snapshot: StateSnapshot, rechecks: Bool = true) {
+    let start = MetricClock.now
+    defer { ServerMetrics.reconcileMember.record(since: start) }
     let claimants = members.claimants(of: member.name)
     let commands =
       claimants.isEmpty

@@ -6,6 +6,7 @@ import NIOCore
 import Requests
 import State
 import Synchronization
+import Telemetry
 
 /// The tasks of a leader that concern the state: expires sessions, collects coordinates, reaps tombstones, and runs the ACL, CA
 /// and gateway tasks. `MemberReconciler` handles the members.
@@ -49,7 +50,9 @@ final class LeaderTasks: Sendable {
     self.loop = loop
     self.now = now
     sessions = SessionTimers(loop: loop, now: now) { [proposals] id, completion in
+      let start = MetricClock.now
       proposals.propose(SessionDestroy.command(id: id, datacenter: settings.datacenter)) {
+        ServerMetrics.sessionEnd.record(since: start)
         if case .success = $0 { completion(true) } else { completion(false) }
       }
     }
@@ -223,6 +226,8 @@ final class LeaderTasks: Sendable {
     request.datacenter = settings.datacenter
     request.op = "reap"
     request.reapIndex = index
-    proposals.propose(.tombstone(request))
+    proposals.propose(.tombstone(request)) { [start = MetricClock.now] _ in
+      ServerMetrics.reapTombstones.record(since: start)
+    }
   }
 }

@@ -119,12 +119,15 @@ final class CommandApplier: StateMachine {
   func snapshot() throws -> any StateSnapshotWriter { SnapshotStream(snapshot: store.current) }
 
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws {
+    let start = MetricClock.now
     if let prepared = prepared as? StreamingRestore {
       store.replace(with: try prepared.state().restored(at: reader.metadata.index))
     } else {
       try store.restore { try reader.read(into: $0) }
     }
     chunks.withLock { $0 = ChunkedCommands(store.current.partialCommands) }
+    ServerMetrics.restore.record(since: start)
+    ServerMetrics.lastRestore.set(Int(clamping: (MetricClock.now &- start) / 1_000_000))
   }
 }
 

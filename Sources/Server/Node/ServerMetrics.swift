@@ -1,7 +1,6 @@
 import Consensus
 import Model
 import State
-import Synchronization
 import Telemetry
 
 /// The metrics of a server, looked up once.
@@ -9,7 +8,6 @@ public enum ServerMetrics {
   private static let registry = MetricsRegistry.shared
 
   static let sessionEnd = registry.sample("session_ttl.invalidate")
-  static let transactionRead = registry.sample("txn.read")
 
   static let query = registry.counter("rpc.query", isHot: true)
   /// RPC requests, and those answered with an error.
@@ -31,16 +29,18 @@ public enum ServerMetrics {
   /// Invalid log entries.
   static let refusedEntries = registry.counter("raft.fsm.refused")
   static let commitLogs = registry.gauge("raft.commitNumLogs")
-  static let becameLeader = registry.counter("raft.state.leader")
-  static let becameFollower = registry.counter("raft.state.follower")
-  static let barrier = registry.counter("raft.barrier")
   static let reapTombstones = registry.sample("leader.reapTombstones")
+  static let reconcile = registry.sample("leader.reconcile")
+  static let reconcileMember = registry.sample("leader.reconcileMember")
+  static let tokenResolution = registry.sample("acl.ResolveToken")
+  static let tokenHit = registry.counter("acl.token.cache_hit", isHot: true)
+  static let tokenMiss = registry.counter("acl.token.cache_miss")
+  static let restore = registry.sample("raft.fsm.restore")
+  static let lastRestore = MetricLevel("raft.fsm.lastRestoreDuration")
   static let persist = registry.sample("fsm.persist")
 
   /// Pending blocking queries of all servers in the process.
-  static let blockingQueries = Count()
-  /// Open event streams of all servers in the process.
-  public static let streams = Count()
+  static let blockingQueries = MetricLevel("rpc.queries_blocking")
 
   // MARK: applied commands
 
@@ -73,47 +73,35 @@ public enum ServerMetrics {
     case .autopilot: fsmAutopilot
     case .certificateAuthority(let request): fsmAuthority[request.op]
     case .leafIndex: fsmLeaf
-    default: nil
+    case .accessControl(let command): sample(command)
+    case .preparedQuery(let request): rare("fsm.prepared-query", request.op)
+    case .intention(let request): rare("fsm.intention", request.op)
+    case .configEntry(let request): rare("fsm.config_entry.\(request.entry.kind.rawValue)", request.op)
+    case .federationState(let request): request.state.map { rare("fsm.federation_state.\($0.datacenter)", request.op) }
+    case .systemMetadata(let request): rare("fsm.system_metadata", request.op)
+    case .carried, .manualAddresses, .ignored: nil
     }
   }
 
-  /// An atomic counter.
-  public final class Count: Sendable {
-    private let number = Atomic<Int>(0)
-    public var value: Int { number.load(ordering: .relaxed) }
-    public func add(_ change: Int) { number.wrappingAdd(change, ordering: .relaxed) }
-  }
-}
-
-extension ServerNode {
-  /// Updates the gauges of the server and its state.
-  public func collectMetrics(into registry: MetricsRegistry) {
-    let status = raft.currentStatus
-    registry.gauge("raft.applied_index").set(Double(status.appliedIndex))
-    registry.gauge("raft.last_index").set(Double(status.lastLogIndex))
-    registry.gauge("raft.peers").set(Double(status.latestConfiguration.servers.count))
-    registry.gauge("server.isLeader").set(isLeader ? 1 : 0)
-    registry.gauge("rpc.queries_blocking").set(Double(ServerMetrics.blockingQueries.value))
-    registry.gauge("grpc.server.streams", [MetricLabel("server_type", "internal")])
-      .set(Double(ServerMetrics.streams.value))
-    registry.gauge("session_ttl.active").set(Double(leaderTasks.sessions.activeCount))
-    collectStateMetrics(into: registry)
-  }
-
-  private func collectStateMetrics(into registry: MetricsRegistry) {
-    let datacenter = [MetricLabel("datacenter", settings.datacenter)]
-    let snapshot = store.current
-    let usage = snapshot.usage()
-    registry.gauge("state.nodes", datacenter).set(Double(usage.nodes))
-    registry.gauge("state.services", datacenter).set(Double(usage.services))
-    registry.gauge("state.service_instances", datacenter).set(Double(usage.serviceInstances))
-    registry.gauge("state.kv_entries", datacenter).set(Double(usage.kvEntries))
-    for kind in UsageCounts.meshKinds {
-      registry.gauge("state.connect_instances", datacenter + [MetricLabel("kind", kind)])
-        .set(Double(usage.instancesByKind[kind] ?? 0))
+  private static func sample(_ command: AccessControlCommand) -> MetricSample {
+    switch command {
+    case .legacy(let request): rare("fsm.acl", request.op)
+    case .bootstrap: rare("fsm.acl.token", "bootstrap")
+    case .setTokens: rare("fsm.acl.token", "upsert")
+    case .deleteTokens: rare("fsm.acl.token", "delete")
+    case .setPolicies: rare("fsm.acl.policy", "upsert")
+    case .deletePolicies: rare("fsm.acl.policy", "delete")
+    case .setRoles: rare("fsm.acl.role", "upsert")
+    case .deleteRoles: rare("fsm.acl.role", "delete")
+    case .setBindingRules: rare("fsm.acl.bindingrule", "upsert")
+    case .deleteBindingRules: rare("fsm.acl.bindingrule", "delete")
+    case .setAuthMethods: rare("fsm.acl.authmethod", "upsert")
+    case .deleteAuthMethods: rare("fsm.acl.authmethod", "delete")
     }
-    let servers = snapshot.serviceNodes("consul", tags: []).value.count
-    registry.gauge("state.billable_service_instances", datacenter)
-      .set(Double(usage.billableInstances(servers: servers)))
+  }
+
+  /// For commands that are too rare for the lookup to matter.
+  private static func rare(_ name: String, _ operation: String) -> MetricSample {
+    registry.sample(name, [MetricLabel("op", operation)])
   }
 }

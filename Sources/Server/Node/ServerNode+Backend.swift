@@ -88,12 +88,18 @@ extension ServerNode: Backend {
     let access = query.isOpen ? nil : requestAccess(options.token)
     if options.minIndex == 0 {
       do throws(ServerError) {
+        let start = Query.duration == nil ? 0 : MetricClock.now
         let found = try query.answer(store.current, for: try access?.reader())
+        Query.duration?.record(since: start)
         query.count(found.result.value)
         completion(.success(withMetadata(Answer(found))))
       } catch {
         completion(.failure(error))
       }
+      return nil
+    }
+    guard settings.overload?.admitsWatch(beside: ServerMetrics.blockingQueries.value) ?? true else {
+      completion(.failure(.overloaded(elsewhere: true)))
       return nil
     }
     let completion: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
@@ -176,8 +182,14 @@ extension ServerNode: Backend {
       Request.duration?.record(since: start)
       completion(.success(reply))
     case .command(let command, let reply):
+      let overload = command.isEssential ? nil : settings.overload
+      let admitted = overload?.admitWrite()
+      if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
       ServerMetrics.apply.increment()
+      let span = Tracer.shared.step("raft.apply", .internal)
       propose(command) { result in
+        if let admitted { overload?.writeFinished(admitted) }
+        span?.end(["rpc.method": Request.method, "raft.index": String((try? result.get())?.index ?? 0)], with: result)
         Request.duration?.record(since: start)
         let answer = Self.answer(result, reply)
         loop.execute { completion(answer) }
@@ -230,6 +242,16 @@ extension ServerNode: Backend {
     context.hasMesh = leaderTasks.authority != nil
     context.autoConfiguration = settings.autoConfiguration
     return context
+  }
+}
+
+extension Command {
+  /// Whether operators need it to end an overload, so that it is never refused.
+  fileprivate var isEssential: Bool {
+    switch self {
+    case .accessControl(.deleteTokens), .accessControl(.setPolicies), .autopilot: true
+    default: false
+    }
   }
 }
 

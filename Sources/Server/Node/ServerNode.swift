@@ -21,6 +21,8 @@ public final class ServerNode: Sendable {
     /// The autopilot configuration of a new cluster.
     public var autopilot = AutopilotConfiguration()
     public var requestLimits = RequestLimits()
+    /// Nil admits everything.
+    public var overload: Overload?
     public var coordinates = CoordinateBatching()
     /// The primary datacenter, for replication; nil in the primary itself.
     public var primary: PrimaryDatacenter?
@@ -128,12 +130,10 @@ public final class ServerNode: Sendable {
       observeLeadership: { change in
         switch change {
         case .gained:
-          ServerMetrics.becameLeader.increment()
           leaderTasks.startLeading()
           memberReconciler.startLeading()
           leadership.acquired()
         case .lost:
-          ServerMetrics.becameFollower.increment()
           leadership.lost()
           memberReconciler.stopLeading()
           leaderTasks.stopLeading()

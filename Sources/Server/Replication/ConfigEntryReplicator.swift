@@ -26,7 +26,8 @@ final class ConfigEntryReplicator: Sendable {
     self.loop = loop
     self.propose = propose
     rounds = ReplicationRounds(
-      secondary, failure: "Config Entry replication error (will retry if still leader)", logger: logger)
+      secondary, of: "config-entries", failure: "Config Entry replication error (will retry if still leader)",
+      logger: logger)
   }
 
   /// Starts or restarts replication: the state may have been replaced.

@@ -32,7 +32,7 @@ final class FederationTasks: Sendable {
     self.logger = logger
     self.proposals = proposals
     copies = secondary.map {
-      ReplicationRounds($0, failure: "failed to replicate federation states", logger: logger)
+      ReplicationRounds($0, of: "federation-state", failure: "failed to replicate federation states", logger: logger)
     }
   }
 

@@ -10,6 +10,8 @@ protocol ReplicatedKind: Sendable {
 
   /// Used in log messages and errors.
   static var name: String { get }
+  /// The same in the names of metrics.
+  static var subject: String { get }
   /// The query for all objects in the primary.
   static var list: List { get }
   static func stubs(_ list: List.Reply) -> [ReplicationStub]
@@ -32,6 +34,7 @@ extension ReplicatedKind {
 
 enum ReplicatedPolicies: ReplicatedKind {
   static let name = "policy"
+  static let subject = "acl-policies"
   static var list: PolicyList { PolicyList() }
 
   static func stubs(_ list: [ACLPolicyListStub]) -> [ReplicationStub] {
@@ -54,6 +57,7 @@ enum ReplicatedPolicies: ReplicatedKind {
 
 enum ReplicatedRoles: ReplicatedKind {
   static let name = "role"
+  static let subject = "acl-roles"
   static var list: RoleList { RoleList(policy: "") }
 
   static func stubs(_ list: [ACLRole]) -> [ReplicationStub] {
@@ -82,6 +86,7 @@ enum ReplicatedRoles: ReplicatedKind {
 /// Global tokens. Local ones are never replicated.
 enum ReplicatedTokens: ReplicatedKind {
   static let name = "token"
+  static let subject = "acl-tokens"
 
   static var list: TokenList {
     var list = TokenList(.all)

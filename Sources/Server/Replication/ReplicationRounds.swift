@@ -9,13 +9,16 @@ final class ReplicationRounds: Sendable {
   typealias Round = @Sendable (_ index: UInt64, _ token: Secret) async throws(ServerError) -> UInt64
 
   private let secondary: SecondaryDatacenter
+  /// What is replicated, in the names of metrics.
+  private let subject: String
   /// Logged with the error of a failed round.
   private let failure: String
   private let logger: Logger
   private let task = Mutex<Task<Void, Never>?>(nil)
 
-  init(_ secondary: SecondaryDatacenter, failure: String, logger: Logger) {
+  init(_ secondary: SecondaryDatacenter, of subject: String, failure: String, logger: Logger) {
     self.secondary = secondary
+    self.subject = subject
     self.failure = failure
     self.logger = logger
   }
@@ -45,9 +48,11 @@ final class ReplicationRounds: Sendable {
         // A lower index means that the primary was restored or replaced.
         index = new < index ? 0 : new
         failures = 0
+        ReplicationMetrics.record(subject, index: new)
       } catch {
         if Task.isCancelled { return }
         (index, failures) = (0, failures + 1)
+        ReplicationMetrics.record(subject, index: nil)
         logger.warning("\(failure)", metadata: ["primary": "\(secondary.primary.name)", "error": "\(error)"])
       }
       try? await Task.sleep(for: .nanoseconds(secondary.primary.pace.pause(afterFailures: failures).nanoseconds))

@@ -71,6 +71,7 @@ final class Replicator: Sendable {
         // A lower index means that the primary was restored or replaced.
         index = new < index ? 0 : new
         failures = 0
+        ReplicationMetrics.record(Kind.subject, index: new)
         secondary.updateStatus {
           Kind.record(new, &$0)
           $0.lastSuccess = WallClock.now()
@@ -78,6 +79,7 @@ final class Replicator: Sendable {
       } catch {
         if Task.isCancelled { return }
         (index, failures) = (0, failures + 1)
+        ReplicationMetrics.record(Kind.subject, index: nil)
         failed(kind, error)
       }
       try? await Task.sleep(for: .nanoseconds(pause(failures).nanoseconds))

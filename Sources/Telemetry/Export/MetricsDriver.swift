@@ -47,7 +47,8 @@ public final class MetricsDriver: Sendable {
   private func setDetail() {
     let plan = plan.withLock { $0 }
     var detail = MetricDetail()
-    if plan.settings.prometheusRetention > 0 { detail.insert(.quantiles) }
+    if plan.settings.prometheusRetention > 0 || plan.settings.exportsOTLP { detail.insert(.quantiles) }
+    if plan.settings.allows(plan.settings.fullName("rpc.server.call", isGauge: false)) { detail.insert(.calls) }
     if !plan.targets.isEmpty { detail.insert(.values) }
     registry.detail.set(detail)
   }

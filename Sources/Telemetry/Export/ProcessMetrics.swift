@@ -17,6 +17,11 @@ enum ProcessMetrics {
     gauge("process_resident_memory_bytes", "Memory in use that is in main memory, in bytes.", status.residentBytes)
     gauge("process_start_time_seconds", "When the process started, in seconds since 1970.", status.startSeconds)
     gauge("process_virtual_memory_bytes", "Address space in use, in bytes.", status.virtualBytes)
+    var limit = rlimit()
+    if getrlimit(__rlimit_resource_t(RLIMIT_AS.rawValue), &limit) == 0 {
+      gauge(
+        "process_virtual_memory_max_bytes", "Address space that the process may use, in bytes.", Double(limit.rlim_cur))
+    }
   }
 }
 
@@ -27,10 +32,10 @@ public struct ProcessStatus {
   var virtualBytes = 0.0
   var startSeconds = 0.0
   var threads = 0
-  var openDescriptors = 0
-  var descriptorLimit = 0.0
+  public var openDescriptors = 0
+  public var descriptorLimit = 0.0
 
-  static func read() -> ProcessStatus {
+  public static func read() -> ProcessStatus {
     var status = ProcessStatus()
     // The name of the program, in parentheses, may contain anything.
     let stat = ProcFile.text("/proc/self/stat")

@@ -12,6 +12,8 @@ struct MetricDetail: OptionSet, Sendable {
   static let quantiles = MetricDetail(rawValue: 1)
   /// Individual values, for statsd-like servers.
   static let values = MetricDetail(rawValue: 2)
+  /// The duration of each RPC method.
+  static let calls = MetricDetail(rawValue: 4)
 }
 
 /// Aggregates the values of a counter or sample under a lock held for some ten nanoseconds. Hot metrics have several stripes,
@@ -45,14 +47,15 @@ final class MetricCell: Sendable {
     self.detail = detail
   }
 
-  func add(_ value: Double) {
+  /// - Parameter isSample: false for counters, which have no quantiles.
+  func add(_ value: Double, isSample: Bool = true) {
     let detail = detail.current
     stripe.state.withLock { state in
       state.interval.add(value)
       state.totalCount &+= 1
       state.totalSum += value
       if detail.isEmpty { return }
-      if detail.contains(.quantiles) { state.recent.add(value) }
+      if isSample, detail.contains(.quantiles) { state.recent.add(value) }
       if detail.contains(.values) {
         state.unsentCount &+= 1
         state.unsentSum += value
@@ -88,7 +91,7 @@ public final class MetricCounter: Sendable {
   let cell: MetricCell
   init(_ cell: MetricCell) { self.cell = cell }
 
-  public func increment(by amount: Int = 1) { cell.add(Double(amount)) }
+  public func increment(by amount: Int = 1) { cell.add(Double(amount), isSample: false) }
 }
 
 /// Records a value per event; durations are in milliseconds.

@@ -137,6 +137,19 @@ public final class MetricsRegistry: Sendable {
     if case .counter(let counter) = found { counter.increment() } else { counter(name).increment() }
   }
 
+  /// Replaces all gauges of a name by one for each value of a label.
+  public func setGauges(_ name: String, label: String, _ values: [String: Int]) {
+    for (value, number) in values { gauge(name, [MetricLabel(label, value)]).set(Double(number)) }
+    state.withLock { state in
+      for key in state.entries.keys where key.name == name && values[key.labels.first?.value ?? ""] == nil {
+        state.entries[key] = nil
+      }
+    }
+  }
+
+  /// Whether `rpc.server.call` is wanted. It has a series for each method, so the filter blocks it by default.
+  public var recordsCalls: Bool { detail.current.contains(.calls) }
+
   /// Declares metrics with their help texts before they have values.
   func declare(_ definitions: [MetricDefinition]) {
     for definition in definitions {
@@ -230,6 +243,19 @@ public final class MetricsRegistry: Sendable {
       }
       return interval
     }
+  }
+
+  /// What a counter or sample recorded in about the last minute, whatever its labels.
+  public func recent(_ name: String) -> (count: Int, sum: Double, maximum: Double) {
+    let (entries, completed) = state.withLock { ($0.entries, $0.completed) }
+    var total = Aggregate()
+    for (key, entry) in entries where key.name == name {
+      total = entry.metric.cell?.fold(total) { $0.merge($1.interval) } ?? total
+    }
+    for figures in completed.flatMap({ $0.counters + $0.samples }) where figures.name == name {
+      total.merge(Aggregate(count: figures.count, sum: figures.sum, maximum: figures.maximum))
+    }
+    return (total.count, total.sum, total.maximum)
   }
 
   /// Calls `receive` with each completed interval, on the thread that ends it.

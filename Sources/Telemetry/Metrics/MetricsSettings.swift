@@ -11,6 +11,7 @@ public struct MetricsSettings: Sendable, Equatable {
   public var filterDefault = true
   /// Seconds for which unchanged metrics stay exposed to Prometheus; 0 disables it (`prometheus_retention_time`).
   public var prometheusRetention: Int64 = 0
+  public var exportsOTLP = false
 
   public init() {}
 

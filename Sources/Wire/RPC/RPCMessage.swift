@@ -7,6 +7,8 @@ public struct RPCRequestHeader: Record {
   public var sequence: UInt64 = 0
   /// Such as `KVS.Get`.
   public var method = ""
+  /// The caller's span, as in W3C Trace Context. Consul passes over it.
+  public var traceParent = ""
 
   public init() {}
   public init(sequence: UInt64, method: String) {
@@ -17,6 +19,7 @@ public struct RPCRequestHeader: Record {
   public static let schema = Schema<RPCRequestHeader>("rpc.Request") {
     $0.field("ServiceMethod", \.method)
     $0.field("Seq", \.sequence)
+    $0.field("TraceParent", \.traceParent, .omitEmptyOnWire)
   }
 }
 

@@ -20,6 +20,9 @@ final class TestControl: AgentControl, Sendable {
 
   let nodeName = "s1"
   let proxies: [ConnectedProxy] = []
+  func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+    loop.makeSucceededFuture(Diagnosis([]))
+  }
   func snapshot(
     ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
     on loop: any EventLoop,

@@ -3,7 +3,6 @@ import Model
 
 /// `consul connect proxies`: the Envoys that an agent serves, and whether they have what they were sent.
 enum ProxiesCommand {
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
   private static let filter = Flag.string("filter", "Filter expression for the proxies.")
 
   static var command: Command {
@@ -15,17 +14,14 @@ enum ProxiesCommand {
 
             $ consul connect proxies -filter 'Service == "web"'
         """,
-      clientFlags: ClientFlags.connection, flags: [format.any, filter.any]
+      clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any, filter.any]
     ) { invocation in
-      let kind = invocation[format]
-      guard kind == "pretty" || kind == "json" else {
-        throw CommandFailure("Invalid format, valid formats are {pretty|json}")
-      }
+      let isJSON = try ReportFormat.isJSON(invocation)
       let client = try invocation.client()
       let proxies = try await explaining("Error listing the proxies") {
         try await client.mesh.connectedProxies(matching: invocation[filter])
       }
-      if kind == "json" {
+      if isJSON {
         invocation.console.out(Dynamic.array(proxies).prettyText)
       } else {
         invocation.console.out(proxies.isEmpty ? "No proxies are connected" : table(proxies))

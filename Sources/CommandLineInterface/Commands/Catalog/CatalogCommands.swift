@@ -15,6 +15,7 @@ enum CatalogCommands {
       """,
     entries: [
       .command("datacenters", "Lists all known datacenters") { datacenters },
+      .command("doctor", "Finds and removes what should not be in the catalog") { DoctorCommand.command },
       .command("nodes", "Lists the nodes of a datacenter") { nodes },
       .command("services", "Lists the services of a datacenter") { services },
     ])

@@ -1,0 +1,25 @@
+import NIOCore
+import NIOPosix
+
+/// An agent's event loops. They are apart so that no number of clients makes the agent look dead to the cluster.
+struct EventLoops: Sendable {
+  /// HTTP, DNS, proxies and checks.
+  let clients = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
+  /// Gossip, and Raft's connections to other servers.
+  let cluster = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+  /// Connections from other agents; nil on client agents.
+  let serverPort: MultiThreadedEventLoopGroup?
+
+  init(isServer: Bool) { serverPort = isServer ? MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount) : nil }
+
+  private var groups: [MultiThreadedEventLoopGroup] { [serverPort, cluster, clients].compactMap(\.self) }
+
+  /// Returns once every loop has had a turn.
+  func turn() async {
+    for loop in groups.flatMap({ $0.makeIterator() }) { try? await loop.submit {}.get() }
+  }
+
+  func shutDown() async {
+    for group in groups { try? await group.shutdownGracefully() }
+  }
+}

@@ -1,0 +1,98 @@
+import Model
+
+/// What is wrong with a datacenter, and what to do about it.
+public struct Diagnosis: Record {
+  /// From best to worst; the position is the exit code of a health check.
+  public enum Status: String, CaseIterable, Sendable {
+    case passing, warning, critical
+  }
+
+  public struct Finding: Record {
+    /// What was examined: `leader`, `disk`, …
+    public var check = ""
+    public var status = ""
+    public var text = ""
+    public var remedy = ""
+
+    public init() {}
+
+    public init(_ check: String, _ status: Status, _ text: String, remedy: String = "") {
+      (self.check, self.status, self.text, self.remedy) = (check, status.rawValue, text, remedy)
+    }
+
+    public static let schema = Schema<Finding>("Finding") {
+      $0.field("Check", \.check)
+      $0.field("Status", \.status)
+      $0.field("Finding", \.text)
+      $0.field("Remedy", \.remedy, .omitEmpty)
+    }
+  }
+
+  /// That of the worst finding.
+  public var status = ""
+  /// The worst first.
+  public var findings: [Finding] = []
+
+  public init() {}
+
+  public init(_ findings: [Finding]) {
+    self.findings = Status.allCases.reversed().flatMap { status in findings.filter { $0.status == status.rawValue } }
+    status = self.findings.first?.status ?? Status.passing.rawValue
+  }
+
+  public static let schema = Schema<Diagnosis>("Diagnosis") {
+    $0.field("Status", \.status)
+    $0.field("Findings", \.findings, .neverNil)
+  }
+}
+
+/// What only an agent itself can tell about its health. Counts and times are those of the last minute.
+public struct Vitals: Record {
+  public static let method = "Operator.Vitals"
+
+  public var time = Timestamp()
+  /// The server port of the leader that this server follows, or its own; "" if there is none.
+  public var leader = ""
+  /// The server ports of the voters.
+  public var voters: [String] = []
+  public var lastIndex: UInt64 = 0
+  /// It has lost entries that it had acknowledged, and does not vote.
+  public var isIncomplete = false
+  /// Milliseconds per synced write of the log; 0 without writes.
+  public var diskWriteMean = 0.0
+  public var diskWriteMax = 0.0
+  /// Of the data directory's file system; 0 without one.
+  public var diskBytes: UInt64 = 0
+  public var diskBytesFree: UInt64 = 0
+  public var descriptors = 0
+  public var descriptorLimit = 0
+  /// Unset where there is no such certificate.
+  public var certificateExpiry = Timestamp()
+  public var rootExpiry = Timestamp()
+  public var signingExpiry = Timestamp()
+  public var refusedRequests = 0
+  public var slowRequests = 0
+  public var droppedAuditEvents = 0
+
+  public init() {}
+
+  public static let schema = Schema<Vitals>("Vitals") {
+    $0.field("Time", \.time)
+    $0.field("Leader", \.leader)
+    $0.field("Voters", \.voters)
+    $0.field("LastIndex", \.lastIndex)
+    $0.field("Incomplete", \.isIncomplete)
+    $0.field("DiskWriteMean", \.diskWriteMean)
+    $0.field("DiskWriteMax", \.diskWriteMax)
+    $0.field("DiskBytes", \.diskBytes)
+    $0.field("DiskBytesFree", \.diskBytesFree)
+    $0.field("Descriptors", \.descriptors)
+    $0.field("DescriptorLimit", \.descriptorLimit)
+    $0.field("CertificateExpiry", \.certificateExpiry)
+    $0.field("RootExpiry", \.rootExpiry)
+    $0.field("SigningExpiry", \.signingExpiry)
+    $0.field("RefusedRequests", \.refusedRequests)
+    $0.field("SlowRequests", \.slowRequests)
+    $0.field("DroppedAuditEvents", \.droppedAuditEvents)
+  }
+}

@@ -1,0 +1,123 @@
+import Basics
+import Model
+
+/// Who asked for what, and what became of it. Lines have the layout of Consul Enterprise's, with more members.
+public struct AuditEvent: Sendable {
+  public enum Interface: String, Sendable {
+    case http = "HTTPEvent"
+    case rpc = "RPCEvent"
+  }
+
+  public enum Decision: String, Sendable {
+    case allowed, denied
+    /// Invalid, refused because of load, or not carried out for another reason.
+    case failed
+    /// The client left before the answer; a write may have taken effect.
+    case unknown
+  }
+
+  let interface: Interface
+  /// The HTTP or RPC method.
+  let operation: String
+  let remoteAddress: String
+  private let time = WallClock.nanoseconds
+  public var endpoint = ""
+  /// Without secrets.
+  public var query = ""
+  public var userAgent = ""
+  /// Empty without ACLs, and for tokens that do not exist.
+  public var accessor = ""
+  public var decision = Decision.unknown
+  public var status: Int?
+  /// As it was received. Only what `AuditSubject` selects is written.
+  public var body: [UInt8] = []
+  /// The response to a write, of which the same holds, or the reason for a denial.
+  public var answer: [UInt8] = []
+
+  public init(_ interface: Interface, _ operation: String, from remoteAddress: String) {
+    (self.interface, self.operation, self.remoteAddress) = (interface, operation, remoteAddress)
+  }
+
+  /// About the bytes that it occupies.
+  var size: Int { 512 + body.count + answer.count + endpoint.utf8.count + query.utf8.count + userAgent.utf8.count }
+
+  func line(withValues: Bool) -> String {
+    let payload: Dynamic = [
+      "id": .string(Identifier.random()), "version": "1", "type": .string(interface.rawValue),
+      "timestamp": .string(Timestamp(unixNanoseconds: time).description), "auth": ["accessor_id": .string(accessor)],
+      "request": .object(request(withValues: withValues)), "response": .object(response), "stage": "OperationComplete",
+    ]
+    let now = Timestamp(unixNanoseconds: WallClock.nanoseconds).description
+    return (["created_at": .string(now), "event_type": "audit", "payload": payload] as Dynamic).json
+  }
+
+  private func request(withValues: Bool) -> DynamicObject {
+    let texts = [
+      ("operation", operation), ("endpoint", endpoint), ("query", query), ("remote_addr", remoteAddress),
+      ("user_agent", userAgent),
+    ]
+    var request = DynamicObject(texts.filter { !$1.isEmpty }.map { ($0, .string($1)) })
+    if endpoint.hasPrefix("/v1/kv/") || endpoint.hasPrefix("/v1/event/") {
+      // The body is the user's own value, even if it looks like JSON.
+      if withValues, operation == "PUT" { request["value"] = .string(Base64.encode(body)) }
+    } else if let document {
+      request["subject"] = AuditSubject(withValues: withValues, isAboutACLs: isAboutACLs).of(document)
+    }
+    return request
+  }
+
+  private var isAboutACLs: Bool { endpoint.hasPrefix("/v1/acl/") || operation.hasPrefix("ACL.") }
+
+  private var document: Dynamic? {
+    // Their "Key" is a gossip key.
+    if endpoint.hasPrefix("/v1/operator/keyring") || operation == "Internal.KeyringOperation" { return nil }
+    return body.withUnsafeBytes { bytes in
+      if interface == .http { return try? Dynamic(firstJSON: bytes) }
+      var reader = MessagePackReader(bytes)
+      return try? Dynamic(from: &reader)
+    }
+  }
+
+  private var response: DynamicObject {
+    var response = DynamicObject([("decision", .string(decision.rawValue))])
+    response["status"] = status.map { .string(String($0)) }
+    // Other errors may quote the request.
+    if decision == .denied { response["error"] = .string(String(decoding: answer.prefix(512), as: UTF8.self)) }
+    if decision == .allowed, let result = try? Dynamic(json: answer) {
+      response["result"] =
+        result.bool == nil ? AuditSubject(withValues: false, isAboutACLs: isAboutACLs).of(result) : result
+    }
+    return response
+  }
+}
+
+/// Reduces a request or response to the members that name what it is about. It lists what to keep, so that a new field with a
+/// secret stays out of the log.
+struct AuditSubject {
+  private static let names: Set = [
+    "kind", "name", "id", "accessorid", "node", "service", "servicename", "serviceid", "checkid", "key", "prefix",
+    "verb",
+    "op", "authmethod", "sourcename", "destinationname", "action",
+  ]
+  private static let containers: Set = [
+    "kv", "node", "service", "check", "checks", "session", "ops", "dirent", "policies", "roles", "policy", "role",
+    "acltoken", "serviceidentities", "sources", "intention",
+  ]
+
+  let withValues: Bool
+  /// Older clients call the secret of a token `ID`.
+  let isAboutACLs: Bool
+
+  func of(_ value: Dynamic, isNested: Bool = false) -> Dynamic? {
+    if let elements = value.array { return .array(elements.compactMap { of($0, isNested: true) }) }
+    let kept = (value.object?.members ?? []).compactMap { key, value -> (key: String, value: Dynamic)? in
+      let name = key.lowercased().filter { $0 != "_" }
+      guard let text = value.string else {
+        return Self.containers.contains(name) ? of(value, isNested: true).map { (key, $0) } : nil
+      }
+      if text.isEmpty || (name == "id" && isAboutACLs && !isNested) { return nil }
+      return Self.names.contains(name) || (withValues && ["value", "rules"].contains(name)) ? (key, value) : nil
+    }
+    return kept.isEmpty ? nil : .object(DynamicObject(kept))
+  }
+}
