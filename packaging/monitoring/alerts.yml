@@ -1,0 +1,86 @@
+# Alert rules for Prometheus. They assume `telemetry { disable_hostname = true }`, and one scrape job for each datacenter, whose
+# name begins with "consul". `consul operator diagnose` explains most of them.
+groups:
+- name: consul
+  rules:
+  - alert: ConsulAgentDown
+    expr: up{job=~"consul.*"} == 0
+    for: 1m
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} does not answer"}
+  - alert: ConsulNoLeader
+    expr: max by (job) (consul_raft_leader) == 0
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: "No server of {{ $labels.job }} leads, so nothing can be written"}
+  - alert: ConsulServerUnhealthy
+    expr: consul_autopilot_healthy == 0 and on (instance) consul_raft_leader == 1
+    for: 2m
+    labels: {severity: warning}
+    annotations: {summary: "A server of {{ $labels.job }} is down or behind"}
+  - alert: ConsulFrequentElections
+    expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 3
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.job }} keeps changing its leader"}
+  - alert: ConsulSlowCommits
+    expr: consul_raft_commitTime{quantile="0.99"} > 50 and on (instance) consul_raft_leader == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "Commits take {{ $value | humanize }} ms"}
+  - alert: ConsulSlowApply
+    expr: consul_raft_fsm_apply{quantile="0.99"} > 100
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to apply a command"}
+  - alert: ConsulSlowKeyWrites
+    expr: consul_kvs_apply{quantile="0.99"} > 50
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "Writing a key takes {{ $value | humanize }} ms"}
+  - alert: ConsulSlowTokens
+    expr: consul_acl_ResolveToken{quantile="0.99"} > 10
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to resolve a token"}
+  - alert: ConsulMemberFailed
+    expr: max by (job, network) (increase(consul_serf_member_failed[10m])) > 0
+    labels: {severity: warning}
+    annotations: {summary: "A member of {{ $labels.job }} ({{ $labels.network }}) has failed"}
+  - alert: ConsulMembersFlap
+    expr: max by (job, network) (increase(consul_serf_member_flap[1h])) > 5
+    labels: {severity: warning}
+    annotations: {summary: "Members of {{ $labels.job }} fail and come back: look for packet loss and starved machines"}
+  - alert: ConsulServiceDown
+    expr: consul_catalog_service_count == 0
+    for: 2m
+    labels: {severity: critical}
+    annotations: {summary: "{{ $labels.service }} has no healthy instance"}
+  - alert: ConsulOverloaded
+    expr: rate(consul_overload_refused[5m]) > 0
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} refuses {{ $labels.work }}: see `consul operator requests`"}
+  - alert: ConsulDescriptorsRunOut
+    expr: process_open_fds{job=~"consul.*"} / process_max_fds > 0.75
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"}
+  # Agents without such a certificate report 0.
+  - alert: ConsulCertificateExpires
+    expr: consul_agent_tls_cert_expiry != 0 < 30 * 86400
+    labels: {severity: warning}
+    annotations: {summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"}
+  - alert: ConsulMeshAuthorityExpires
+    expr: min by (job) (consul_mesh_active_signing_ca_expiry != 0) < 30 * 86400
+    labels: {severity: critical}
+    annotations: {summary: "The mesh's authority in {{ $labels.job }} expires in {{ $value | humanizeDuration }}"}
+  - alert: ConsulAuditEventsDropped
+    expr: increase(consul_audit_dropped[10m]) > 0
+    labels: {severity: critical}
+    annotations: {summary: "{{ $labels.instance }} cannot write its audit log"}
+- name: mesh
+  rules:
+  - alert: HighRequestLatency
+    expr: histogram_quantile(0.95, rate(envoy_cluster_upstream_rq_time_bucket[5m])) > 1000
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "Requests through the Envoy at {{ $labels.instance }} take {{ $value | humanize }} ms"}
