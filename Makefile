@@ -24,7 +24,7 @@ ROUNDS ?= 100
 # Checks the Python of the tests.
 RUFF = .build-lint/bin/ruff
 
-.PHONY: build quick run test fuzz peers mesh ui bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install dist dist-test format lint system clean
+.PHONY: build quick run test fuzz peers mesh ui operations library library-docs bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install dist dist-test format lint system clean
 
 build: system bundle
 	.ci/swift release build --product proconsul
@@ -69,6 +69,25 @@ ui: build
 	.ci/install-system-packages browser peers
 	.ci/install-python-peers
 	.build/peers-venv/bin/python -B Tests/UI/run $(BINARY) $(UI_ARGUMENTS)
+
+# Agents with Prometheus and collectors, in incidents and under floods; the commands of docs/operating.md.
+operations: build
+	.ci/install-system-packages peers
+	.ci/install-python-peers
+	.build/peers-venv/bin/python -B Tests/Operations/run $(BINARY)
+
+# The examples of the Swift library, built as a package that depends on this one.
+library: build
+	.ci/install-python-peers
+	Tests/build-examples
+	.build/peers-venv/bin/python -B Tests/Operations/run $(BINARY) library
+
+# The library's reference, in .build/library-docs.
+library-docs: build
+	mkdir -p .build/symbols
+	swift symbolgraph-extract -module-name ConsulClient -target $$(uname -m)-unknown-linux-gnu -output-dir .build/symbols \
+	  -I .build/release/Modules $$(find .build/release/ .build/checkouts -name module.modulemap | grep -E '/(CNIO|_Atomics)' | sed 's/^/-Xcc -fmodule-map-file=/')
+	docc convert Sources/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres
@@ -140,10 +159,10 @@ dist-test: build .build/debian-$(DEBIAN)
 	mv $@.new $@
 
 format:
-	swift format --in-place --recursive Sources Tests Package.swift
+	swift format --in-place --recursive Sources Tests Package.swift examples/swift/Package.swift examples/swift/Sources
 
 lint: $(RUFF)
-	swift format lint --strict --recursive Sources Tests Package.swift
+	swift format lint --strict --recursive Sources Tests Package.swift examples/swift/Package.swift examples/swift/Sources
 	$(RUFF) check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- Tests .ci examples packaging; git ls-files '*.py')
 	.ci/install-system-packages ui lint
 	Sources/WebUI/lint
@@ -162,4 +181,4 @@ system:
 	@.ci/install-system-packages
 
 clean:
-	rm -rf .build .build-quick .build-bench .build-lint
+	rm -rf .build .build-quick .build-bench .build-examples .build-lint

@@ -1,0 +1,106 @@
+"""A real Prometheus watches a datacenter with the rules and the dashboard that we ship."""
+import json
+import pathlib
+import re
+import subprocess
+import urllib.parse
+
+import yaml
+from agent import eventually, get, program
+from tools import ACL, PROJECT, ROOT, api, datacenter, send
+
+RULES = PROJECT / "packaging/monitoring/alerts.yml"
+PROMETHEUS = "127.126.9.1:9090"
+
+# Declared metrics that this test gives no cause to move. All others must.
+QUIET = re.compile(r"""consul_(
+    acl_(blocked|authmethod|bindingrule|login|logout) | fsm_acl(_authmethod|_bindingrule|$) | agent_tls | api_http_slow | audit | overload
+    | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | leader_(replication|reapTombstones) | fsm_tombstone
+    | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds
+    | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
+    | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_connect)""", re.VERBOSE)
+
+
+def query(expression):
+    status, text = get(f"http://{PROMETHEUS}/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
+    assert status in (0, 200, 503), f"{expression}: {text}"
+    return json.loads(text)["data"]["result"] if status == 200 else []
+
+
+def alerts():
+    return {series["metric"]["alertname"] for series in query("ALERTS")}
+
+
+def use_everything(ip):
+    api(ip, "PUT /v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}})
+    api(ip, "PUT /v1/catalog/register", {"Node": "n", "Address": "192.0.2.1"})
+    api(ip, "PUT /v1/catalog/deregister", {"Node": "n"})
+    for number in range(450):
+        api(ip, f"PUT /v1/kv/{number}", "a")
+    for verb in "set", "get":
+        api(ip, "PUT /v1/txn", [{"KV": {"Verb": verb, "Key": "a"}}])
+    for ttl in "2s", "1h":
+        api(ip, "PUT /v1/session/renew/" + api(ip, "PUT /v1/session/create", {"TTL": ttl})["ID"])
+    for kind in "policy", "role":
+        api(ip, f"DELETE /v1/acl/{kind}/" + api(ip, f"PUT /v1/acl/{kind}", {"Name": "a"})["ID"])
+    token = api(ip, "PUT /v1/acl/token", {})["AccessorID"]
+    api(ip, "DELETE /v1/acl/token/" + api(ip, f"PUT /v1/acl/token/{token}/clone", {})["AccessorID"])
+    api(ip, "POST /v1/query", {"Name": "q", "Service": {"Service": "web"}})
+    api(ip, "PUT /v1/connect/intentions/exact?source=a&destination=b", {"Action": "allow"})
+    lookups = [f"catalog/{kind}/web?{tags}" for kind in ("service", "connect") for tags in ("tag=a", "tag=a&tag=b")]
+    for path in *lookups, "query/q/execute", "query/q/explain", "kv/a?consistent", "catalog/services?cached", "health/service/web?cached", "agent/connect/ca/leaf/web":
+        api(ip, f"GET /v1/{path}")
+    send(ip, "PUT /v1/kv/a", "denied", token="")
+    subprocess.run(["dig", f"@{ip}", "-p", "8600", "web.service.consul"], check=True, capture_output=True)
+
+
+def still():
+    """The metrics of which no series has ever been above 0."""
+    highest = {}
+    for series in query('{__name__=~"consul_.*", quantile=""}[10m]'):
+        name = re.sub("_(sum|count)$", "", series["metric"]["__name__"])
+        highest[name] = highest.get(name) or any(float(value) > 0 for _, value in series["values"])
+    return sorted(name for name, has_moved in highest.items() if not has_moved and not QUIET.match(name))
+
+
+def rules_and_dashboard(binary):
+    subprocess.run([program("promtool", "prometheus"), "check", "rules", RULES], check=True, capture_output=True)
+    settings = {**ACL, "telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}}
+    with datacenter(binary, "127.126", settings) as (servers, client):
+        config = pathlib.Path(client.folder, "prometheus.yml")
+        config.write_text(json.dumps({
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)],
+            "scrape_configs": [{"job_name": "consul", "metrics_path": "/v1/agent/metrics", "params": {"format": ["prometheus"]},
+                                "bearer_token": ROOT, "static_configs": [{"targets": [f"{agent.ip}:8500" for agent in [*servers, client]]}]}]}))
+        with subprocess.Popen([program("prometheus", "prometheus"), f"--config.file={config}", f"--web.listen-address={PROMETHEUS}",
+                               f"--storage.tsdb.path={client.folder}/prometheus"], stderr=subprocess.DEVNULL) as prometheus:
+            try:
+                watch(servers, client)
+            finally:
+                prometheus.kill()
+
+
+def watch(servers, client):
+    use_everything(client.ip)
+    eventually("gauges of the leader", lambda: query('consul_catalog_service_count{service="web"} == 1'), 30)
+    eventually("no alarm in a healthy datacenter", lambda: not {name for name in alerts() if "Slow" not in name}, 30)
+    panels = json.loads((PROJECT / "packaging/monitoring/dashboard.json").read_text())["panels"]
+    for expression in (target["expr"] for panel in panels for target in panel.get("targets", [])):
+        eventually(expression, lambda it=expression: query(it.replace("$job", "consul").replace("$__rate_interval", "1m")), 15)
+    for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
+        for name in set(re.findall(r"(?:consul|process)_\w+", rule["expr"])) - {"consul_serf_member_flap"}:
+            assert query(name), f"{rule['alert']} needs {name}"
+
+    api(client.ip, "PUT /v1/agent/service/deregister/web")
+    servers[0].kill()
+    eventually("alerts", lambda: {"ConsulServerUnhealthy", "ConsulMemberFailed", "ConsulAgentDown"} <= alerts(), 40)
+    api(client.ip, "PUT /v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
+    servers[0].start()
+    eventually("a service that is down, and a flap", lambda: "ConsulServiceDown" in alerts() and query("consul_serf_member_flap > 0"), 30)
+    for server in servers[1:]:
+        server.kill()
+    eventually("no leader", lambda: "ConsulNoLeader" in alerts(), 30)
+    assert not still(), still()
+
+
+TESTS = [rules_and_dashboard]
