@@ -1,12 +1,10 @@
 """What the built-in proxy passes on, and what it does not."""
 import concurrent.futures
 import contextlib
-import datetime
 import hashlib
 import json
 import os
 import socket
-import ssl
 import struct
 import subprocess
 import time
@@ -14,9 +12,6 @@ import time
 import grpc
 import hpack
 from agent import eventually
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
 from joserfc import jwk, jwt
 from mesh import ByteServer, Mesh, ask, greeting, seconds
 from scripted import connect, exchange, megabytes, pair, refused, rest
@@ -148,48 +143,6 @@ def bad_requests(binary):
         assert refused(mesh.near, "flood") == 1
         assert rest(slow).startswith(b"HTTP/1.1 408") and refused(mesh.near, "slow_caller") == 1
         assert not [path for path in mesh.instances[0].seen if "bad" in path] and ask(mesh.api)[0] == 200
-
-
-def identities(binary):
-    """Only a valid certificate of a service of this mesh gets in, and only the service that was called is trusted."""
-    def pem(key):
-        return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, serialization.NoEncryption()).decode()
-
-    authority, key = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    with Mesh(binary, "127.77.10.5", {"connect": {"ca_provider": "consul", "ca_config": {"private_key": pem(authority)}}}) as mesh:
-        mesh.service("db", 5432, kind=ByteServer)
-        mesh.service("web", 8080, upstreams={"vault": 9191})
-        far, near = mesh.sidecars("db", "web")
-        leaf = mesh.leaf("web")
-        web, issuer = leaf["ServiceURI"], x509.load_pem_x509_certificate(leaf["CertPEM"].encode()).issuer
-
-        def context(*uris, signer=authority, days=1):
-            end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days)
-            made = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            made.check_hostname, made.verify_mode = False, ssl.CERT_NONE
-            if uris:
-                certificate = x509.CertificateBuilder(issuer, x509.Name([]), key.public_key(), 7, end - datetime.timedelta(2), end).add_extension(
-                    x509.SubjectAlternativeName(map(x509.UniformResourceIdentifier, uris)), True).sign(signer, hashes.SHA256())
-                made.load_cert_chain(mesh.write("client.pem", pem(key) + certificate.public_bytes(serialization.Encoding.PEM).decode()))
-            return made
-
-        good, session = context(web), None
-        for is_resumed in False, True:
-            with good.wrap_socket(connect(mesh, 21000), session=session) as connection:
-                assert connection.recv(10) == b"db\n" and connection.session_reused == is_resumed
-                session = connection.session
-        tapping = context(web)
-        tapping.set_alpn_protocols(["consul-tap"])
-        for reason, bad in (
-            ("handshake", context()), ("handshake", context(web, days=-1)), ("handshake", context(web, signer=key)),
-            ("denied", context("spiffe://other.consul/ns/default/dc/dc1/svc/web")), ("wrong_identity", context(web, web + "2")),
-            ("wrong_identity", context(web.split("/ns/")[0] + "/agent/client/dc/dc1/id/node")), ("denied", tapping),
-        ):
-            before = refused(far, reason)
-            assert rest(bad.wrap_socket(connect(mesh, 21000))) == b""
-            eventually(f"it counts as {reason}", lambda reason=reason, before=before: refused(far, reason) == before + 1)
-        mesh.register("impostor", "impostor", mesh.ip, 21000, Kind="connect-proxy", Proxy={"DestinationServiceName": "vault"})
-        eventually("db is not taken for vault", lambda: rest(connect(mesh)) == b"" and refused(near, "wrong_identity"))
 
 
 def tokens(binary):

@@ -21,6 +21,7 @@ final class Instance {
   var ejectedUntil = NIODeadline.distantPast
   /// Its connections, from the first request on.
   var pool: Pool?
+  let ticket = SessionTicket()
   /// Seconds: jumps up to a slow response, and falls only with time (peak EWMA).
   private var latency = 0.0
   private var seenAt: NIODeadline?

@@ -91,6 +91,7 @@ final class Visit {
       return refuse(.wrongIdentity, "its certificate is not that of a service")
     }
     self.caller = caller
+    if certificate.hasExpired { return refuse(.handshake, "its certificate has expired") }
     let own = worker.configuration.identity
     if negotiated == Tap.applicationProtocol {
       guard caller.uri == own else { return refuse(.denied, "only the service itself may tap its proxy") }

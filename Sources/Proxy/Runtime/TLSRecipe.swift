@@ -68,7 +68,9 @@ struct TLSRecipe: Hashable, Sendable {
     settings.maximumTLSVersion = Self.versions[versions[1]]
     if !ciphers.isEmpty { settings.cipherSuites = ciphers.joined(separator: ":") }
     settings.applicationProtocols = protocols
-    return try NIOSSLContext(configuration: settings)
+    let context = try NIOSSLContext(configuration: settings)
+    if !isServer { SessionTicket.collect(from: context) }
+    return context
   }
 }
 

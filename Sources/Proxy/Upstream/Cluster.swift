@@ -52,7 +52,7 @@ final class Cluster {
 
   func pool(of instance: Instance) -> Pool {
     if let pool = instance.pool { return pool }
-    let pool = Pool(self, instance.endpoint)
+    let pool = Pool(self, instance)
     if settings.discovery == .original { pool.retire() } else { instance.pool = pool }
     return pool
   }
@@ -68,7 +68,7 @@ final class Cluster {
   // MARK: Connecting
 
   /// - Parameter done: gets a connection whose other end has shown who it is, or nil; never before this returns.
-  func connect(to endpoint: ProxyEndpoint, _ done: @escaping (Connection?) -> Void) {
+  func connect(to endpoint: ProxyEndpoint, _ ticket: SessionTicket, _ done: @escaping (Connection?) -> Void) {
     let timeout = settings.connectTimeout.limit(usual: .seconds(5))
     var (waiting, opened) = (Optional(done), Connection?.none)
     func fail(_ reason: String) {
@@ -97,13 +97,26 @@ final class Cluster {
       }
       guard let wanted = settings.tls, waiting != nil else { return succeed(connection) }
       guard let tls else { return fail("its TLS settings cannot be used") }
-      connection.onHandshake = { _ in
-        if wanted.accepts(connection.peerCertificate) { return succeed(connection) }
-        self.worker.count(.wrongIdentity)
-        fail("its certificate is not that of \(wanted.identities.joined(separator: " or "))")
+      let handler = try NIOSSLClientHandler(
+        context: tls, serverHostname: wanted.serverName.isEmpty ? nil : wanted.serverName)
+      // Only within the mesh: a service behind a terminating gateway is verified anew each time.
+      let isResumed = wanted.files == nil ? ticket.offer(in: handler, of: tls) : { false }
+      connection.onHandshake = { [self] _ in
+        func refuse(_ refusal: Refusal, _ reason: String) {
+          ticket.forget()
+          worker.count(refusal)
+          fail(reason)
+        }
+        guard let certificate = connection.peerCertificate, wanted.accepts(certificate) else {
+          return refuse(.wrongIdentity, "its certificate is not that of \(wanted.identities.joined(separator: " or "))")
+        }
+        if isResumed() {
+          if certificate.hasExpired { return refuse(.handshake, "its certificate has expired") }
+          traffic.resumptions += 1
+        }
+        succeed(connection)
       }
-      try connection.secure(
-        with: NIOSSLClientHandler(context: tls, serverHostname: wanted.serverName.isEmpty ? nil : wanted.serverName))
+      try connection.secure(with: handler)
     }
     loop.execute { [self] in
       dial(endpoint, timeout).assumeIsolated().whenComplete { [self] result in
@@ -151,8 +164,7 @@ extension ProxyCluster {
 
 extension ClusterTLS {
   /// Whether a certificate, whose signature TLS has verified, is that of the one who was called.
-  func accepts(_ certificate: NIOSSLCertificate?) -> Bool {
-    guard let certificate else { return false }
+  func accepts(_ certificate: NIOSSLCertificate) -> Bool {
     let uris = certificate.uris
     guard files != nil else { return uris.count == 1 && identities.contains(uris[0]) }
     let names = CertificateNames(certificate)
@@ -164,6 +176,9 @@ extension ClusterTLS {
 }
 
 extension NIOSSLCertificate {
+  /// TLS does not ask this when it resumes a session.
+  var hasExpired: Bool { notValidAfter < Int(WallClock.seconds) }
+
   var uris: [String] {
     _subjectAlternativeNames().filter { $0.nameType == .uri }.map { String(decoding: $0.contents, as: UTF8.self) }
   }
