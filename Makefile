@@ -11,8 +11,9 @@ ARGUMENTS ?= -dev -ui
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= $(shell expr 2 \* $$(nproc))
 TEST_LOG = .build/test.log
 
-# Seconds of fuzzing for each target.
+# Seconds of fuzzing for each target. One runs on each core.
 FUZZ_SECONDS ?= 600
+FUZZ_TARGETS ?= $$(.build/release/fuzz --list)
 
 # How many datacenters `make simulation` simulates, and the seed of the first.
 SEEDS ?= 2000
@@ -52,7 +53,7 @@ test: system bundle
 # Random inputs for everything that reads bytes from outside. See Tests/Fuzz/Fuzz.swift.
 fuzz: system
 	.ci/swift release build --product fuzz
-	SWIFT_BACKTRACE=enable=no .build/release/fuzz --seconds $(FUZZ_SECONDS) $(FUZZ_ARGUMENTS)
+	echo $(FUZZ_TARGETS) | SWIFT_BACKTRACE=enable=no xargs -n 1 -P $$(nproc) .build/release/fuzz --seconds $(FUZZ_SECONDS) $(FUZZ_ARGUMENTS)
 
 # HAProxy, nginx, Prometheus and an OpenID provider beside an agent; those that are not installed are skipped
 # (`.ci/install-system-packages peers`, `.ci/install-python-peers`).

@@ -7,6 +7,7 @@ import Glibc
 ///
 ///     fuzz [--seconds N] [--seed S] [TARGET …]     all targets unless some are named, N seconds each
 ///     fuzz --input FILE TARGET                     one input, such as a failure prints
+///     fuzz --list                                  the names of the targets
 @main
 enum Fuzz {
   private static var targets: [any FuzzTarget] {
@@ -24,6 +25,7 @@ enum Fuzz {
     var input: String?
     var names: [String] = []
     var words = CommandLine.arguments.dropFirst()
+    if words.elementsEqual(["--list"]) { return print(targets.map(\.name).joined(separator: "\n")) }
     while let word = words.popFirst() {
       guard word.hasPrefix("--") else {
         names.append(word)
