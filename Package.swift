@@ -176,7 +176,7 @@ let package = Package(
         "Model", "Mesh", "State", "Requests", "LocalAgent", "AccessControl", "Authentication", "Telemetry",
         "HTTPEngine", logging, crypto,
       ] + nio("NIOCore", "NIOPosix")),
-    .target(name: "WebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
+    .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
     room(
       "DNSServer",
       ["Model", "State", "Wire", "Requests", "AccessControl", "Descriptors", "Telemetry", logging]
@@ -210,7 +210,7 @@ let package = Package(
         "LocalAgent", "Checks",
         "ControlPlane", "HTTPAPI", "HTTPEngine", "Descriptors", "DNSServer", "AccessControl", "Authentication",
         "Telemetry",
-        "TransportSecurity", "Wire", "ConsulClient", "WebUI",
+        "TransportSecurity", "Wire", "ConsulClient", "ProconsulWebUI",
         logging,
         metrics, httpClient, crypto,
         .product(name: "Subprocess", package: "swift-subprocess"),
@@ -324,3 +324,21 @@ let package = Package(
       ] + nio("NIOCore", "NIOPosix", "NIOTLS")),
     tests("CommandLineInterface", ["Model", "Wire", "Certificates", "ConsulClient"]),
   ])
+
+// The names of targets must be unique among all packages of a build, so a room called `Server` would keep every program with a
+// target of that name from using the library. Rooms that only the agent needs are built as `ProconsulServer` and so on, and are
+// imported by their short names.
+let library: Set = [
+  "Basics", "Model", "TransportSecurity", "ConsulClient", "ConsulLifecycle", "ConsulConfiguration", "ConsulGRPC",
+]
+let others = package.targets.filter { !library.contains($0.name) && $0.swiftSettings != nil }
+let prefixed = others.filter { $0.type == .regular }.map(\.name)
+for target in others {
+  target.swiftSettings?.append(.unsafeFlags(prefixed.flatMap { ["-module-alias", "\($0)=Proconsul\($0)"] }))
+  target.dependencies = target.dependencies.map {
+    if case .byNameItem(let name, _) = $0, prefixed.contains(name) { .target(name: "Proconsul\(name)") } else { $0 }
+  }
+  if prefixed.contains(target.name) {
+    (target.name, target.path) = ("Proconsul\(target.name)", target.path ?? "Sources/\(target.name)")
+  }
+}

@@ -1,6 +1,6 @@
 import AgentConfiguration
 import HTTPAPI
-import WebUI
+import ProconsulWebUI
 
 extension UISettings {
   private static let embedded: [String: Asset] = (0..<webui_asset_count()).reduce(into: [:]) { assets, index in
