@@ -25,6 +25,9 @@ ROUNDS ?= 100
 # Checks the Python of the tests.
 RUFF = .build-lint/bin/ruff
 
+# With Envoy's messages, whose Python package has the same name as that of Envoy itself.
+LOAD_PYTHON = .build/load-venv/bin/python
+
 .PHONY: build quick run test fuzz peers mesh ui operations library library-docs bundle example patroni simulation cluster-faults cluster-addresses cluster-trouble cluster-move bench docs install dist dist-test format lint system clean
 
 build: system bundle
@@ -88,7 +91,8 @@ library-docs: build
 	mkdir -p .build/symbols
 	swift symbolgraph-extract -module-name ConsulClient -target $$(uname -m)-unknown-linux-gnu -output-dir .build/symbols \
 	  -I .build/release/Modules $$(find .build/release/ .build/checkouts -name module.modulemap | grep -E '/(CNIO|_Atomics)' | sed 's/^/-Xcc -fmodule-map-file=/')
-	docc convert Sources/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs
+	docc convert Sources/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs \
+	  --disable-parameters-and-returns-validation
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres
@@ -127,12 +131,17 @@ cluster-move: build
 	python3 -B Tests/Cluster/move $(BINARY) .build/consul/consul
 	python3 -B Tests/Cluster/mesh $(BINARY) .build/consul/consul
 
-bench: system bundle
+bench: system bundle $(LOAD_PYTHON)
 	.ci/swift bench build --product proconsul
 	.ci/install-system-packages peers load
 	.ci/install-python-peers
 	python3 -B Tests/Mesh/bench $(BENCH_BINARY)
+	$(LOAD_PYTHON) -B Tests/Mesh/load $(BENCH_BINARY)
 	Tests/bench $(BENCH_BINARY)
+
+$(LOAD_PYTHON):
+	python3 -m venv $(@D)/..
+	$(@D)/pip install -q 'grpcio~=1.60' 'xds-protos~=1.85'
 
 # The reference page of all options, from the table that the agent itself reads them by.
 docs: system bundle
