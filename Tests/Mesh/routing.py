@@ -37,11 +37,12 @@ def canary(binary):
         seconds("some requests reach the new version", lambda: "api-2" in {who(api) for _ in range(30)}, 3)
         connection = http.client.HTTPConnection(api, timeout=5)
         counts = collections.Counter()
-        for _ in range(2000):
+        # Proxies draw lots. With 2,000 requests, one run in 300 would be two points off by chance.
+        for _ in range(5000):
             connection.request("GET", "/")
             counts[json.loads(connection.getresponse().read())["who"]] += 1
-        share = counts["api-2"] / 20
-        print(f"  {share:.1f} % of 2,000 requests reach the new version")
+        share = counts["api-2"] / 50
+        print(f"  {share:.1f} % of 5,000 requests reach the new version")
         assert 8 <= share <= 12, counts
         mesh.configure("""
             Kind = "service-router"
