@@ -6,9 +6,12 @@ import socket
 import socketserver
 import subprocess
 import threading
+import time
 
 import grpc
 from agent import Agent, eventually, get
+from identities import OwnAuthority
+from scripted import rest
 from tools import PROJECT, api, blocks
 
 EXAMPLES = PROJECT / ".build-examples/examples/.build/release"
@@ -142,4 +145,22 @@ def mesh(binary):
         assert run("Native", "call", "newcomer", "api") == "hello from api\n"
 
 
-TESTS = [pages, tour, registration, settings, resolver, mesh]
+def expiry(binary):
+    """A caller cannot resume its session once its certificate has expired."""
+    with OwnAuthority(binary, IP) as agent, running("Native", "serve", "api", "19090"):
+        eventually("the service", lambda: api(IP, "GET /v1/health/connect/api"))
+        lifetime, session = 5, None
+        caller = agent.context(agent.leaf("web")["ServiceURI"], seconds=lifetime)
+
+        def connect():
+            return caller.wrap_socket(socket.create_connection(("127.0.0.1", 19090), 5), session=session)
+
+        for is_resumed in False, True:
+            with connect() as connection:
+                assert connection.recv(100) == b"hello from api" and connection.session_reused == is_resumed
+                session = connection.session
+        time.sleep(lifetime + 1)
+        assert rest(connect()) == b"", "an expired caller is served"
+
+
+TESTS = [pages, tour, registration, settings, resolver, mesh, expiry]

@@ -1,4 +1,5 @@
 #if TLS
+  import Basics
   import Model
   import NIOCore
   import NIOSSL
@@ -58,6 +59,10 @@
         .map { String(decoding: $0.contents, as: UTF8.self) }
       guard uris.count == 1, uris[0].lowercased().hasPrefix("spiffe://\(roots.value.trustDomain.lowercased())/") else {
         throw Refusal(description: "the peer has no identity in this mesh")
+      }
+      // TLS does not ask this when it resumes a session.
+      guard certificate.notValidAfter >= Int(WallClock.seconds) else {
+        throw Refusal(description: "the certificate of \(uris[0]) has expired")
       }
       return uris[0]
     }
