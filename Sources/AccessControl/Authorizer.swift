@@ -134,7 +134,7 @@ public struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertible
   /// The same in machine-readable form: accessor, access level, resource.
   public var header: String {
     let right = permission.words
-    let missing = right.access + (right.resource.map { " \"\($0)\"" } ?? "")
+    let missing = right.access + (right.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
     let who = isAnonymous ? "anonymous" : accessor
     return who.isEmpty ? missing : "\(who) \(missing)"
   }

@@ -12,11 +12,13 @@
 
 import Glibc
 import Model
+import Telemetry
 
 public enum CommandLineInterface {
   /// Runs the command given on the command line and exits with its exit code.
   public static func main() async -> Never {
     let code = await run(arguments: words(), environment: .ofProcess(), console: .standard)
+    LogOutput.flush()
     exit(code)
   }
 

@@ -57,8 +57,14 @@ import Testing
 
     guard var plain = BlockingClient(address: address, port: 8500) else { throw AgentFailure("nobody listens") }
     _ = plain.send("GET", "/v1/status/leader?stale&%74oken=\(secret)")
-    let log = try String(contentsOfFile: folder.path + "/s1.log", encoding: .utf8)
-    #expect(log.contains("token=<hidden>") && !log.contains(secret))
+    var log = ""
+    // The agent writes its log on another thread.
+    while !log.contains("token=<hidden>") {
+      try Task.checkCancellation()
+      log = try String(contentsOfFile: folder.path + "/s1.log", encoding: .utf8)
+      await Task.yield()
+    }
+    #expect(!log.contains(secret))
     #expect(log.contains("forged") && !log.split(separator: "\n").contains { $0.hasSuffix("agent: forged") })
     await root.shutdown()
     await holder.shutdown()

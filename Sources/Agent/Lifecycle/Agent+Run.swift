@@ -25,6 +25,8 @@ extension Agent {
       json: configuration.logging.json)
     let sinks: [any AdjustableLogSink] = [console] + (try LogSetup.sinks(configuration.logging, level: level))
     for sink in sinks { LogOutput.shared.add(sink) }
+    // So that an error that ends the agent is the last line.
+    defer { LogOutput.flush() }
     // Before opening anything that clients can connect to.
     let descriptors = DescriptorBudget.shared.open(logger: LogOutput.logger("agent"))
     let automatic = try await AutoConfiguration.obtain(configuration, LogOutput.logger("agent.auto_config"))

@@ -20,6 +20,16 @@ extension StringProtocol {
     }
     return text
   }
+
+  /// At most `bytes` of the text, followed by its real length if it was cut: for what callers can make as long as they like.
+  public func shortened(to bytes: Int) -> String {
+    let length = utf8.count
+    guard length > bytes else { return String(self) }
+    var kept = Array(utf8.prefix(bytes + 1))
+    // Not within a character: the bytes that continue one are 10xxxxxx.
+    while let last = kept.popLast(), last & 0xC0 == 0x80 {}
+    return String(decoding: kept, as: UTF8.self) + "... (\(length) bytes)"
+  }
 }
 
 extension Unicode.Scalar {

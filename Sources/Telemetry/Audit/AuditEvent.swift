@@ -19,6 +19,8 @@ public struct AuditEvent: Sendable {
   let interface: Interface
   /// The HTTP or RPC method.
   let operation: String
+  /// The size of a body that was too long to look at.
+  private var omittedBytes: Int?
   let remoteAddress: String
   private let time = WallClock.nanoseconds
   public var endpoint = ""
@@ -35,7 +37,25 @@ public struct AuditEvent: Sendable {
   public var answer: [UInt8] = []
 
   public init(_ interface: Interface, _ operation: String, from remoteAddress: String) {
-    (self.interface, self.operation, self.remoteAddress) = (interface, operation, remoteAddress)
+    self.interface = interface
+    self.operation = operation.shortened(to: 128)
+    self.remoteAddress = remoteAddress
+  }
+
+  /// Whether it may have changed something. Anybody can cause the other events, so they get little room.
+  private var mayHaveWritten: Bool { [.allowed, .unknown].contains(decision) && !["GET", "HEAD"].contains(operation) }
+
+  /// Without what would let one caller fill the queue of events, or rotate the history away.
+  var shortened: AuditEvent {
+    var event = self
+    event.endpoint = endpoint.shortened(to: 1024)
+    event.query = query.shortened(to: 1024)
+    event.userAgent = userAgent.shortened(to: 256)
+    if body.count > 64 << 10, decision != .allowed || !mayHaveWritten {
+      event.omittedBytes = body.count
+      event.body = []
+    }
+    return event
   }
 
   /// About the bytes that it occupies.
@@ -57,11 +77,18 @@ public struct AuditEvent: Sendable {
       ("user_agent", userAgent),
     ]
     var request = DynamicObject(texts.filter { !$1.isEmpty }.map { ($0, .string($1)) })
-    if endpoint.hasPrefix("/v1/kv/") || endpoint.hasPrefix("/v1/event/") {
+    let withValues = withValues && mayHaveWritten
+    if let omittedBytes {
+      request["omitted_body_bytes"] = .string(String(omittedBytes))
+    } else if endpoint.hasPrefix("/v1/kv/") || endpoint.hasPrefix("/v1/event/") {
       // The body is the user's own value, even if it looks like JSON.
       if withValues, operation == "PUT" { request["value"] = .string(Base64.encode(body)) }
     } else if let document {
-      request["subject"] = AuditSubject(withValues: withValues, isAboutACLs: isAboutACLs).of(document)
+      // Room for the keys of the longest transaction.
+      var subject = AuditSubject(
+        withValues: withValues, isAboutACLs: isAboutACLs, room: mayHaveWritten ? 64 << 10 : 2048)
+      request["subject"] = subject.of(document)
+      if subject.isCut { request["subject_truncated"] = true }
     }
     return request
   }
@@ -84,8 +111,8 @@ public struct AuditEvent: Sendable {
     // Other errors may quote the request.
     if decision == .denied { response["error"] = .string(String(decoding: answer.prefix(512), as: UTF8.self)) }
     if decision == .allowed, let result = try? Dynamic(json: answer) {
-      response["result"] =
-        result.bool == nil ? AuditSubject(withValues: false, isAboutACLs: isAboutACLs).of(result) : result
+      var subject = AuditSubject(withValues: false, isAboutACLs: isAboutACLs, room: 16 << 10)
+      response["result"] = result.bool == nil ? subject.of(result) : result
     }
     return response
   }
@@ -107,17 +134,36 @@ struct AuditSubject {
   let withValues: Bool
   /// Older clients call the secret of a token `ID`.
   let isAboutACLs: Bool
+  /// Bytes of names that may still be kept. Values do not count: they were asked for, and have limits of their own.
+  var room: Int
+  /// Whether members were left out for lack of room.
+  var isCut = false
 
-  func of(_ value: Dynamic, isNested: Bool = false) -> Dynamic? {
-    if let elements = value.array { return .array(elements.compactMap { of($0, isNested: true) }) }
+  private static let nameBytesMax = 512
+
+  mutating func of(_ value: Dynamic, isNested: Bool = false) -> Dynamic? {
+    if let elements = value.array {
+      return takeRoom(0) ? .array(elements.compactMap { of($0, isNested: true) }) : nil
+    }
     let kept = (value.object?.members ?? []).compactMap { key, value -> (key: String, value: Dynamic)? in
       let name = key.lowercased().filter { $0 != "_" }
       guard let text = value.string else {
-        return Self.containers.contains(name) ? of(value, isNested: true).map { (key, $0) } : nil
+        guard Self.containers.contains(name), takeRoom(key.utf8.count) else { return nil }
+        return of(value, isNested: true).map { (key, $0) }
       }
       if text.isEmpty || (name == "id" && isAboutACLs && !isNested) { return nil }
-      return Self.names.contains(name) || (withValues && ["value", "rules"].contains(name)) ? (key, value) : nil
+      if withValues, ["value", "rules"].contains(name) { return takeRoom(key.utf8.count) ? (key, value) : nil }
+      guard Self.names.contains(name) else { return nil }
+      let shown = text.shortened(to: Self.nameBytesMax)
+      return takeRoom(key.utf8.count + shown.utf8.count) ? (key, .string(shown)) : nil
     }
     return kept.isEmpty ? nil : .object(DynamicObject(kept))
+  }
+
+  private mutating func takeRoom(_ bytes: Int) -> Bool {
+    // With quotes and separators.
+    let needed = bytes + 8
+    if needed > room { isCut = true } else { room -= needed }
+    return !isCut
   }
 }

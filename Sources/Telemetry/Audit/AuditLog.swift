@@ -25,6 +25,7 @@ public final class AuditLog: Sendable {
   }
 
   public func record(_ event: AuditEvent) {
+    let event = event.shortened
     guard waiting.load(ordering: .relaxed) < Self.waitingMax else { return lost("the disk does not keep up") }
     waiting.add(event.size, ordering: .relaxed)
     queue.async { [self] in

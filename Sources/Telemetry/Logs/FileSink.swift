@@ -3,14 +3,14 @@ import Synchronization
 
 /// Writes the log to a file.
 public final class FileSink: AdjustableLogSink {
-  private let file: RotatingFile
-  private let json: Bool
+  let queue: SinkQueue
   private let current: Mutex<LogLevel>
 
   /// Opens the file, appending to an existing one.
   public init(path: String, rotation: LogRotation, level: LogLevel, json: Bool) throws(LogFileError) {
-    file = try RotatingFile(path: path, rotation: rotation, mode: 0o640)
-    self.json = json
+    let file = try RotatingFile(path: path, rotation: rotation, mode: 0o640)
+    // There is nowhere to report a failure.
+    queue = SinkQueue(json: json) { line, record in try? file.append(line, at: record.time) }
     current = Mutex(level)
   }
 
@@ -19,6 +19,5 @@ public final class FileSink: AdjustableLogSink {
     set { current.withLock { $0 = newValue } }
   }
 
-  /// There is nowhere to report a failure.
-  public func write(_ record: LogRecord) { try? file.append(json ? record.json : record.line, at: record.time) }
+  public func write(_ record: LogRecord) { queue.add(record) }
 }

@@ -3,13 +3,10 @@ import Logging
 import Model
 import Synchronization
 
-#if canImport(Glibc)
-  import Glibc
-#endif
-
 /// Where log records go.
 public protocol LogSink: AnyObject, Sendable {
-  /// Called for every record at or above `level`, on the logging thread, so it must not block for long.
+  /// Called for every record at or above `level`, on the thread that logs, which may be Raft's: it must never
+  /// block. See `SinkQueue`.
   func write(_ record: LogRecord)
   var level: LogLevel { get }
 }
@@ -44,6 +41,7 @@ public final class LogOutput: Sendable {
   var lowestLevel: LogLevel { LogLevel(rawValue: threshold.load(ordering: .relaxed)) ?? .trace }
 
   func write(_ record: LogRecord) {
+    let record = record.shortened
     let sinks = sinks.withLock { $0 }
     for sink in sinks where record.level >= sink.level { sink.write(record) }
   }
@@ -92,43 +90,5 @@ struct OutputHandler: LogHandler {
       LogRecord(
         level: level, name: name, message: "\(event.message)", fields: fields,
         time: WallClock.nanoseconds))
-  }
-}
-
-/// Writes lines to a file descriptor, usually standard output.
-public final class DescriptorSink: AdjustableLogSink {
-  private let descriptor: Int32
-  private let json: Bool
-  private let current: Mutex<LogLevel>
-  private let order = Mutex(())
-
-  public init(descriptor: Int32, level: LogLevel, json: Bool = false) {
-    self.descriptor = descriptor
-    self.json = json
-    current = Mutex(level)
-  }
-
-  public var level: LogLevel {
-    get { current.withLock { $0 } }
-    set { current.withLock { $0 = newValue } }
-  }
-
-  public func write(_ record: LogRecord) { writeText(json ? record.json : record.line) }
-
-  /// Writes a line that is not a record, in order with the records.
-  public func writeText(_ text: String) {
-    var line = text + "\n"
-    order.withLock { _ in
-      line.withUTF8 { bytes in
-        var written = 0
-        while written < bytes.count {
-          let count = Glibc.write(descriptor, bytes.baseAddress.map { $0 + written }, bytes.count - written)
-          if count < 0, errno == EINTR { continue }
-          // There is nowhere to report a failed log write.
-          if count <= 0 { return }
-          written += count
-        }
-      }
-    }
   }
 }

@@ -53,6 +53,16 @@ public struct LogRecord: Sendable {
   /// Nanoseconds since the Unix epoch.
   public var time: Int64
 
+  /// Bytes of the message and of each field. Many of them quote requests, and one caller must not fill the disk.
+  static let textBytesMax = 4096
+
+  var shortened: LogRecord {
+    var record = self
+    record.message = message.shortened(to: Self.textBytesMax)
+    record.fields = fields.map { ($0.key, $0.value.shortened(to: Self.textBytesMax)) }
+    return record
+  }
+
   // All log output passes through one of these two, so that user input can neither forge log lines nor control the terminal
   // that shows them.
 

@@ -14,15 +14,13 @@ public final class SyslogSink: AdjustableLogSink {
     "LOCAL6": 22, "LOCAL7": 23,
   ]
 
-  private let facility: Int32
-  private let json: Bool
+  private let queue: SinkQueue
   private let current: Mutex<LogLevel>
 
   /// Nil for an unknown facility.
   public init?(facility: String, level: LogLevel, json: Bool) {
     guard let number = Self.facilities[facility.uppercased()] else { return nil }
-    self.facility = number << 3
-    self.json = json
+    queue = SinkQueue(json: json) { line, record in Self.send(line, record.level, facility: number << 3) }
     current = Mutex(level)
   }
 
@@ -31,15 +29,16 @@ public final class SyslogSink: AdjustableLogSink {
     set { current.withLock { $0 = newValue } }
   }
 
-  public func write(_ record: LogRecord) {
+  public func write(_ record: LogRecord) { queue.add(record) }
+
+  private static func send(_ line: String, _ level: LogLevel, facility: Int32) {
     let severity: Int32 =
-      switch record.level {
+      switch level {
       case .trace, .debug: 7
       case .info: 6
       case .warn: 4
       case .error: 3
       }
-    let line = json ? record.json : record.line
     line.withCString { text in
       withVaList([text]) { vsyslog(facility | severity, "%s", $0) }
     }

@@ -31,6 +31,7 @@ struct MetricDefinition: Sendable {
     .gauge("agent.tls.cert.expiry", "Seconds until the agent's certificate expires."),
     .counter("api.http.slow", "Requests that took longer than `telemetry.slow_request_threshold`."),
     .counter("audit.dropped", "Events that could not be written to the audit log."),
+    .counter("log.dropped", "Log lines that standard output, the log file or syslog did not take in time."),
     .gauge("version", "1, labelled with the version that runs."),
     .counter("acl.blocked.check.registration", "Checks that the catalog refused for want of a right."),
     .counter("acl.blocked.check.deregistration", "Removals of checks that the catalog refused for want of a right."),

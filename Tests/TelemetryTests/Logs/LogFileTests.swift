@@ -44,6 +44,7 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
     path: folder.path + "/agent.log", rotation: LogRotation(sizeLimit: 60, keptFiles: 1), level: .info, json: false)
   for number in 0..<6 {
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
+    sink.queue.flush()
   }
   let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
   #expect(files.count == 2 && files.last == "agent.log")
@@ -59,6 +60,7 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
     let sink = try FileSink(
       path: folder.path + "/", rotation: LogRotation(sizeLimit: 60), level: .info, json: false)
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
+    sink.queue.flush()
   }
   // The second line made the file larger than it may be.
   let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
@@ -75,6 +77,7 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
   try FileManager.default.moveItem(atPath: path, toPath: folder.path + "/moved")
   for number in 0..<3 {
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
+    sink.queue.flush()
   }
   #expect(try String(contentsOfFile: path, encoding: .utf8).contains("line 2"))
 }
