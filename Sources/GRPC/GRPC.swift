@@ -16,6 +16,8 @@ public struct GRPCSettings: Sendable {
   public var messageBytesMax = 8 << 20
   /// Maximum number of concurrent calls of the peer.
   public var callsMax = 16_384
+  /// How long a client may take from connecting to its first call.
+  public var firstCallTimeout = TimeAmount.seconds(20)
   /// How long the peer may be silent before it gets a keepalive ping.
   public var pingInterval = TimeAmount.seconds(30)
   /// How long the response to a ping may take.

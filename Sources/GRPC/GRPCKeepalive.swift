@@ -16,6 +16,7 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
   private var strikes: PingStrikes
   private var timer: Scheduled<Void>?
   private var isWaitingForAnswer = false
+  private var firstCallDeadline: Scheduled<Void>?
 
   init(_ settings: GRPCSettings, isServer: Bool) {
     self.settings = settings
@@ -27,6 +28,10 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
 
   func handlerAdded(context: ChannelHandlerContext) {
     metrics.connections.add(1)
+    if isServer {
+      let channel = context.channel
+      firstCallDeadline = context.eventLoop.scheduleTask(in: settings.firstCallTimeout) { channel.close(promise: nil) }
+    }
     if context.channel.isActive { schedule(context, in: settings.pingInterval) }
   }
 
@@ -61,6 +66,8 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
     }
   }
 
+  func callBegan() { firstCallDeadline.take()?.cancel() }
+
   /// Data was sent on a call: the peer may now ping to measure the connection.
   func dataSent() { strikes.dataSent() }
 
@@ -87,6 +94,7 @@ final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
 
   func handlerRemoved(context: ChannelHandlerContext) {
     metrics.connections.add(-1)
+    firstCallDeadline?.cancel()
     timer?.cancel()
   }
 }

@@ -60,7 +60,8 @@ public final class GRPCServerCall: @unchecked Sendable {
       trailers.add(name: "content-type", value: "application/grpc")
     }
     trailers.add(name: "grpc-status", value: String(status.code.rawValue))
-    trailers.add(name: "grpc-message", value: StatusText.encode(status.message))
+    trailers.add(
+      name: "grpc-message", value: StatusText.encode(String(decoding: status.message.utf8.prefix(2048), as: UTF8.self)))
     trailers.add(contentsOf: metadata)
     context.writeAndFlush(
       NIOAny(HTTP2Frame.FramePayload.headers(.init(headers: trailers, endStream: true))), promise: nil)
@@ -108,6 +109,7 @@ final class GRPCServerCallHandler: ChannelInboundHandler {
   }
 
   private func begin(_ context: ChannelHandlerContext, _ headers: HPACKHeaders) {
+    keepalive.callBegan()
     let call = GRPCServerCall(context, keepalive)
     self.call = call
     guard headers.first(name: ":method") == "POST" else { return call.refuse(httpStatus: "405") }

@@ -29,6 +29,15 @@ public protocol RequestHandler: Sendable {
   /// Gets the requests of the connections of one event loop, on that loop, as soon as their heads are there. Each has to be
   /// answered once through `response`, now or later.
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep
+  /// Whether a request is served although its client has more connections than it may.
+  func isEssential(_ request: IncomingRequest) -> Bool
+  /// A client was turned away because it has `limit` connections.
+  func refusedConnection(from address: String, limit: Int)
+}
+
+extension RequestHandler {
+  public func isEssential(_ request: IncomingRequest) -> Bool { false }
+  public func refusedConnection(from address: String, limit: Int) {}
 }
 
 /// What a connection does with a request after its head.

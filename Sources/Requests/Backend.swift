@@ -43,6 +43,12 @@ public struct Answer<Reply: Sendable>: Sendable {
     self.value = value
     self.index = index
   }
+
+  /// Whether the last contact of the responding server with the leader exceeds a limit.
+  public func isOlder(than limit: GoDuration) -> Bool {
+    let (nanoseconds, overflow) = lastContactMilliseconds.multipliedReportingOverflow(by: 1_000_000)
+    return overflow || nanoseconds > UInt64(clamping: limit.nanoseconds)
+  }
 }
 
 /// What the front ends and the local agent need from the servers.
@@ -68,6 +74,18 @@ public protocol Backend: SnapshotBackend {
   var leaderAddress: String { get }
   /// `ip:port` of every server of the consensus configuration.
   var peerAddresses: [String] { get }
+  /// For how long the server that this agent reads from has had no contact with a leader; nil up to `LeaderSilence.limit`.
+  /// Whatever the agent keeps current in memory is then as old.
+  var leaderSilence: GoDuration? { get }
+}
+
+extension Backend {
+  public var leaderSilence: GoDuration? { nil }
+}
+
+public enum LeaderSilence {
+  /// Leaders send their commit index every 50 to 100 ms, whatever `raft_multiplier` is.
+  public static let limit = Duration.seconds(1)
 }
 
 /// A blocking query that waits; a face cancels it when its client goes away.

@@ -18,6 +18,10 @@ public protocol ReadQuery: Sendable {
   static var duration: MetricSample? { get }
   /// The answer in one version of the state. Pure; runs where the request arrived.
   func evaluate(_ state: StateSnapshot) -> QueryResult<Reply>
+  /// Whether the answer of `evaluate` is only a first selection, because the rest is work that the caller can scale.
+  var needsRefining: Bool { get }
+  /// That rest. It runs off the event loops, on what the reader may see.
+  func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply
   /// Whether everyone may ask, with a token that nobody knows, too.
   var isOpen: Bool { get }
   /// The right without which there is no answer; nil where only parts of it need rights, or none does.
@@ -62,6 +66,8 @@ public protocol ReadQuery: Sendable {
 extension ReadQuery {
   public static var duration: MetricSample? { nil }
   public var isOpen: Bool { false }
+  public var needsRefining: Bool { false }
+  public func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply { reply }
   public func with(_ server: ServerContext) -> Self { self }
   public func includesMetadata(_ reply: Reply) -> Bool { true }
   public static func isLong(_ reply: Reply) -> Bool { false }

@@ -35,7 +35,25 @@ struct ExaminationTests {
     },
     "warning quorum 2 of 3 voters answer; 0 may fail": { $0.patients[2].vitals?.isIncomplete = true },
     "warning servers s3 is 49999 entries behind": { $0.patients[2].vitals?.lastIndex = 1 },
-    "warning servers s3 does not hear the leader": { $0.patients[2].vitals?.leader = "" },
+    "warning servers s3 does not hear the leader": {
+      for place in 0...2 { $0.patients[place].vitals?.voters = ["10.0.0.1:8300"] }
+      $0.patients[2].vitals?.leader = ""
+    },
+    "warning quorum 2 of 3 voters answer; 0 may fail without an outage. Missing: s3": {
+      $0.patients[2].vitals?.lastContact = 20
+    },
+    "warning quorum 2 of 2 voters answer; 0 may fail": {
+      for place in 0...2 { $0.patients[place].vitals?.voters.removeLast() }
+    },
+    "critical disk The disk of s2 hangs": { $0.patients[1].vitals?.stalledWork = "disk" },
+    "critical servers The Raft thread of s2 has been stalled": { $0.patients[1].vitals?.stalledWork = "consensus" },
+    "critical certificates The service mesh has no root": { $0.patients[0].vitals?.lacksMeshRoot = true },
+    "critical leader No leader: the Raft log of s1 is lost": {
+      $0.patients.removeLast(2)
+      $0.patients[0].vitals = Vitals()
+      $0.patients[0].vitals?.isIncomplete = true
+    },
+    "warning log s1 dropped 7 log lines": { $0.patients[0].vitals?.droppedLogLines = 7 },
     "warning members 2 alive, 1 failed: s3": { $0.members[2].status = .failed },
     "warning versions The servers run different releases": { $0.members[2].tags["build"] = "1.8.7:abc" },
     "warning disk s2 takes 60.0 ms": { $0.patients[1].vitals?.diskWriteMean = 60 },

@@ -64,7 +64,8 @@ import Testing
   /// Canaries: the checkers must notice these faults.
   @Test(arguments: [
     (DatacenterSimulation.Lie.unconfirmedReads, "linearizable"), (.queriesMissingChanges, "misses"),
-    (.shortSessions, "after it was renewed"),
+    (.shortSessions, "after it was renewed"), (.leadersWithoutLease, "answers as leader"),
+    (.frozenContact, "last contact"), (.loyalAgents, "of no use"),
   ])
   func violationsAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
     var caught = 0

@@ -222,6 +222,28 @@ import Testing
     #expect(try client.read() == Wire.refusal("408 Request Timeout"))
   }
 
+  @Test(arguments: [false, true]) func aHeadHasTenSecondsHoweverSteadilyItComes(isSecondRequest: Bool) throws {
+    let client = try TestConnection()
+    if isSecondRequest {
+      try client.write(Wire.request("GET /a"))
+      client.loop.advanceTime(by: .seconds(30))
+      _ = try client.read()
+    }
+    try client.write("GET /b HTTP/1.1\r\nHost: ")
+    for second in 1...11 {
+      #expect(try client.read() == "", "after \(second - 1) s")
+      try client.write("x")
+      client.loop.advanceTime(by: .seconds(1))
+    }
+    #expect(try client.read() == Wire.refusal("408 Request Timeout"))
+  }
+
+  @Test func aConnectionThatNeverSendsAnythingIsClosed() throws {
+    let client = try TestConnection()
+    client.loop.advanceTime(by: .seconds(12))
+    #expect(!client.channel.isActive)
+  }
+
   @Test func idleConnectionsStayOpen() throws {
     let client = try TestConnection()
     try client.write(Wire.request("GET /a"))

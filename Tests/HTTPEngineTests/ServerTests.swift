@@ -56,8 +56,11 @@ import Testing
     let listening = try await start(HTTPLimits(connectionsPerClient: 1))
     let address = try #require(listening.addresses.first)
     let first = try await ClientBootstrap(group: group).connect(to: address).get()
-    let answer = try await ask(address, "")
-    #expect(answer.hasPrefix("HTTP/1.1 429 Too Many Requests\r\n"))
+    for request in ["", TestConnection.request("GET /a")] {
+      #expect(try await ask(address, request).hasPrefix("HTTP/1.1 429 Too Many Requests\r\n"))
+    }
+    let essential = try await ask(address, TestConnection.request("GET /essential") + TestConnection.request("GET /a"))
+    #expect(essential.contains("Connection: close\r\n") && essential.hasSuffix("\r\n\r\n/essential"))
     try await first.close()
     await listening.stop()
   }

@@ -9,17 +9,23 @@ import Testing
     let leadership = Leadership()
     let count = Mutex(0)
     leadership.observe { count.withLock { $0 += 1 } }
-    #expect(!leadership.isLeading)
-    leadership.acquired()
+    #expect(!leadership.wasAcquired)
+    leadership.acquired(term: 2)
     leadership.lost()
-    leadership.acquired()
-    #expect(leadership.isLeading)
+    leadership.acquired(term: 2)
+    #expect(leadership.wasAcquired)
     #expect(count.withLock { $0 } == 2)
+  }
+
+  @Test func leadershipThatWasGainedCountsForNothingWithoutALease() {
+    let leadership = Leadership()
+    leadership.acquired(term: 2)
+    #expect(!leadership.isLeading)
   }
 
   @Test func aLateObserverHearsOfThePresentLeadership() {
     let leadership = Leadership()
-    leadership.acquired()
+    leadership.acquired(term: 2)
     let count = Mutex(0)
     leadership.observe { count.withLock { $0 += 1 } }
     #expect(count.withLock { $0 } == 1)

@@ -11,6 +11,18 @@ extension DatacenterSimulation {
       delayMax: [1_000_000, 5_000_000, 20_000_000, 150_000_000].randomElement(using: &random) ?? 1_000_000)
   }
 
+  /// One thread of a server is stuck, or its disk hangs, for long enough that the others elect a leader.
+  func stall() {
+    let candidates = Bool.random(using: &random) ? cluster.leaders : cluster.running
+    guard let server = candidates.randomElement(using: &random) else { return }
+    let end = cluster.now + UInt64.random(in: 200_000_000...6_000_000_000, using: &random)
+    switch Int.random(in: 0..<4, using: &random) {
+    case 0: server.diskBusyUntil = end
+    case 1: server.applyStalledUntil = end
+    default: server.consensusStalledUntil = end
+    }
+  }
+
   func disturb() throws {
     switch Int.random(in: 0..<100, using: &random) {
     case 0..<14: cluster.crash()
@@ -37,7 +49,8 @@ extension DatacenterSimulation {
     case 69: wallClocks.randomElement(using: &random)?.set(Int64.random(in: 0...4_000_000_000, using: &random))
     case 70..<74: cluster.transfer { _ in }
     case 74..<80: cluster.takeSnapshot()
-    case 80..<86:
+    case 80..<83: stall()
+    case 83..<86:
       // The process or its machine is paused; its own clock does not advance meanwhile.
       let pause = UInt64.random(in: 50_000_000...5_000_000_000, using: &random)
       cluster.running.randomElement(using: &random)?.pausedUntil = cluster.now + pause

@@ -41,10 +41,10 @@ extension DatacenterSimulation {
   }
 
   func write<Request: WriteRequest>(
-    _ request: Request, isFromNewestLeader: Bool = false, _ done: @escaping (Outcome<Request.Reply>) -> Void
+    _ request: Request, _ done: @escaping (Outcome<Request.Reply>) -> Void
   ) {
     send(done) { [self] server, answer in
-      guard server.machine.leadership.isLeading, !isFromNewestLeader || isNewestLeader(server) else {
+      guard answersAsLeader(server) else {
         return answer(.failure(.noLeader))
       }
       do throws(ServerError) {
@@ -121,6 +121,10 @@ extension DatacenterSimulation {
   func isNewestLeader(_ server: Server) -> Bool {
     let term = server.replica?.core.term ?? 0
     return cluster.leaders.allSatisfy { ($0.replica?.core.term ?? 0) <= term }
+  }
+
+  func answersAsLeader(_ server: Server) -> Bool {
+    plan.lie == .leadersWithoutLease ? server.machine.leadership.wasAcquired : server.machine.leadership.isLeading
   }
 
   private func log<Reply: Sendable>(

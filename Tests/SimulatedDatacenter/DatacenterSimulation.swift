@@ -51,6 +51,12 @@ final class DatacenterSimulation: @unchecked Sendable {
     case forgottenMembers
     /// The indexes of a restored archive are not considered, so that indexes are reused.
     case agelessArchives
+    /// A leader answers until its own threads tell it that it is none.
+    case leadersWithoutLease
+    /// Servers report their last contact with the leader as of their last step.
+    case frozenContact
+    /// Client agents stay with their server as long as it runs.
+    case loyalAgents
   }
 
   typealias Server = SimulatedServer<SimulatedNode>
@@ -64,6 +70,7 @@ final class DatacenterSimulation: @unchecked Sendable {
   private(set) var watchers: [WatchingClient] = []
   var wallClocks: [SimulatedWallClock] = []
   var pool: SimulatedPool?
+  let roamer = RoamingAgent()
   let judge = ElectorateJudge()
   /// Client agents, and until when stopped ones stay down.
   let agents: [String]
@@ -137,6 +144,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     for position in cluster.servers.indices { try start(position) }
     for client in clients { resume(client) }
     for agent in agents { startAgent(agent) }
+    probeServers()
     if let duration = plan.duration {
       var next = clock.now
       while clock.now < duration {
@@ -171,6 +179,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     }
     for server in cluster.servers where server.isRunning && server.pausedUntil <= cluster.now {
       if isLater { server.machine.advance() }
+      if isLater { checkFreshness(server) }
       server.machine.checkWatches()
       changeMembers(server)
       guard !server.machine.proposals.isEmpty else { continue }

@@ -112,7 +112,7 @@ final class LockClient: SimulatedClient {
 
   private func renew(_ session: String, _ simulation: DatacenterSimulation) {
     let asked = simulation.clock.now
-    simulation.write(SessionRenew(id: session), isFromNewestLeader: true) { [self] outcome in
+    simulation.write(SessionRenew(id: session)) { [self] outcome in
       if case .answered(let row) = outcome {
         self.asked = asked
         if row == nil {

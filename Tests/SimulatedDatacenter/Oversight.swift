@@ -18,6 +18,15 @@ final class Oversight: @unchecked Sendable {
   private var abandoned: Set<String> = []
   private var known: Set<String> = []
 
+  // MARK: Leaders
+
+  private var takeovers: [(term: Term, at: UInt64)] = []
+
+  func tookOver(term: Term, at now: UInt64) { takeovers.append((term, now)) }
+
+  /// When the first leader after that of a term took over.
+  func succession(of term: Term) -> UInt64? { takeovers.first { $0.term > term }?.at }
+
   // MARK: Sessions
 
   func renewed(_ session: String, askedAt: UInt64, ttl: UInt64) {

@@ -30,7 +30,10 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
   let id: ServerID
   let store: StateStore
   let loop = EmbeddedEventLoop()
-  let leadership = Leadership()
+  let leadership: Server.Leadership
+  var lease: LeaderLease? { leadership.lease }
+  /// The term in which it became leader last.
+  private(set) var leaderTerm: Term = 0
   let leaderTasks: LeaderTasks
   /// The member table of this server's agent; nil without gossip.
   let members: MemberTable?
@@ -76,11 +79,14 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     self.oversight = oversight
     let now: @Sendable () -> UInt64 = { local.now(clock) }
     store = StateStore(now: now)
+    let leadership = Server.Leadership(now: now)
+    self.leadership = leadership
     let log = LeaderProposals(logger: Self.quiet)
     let settings = ServerNode.Settings(
       datacenter: "dc1", member: member ?? ClusterMember(name: id, address: "127.0.0.1", port: 8301, tags: [:]),
       logger: Self.quiet)
-    let leaderTasks = LeaderTasks(settings: settings, store: store, proposals: log, loop: loop, now: now)
+    let leaderTasks = LeaderTasks(
+      settings: settings, store: store, proposals: log, loop: loop, now: now, holdsLease: { leadership.isLeading })
     self.leaderTasks = leaderTasks
     members = member.map { _ in MemberTable(datacenter: "dc1") }
     if let member, let members {
@@ -133,10 +139,12 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
 
   func leadershipChanged(_ change: LeadershipChange) {
     switch change {
-    case .gained:
+    case .gained(let term):
+      leaderTerm = term
+      oversight.tookOver(term: term, at: clock.now)
       leaderTasks.startLeading()
       memberReconciler?.startLeading()
-      leadership.acquired()
+      leadership.acquired(term: term)
     case .lost:
       leadership.lost()
       memberReconciler?.stopLeading()

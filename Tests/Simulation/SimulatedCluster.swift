@@ -287,6 +287,8 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
       server.disk.heal()
       server.pausedUntil = now
       server.diskBusyUntil = now
+      server.consensusStalledUntil = now
+      server.applyStalledUntil = now
     }
   }
 

@@ -9,10 +9,12 @@ protocol SimulatedMachine: StateMachine {
   func leadershipChanged(_ change: LeadershipChange)
   /// The address of another server in gossip; nil if unknown.
   func address(of server: ServerID) -> ServerAddress?
+  var lease: LeaderLease? { get }
 }
 
 extension SimulatedMachine {
   func address(of server: ServerID) -> ServerAddress? { nil }
+  var lease: LeaderLease? { nil }
 }
 
 /// One server of a simulation: the production replica on a simulated disk, driven step by step.
@@ -46,6 +48,13 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   /// Until then the process is paused, or its disk is blocked.
   var pausedUntil = MonotonicInstant(nanoseconds: 0)
   var diskBusyUntil = MonotonicInstant(nanoseconds: 0)
+  /// Until then the consensus thread, or the one that applies, is stuck while all others go on.
+  var consensusStalledUntil = MonotonicInstant(nanoseconds: 0)
+  var applyStalledUntil = MonotonicInstant(nanoseconds: 0)
+  /// What waits for a stuck consensus thread.
+  private var inbox: [(Replica, MonotonicInstant) -> Void] = []
+  /// When a message of another server was handled last.
+  private(set) var heardAt = MonotonicInstant(nanoseconds: 0)
   /// Its wall clock, on which nothing may depend.
   var wallClock: @Sendable () -> WallTime = { .unset }
 
@@ -87,6 +96,9 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     peers = PeerAddresses(own: address)
     pausedUntil = now
     diskBusyUntil = now
+    consensusStalledUntil = now
+    applyStalledUntil = now
+    inbox = []
     progress = ApplyProgress()
     posted = Mailbox()
     applyWork = []
@@ -133,11 +145,32 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     self.disk = disk
   }
 
-  func handle(_ input: ReplicaInput, now: MonotonicInstant) { replica?.handle(input, now: clock.local(now)) }
+  func handle(_ input: ReplicaInput, now: MonotonicInstant) {
+    onConsensusThread(now: now) { [unowned self] replica, now in
+      switch input {
+      case .request, .response(.success, _, _): heardAt = now
+      default: break
+      }
+      replica.handle(input, now: clock.local(now))
+    }
+  }
+
+  private func onConsensusThread(now: MonotonicInstant, _ work: @escaping (Replica, MonotonicInstant) -> Void) {
+    guard let replica else { return }
+    guard consensusStalledUntil <= now, inbox.isEmpty else { return inbox.append(work) }
+    work(replica, now)
+    machine.lease?.update(from: replica)
+  }
+
+  /// What `RaftNode.leaderContact` would tell another thread now.
+  func leaderContact(now: MonotonicInstant) -> (isKnown: Bool, age: Duration?) {
+    guard let contact = replica?.leaderContact else { return (false, nil) }
+    return (contact.knowsLeader(at: clock.local(now)), contact.age(at: clock.local(now)))
+  }
 
   func propose(_ commands: [[UInt8]], now: MonotonicInstant, completion: @escaping ProposalCompletion) {
     let proposals = commands.map { Proposal(kind: .command, data: $0, extensions: [], completion: completion) }
-    replica?.handle(proposals: proposals[...], now: clock.local(now))
+    onConsensusThread(now: now) { [clock] in $0.handle(proposals: proposals[...], now: clock.local($1)) }
   }
 
   /// When the next timer is due; nil if there is none.
@@ -145,6 +178,8 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     guard let replica else { return nil }
     var next = replica.nextDeadline.map { clock.instant(of: $0) }
     if replica.hasLogWork { next = next.map { min($0, diskBusyUntil) } ?? diskBusyUntil }
+    next = inbox.isEmpty ? next.map { max($0, consensusStalledUntil) } : consensusStalledUntil
+    if !applyWork.isEmpty { next = min(next ?? .never, applyStalledUntil) }
     return next.map { max($0, pausedUntil) }
   }
 
@@ -152,6 +187,7 @@ final class SimulatedServer<Machine: SimulatedMachine> {
 
   private func collect() {
     guard let replica else { return }
+    machine.lease?.update(from: replica)
     applyWork += replica.takeApplyWork()
     jobs += replica.takeJobs()
   }
@@ -164,11 +200,13 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     let local = clock.local(now)
     let inputs = posted.inputs.withLock { $0 }
     var choices: [Int] = []
-    if !inputs.isEmpty { choices.append(0) }
-    if !applyWork.isEmpty { choices.append(1) }
+    let isStalled = consensusStalledUntil > now
+    if !inputs.isEmpty, !isStalled { choices.append(0) }
+    if !applyWork.isEmpty, applyStalledUntil <= now { choices.append(1) }
     if !jobs.isEmpty { choices.append(2) }
-    if replica.hasLogWork, diskBusyUntil <= now { choices.append(3) }
-    if let deadline = replica.nextDeadline, deadline <= local { choices.append(4) }
+    if replica.hasLogWork, diskBusyUntil <= now, !isStalled { choices.append(3) }
+    if let deadline = replica.nextDeadline, deadline <= local, !isStalled { choices.append(4) }
+    if !inbox.isEmpty, !isStalled { choices.append(5) }
     guard let choice = choices.randomElement(using: &random) else { return false }
     switch choice {
     case 0:
@@ -179,11 +217,15 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     case 3:
       guard let batch = replica.takeLogBatch(), let storage else { return true }
       replica.handle(.logWritten(batch, LogWriter.write(batch, to: storage.log)), now: local)
-    default: replica.tick(now: local)
+    case 4: replica.tick(now: local)
+    default:
+      let waiting = inbox
+      inbox = []
+      for work in waiting { work(replica, now) }
     }
     collect()
     if progress.isAwaited.exchange(false, ordering: .sequentiallyConsistent) {
-      replica.handle(.applied, now: local)
+      handle(.applied, now: now)
       collect()
     }
     return true

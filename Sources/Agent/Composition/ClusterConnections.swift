@@ -111,7 +111,7 @@ struct ClusterConnections: Sendable {
     operators.register(in: &grpc)
     PeeringService(server).register(in: &grpc)
     if configuration.enableStreaming {
-      SubscribeService(server, group: group, connections: streams).register(in: &grpc)
+      SubscribeService(server, group: group, connections: streams, servers: backend.servers).register(in: &grpc)
     }
     views = nil
     var methods = RPCMethods.Settings()
@@ -219,8 +219,9 @@ struct ClusterConnections: Sendable {
     new.bootstrapIfReady()
   }
 
-  /// Periodically switches a client to another server.
+  /// Switches to another server periodically, and as soon as one is of no use.
   func balance(on loop: any EventLoop) {
+    backend.startMonitoring(on: loop)
     backend.startRebalancing(on: loop) { [members] in members.members().count }
   }
 

@@ -39,6 +39,7 @@ enum ServerSetup {
     settings.initialConfigEntries = try initialConfigEntries(configuration)
     let stop: @Sendable (String) -> Never = { reason in
       LogOutput.logger("agent.server").critical("\(reason)")
+      LogOutput.flush()
       exit(1)
     }
     settings.stop = stop
@@ -46,6 +47,9 @@ enum ServerSetup {
       let migration = dataDirectory.map { ConsulMigration(configuration: configuration, dataDirectory: $0) }
       try migration?.moveStateAside()
       let storage = try dataDirectory.map { try RaftStorage.open(dataDirectory: $0) } ?? .memory()
+      if storage.hasLostLog {
+        settings.logger.error("the files of the Raft log in raft/log are missing. \(ServerNode.lostLogRemedy)")
+      }
       try migration?.warnWhileWaiting(storage)
       if let dataDirectory {
         try PeersFile(dataDirectory: dataDirectory).consume { (peers) throws(RaftError) in

@@ -1,4 +1,5 @@
 import Basics
+import Consensus
 import Glibc
 import Model
 import NIOCore
@@ -58,7 +59,13 @@ extension Vitals {
       voters = status.latestConfiguration.servers.filter { $0.suffrage == .voter }
         .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
       (lastIndex, isIncomplete) = (status.lastLogIndex, status.isIncomplete)
+      lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
     }
+    if let stall = server?.raft.longStall {
+      stalledWork = stall.work.rawValue
+      stalledFor = GoDuration(stall.duration).inSeconds
+    }
+    lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
     if let (root, signing) = server?.authorityExpiry {
       (rootExpiry, signingExpiry) = (Timestamp(unixSeconds: root), Timestamp(unixSeconds: signing))
     }
@@ -75,6 +82,7 @@ extension Vitals {
     refusedRequests = registry.recent("overload.refused").count
     slowRequests = registry.recent("api.http.slow").count
     droppedAuditEvents = registry.recent("audit.dropped").count
+    droppedLogLines = registry.recent("log.dropped").count
     time = WallClock.now()
   }
 }

@@ -1,3 +1,4 @@
+import Consensus
 import Model
 import Requests
 import Server
@@ -7,6 +8,9 @@ import Server
 extension Examination {
   /// Entries that a follower may trail; servers are not asked at the same instant.
   private static let trailingMax: UInt64 = 10_000
+
+  /// Seconds for which a follower may not have kept up with the leader.
+  private static let silenceMax = 3.0
 
   private var servers: [Patient] { patients.filter { !$0.address.isEmpty } }
   private var answering: [Patient] { servers.filter { $0.vitals != nil } }
@@ -18,12 +22,26 @@ extension Examination {
   }
 
   private var ableVoters: [String] {
-    voters.filter { address in servers.contains { $0.address == address && $0.vitals?.isIncomplete == false } }
+    voters.filter { address in
+      guard let vitals = servers.first(where: { $0.address == address })?.vitals else { return false }
+      let isCutOff = !leaders.isEmpty && (vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax)
+      return !vitals.isIncomplete && vitals.stalledWork.isEmpty && !isCutOff
+    }
   }
 
   private func name(at address: String) -> String { servers.first { $0.address == address }?.name ?? address }
 
-  var consensus: [Finding] { [leadership] + quorum + followers + silentServers }
+  var consensus: [Finding] { [leadership] + stalls + quorum + followers + silentServers }
+
+  private var stalls: [Finding] {
+    measured.compactMap { server, vitals in
+      guard let work = RaftStall.Work(rawValue: vitals.stalledWork), work != .disk else { return nil }
+      let thread = work == .apply ? "state machine" : "Raft thread"
+      return Finding(
+        "servers", .critical, "The \(thread) of \(server.name) has been stalled for \(rounded(vitals.stalledFor)) s.",
+        remedy: "Check the disk of its data_dir, and whether the machine swaps. If this lasts, restart it.")
+    }
+  }
 
   private var leadership: Finding {
     func critical(_ text: String, _ remedy: String) -> Finding { Finding("leader", .critical, text, remedy: remedy) }
@@ -44,6 +62,10 @@ extension Examination {
         "The servers follow \(name(at: leader)), which does not answer this agent as their leader.",
         "If it has just failed, they will elect another within seconds. Otherwise check the network between it and this agent."
       )
+    }
+    let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
+    if !incomplete.isEmpty, ableVoters.count <= voters.count / 2 {
+      return critical("No leader: the Raft log of \(list(incomplete)) is lost.", ServerNode.lostLogRemedy)
     }
     if voters.isEmpty {
       return critical("No leader: the servers have not formed a cluster. \(bootstrap.0)", bootstrap.1)
@@ -85,7 +107,11 @@ extension Examination {
     guard !leaders.isEmpty else { return [] }
     let spare = max(ableVoters.count - (voters.count / 2 + 1), 0)
     let text = "\(ableVoters.count) of \(voters.count) voters answer; \(spare) may fail without an outage."
-    if ableVoters.count == voters.count { return [Finding("quorum", .passing, text)] }
+    if ableVoters.count == voters.count {
+      // A single server is a choice; two are what is left of three, and fail twice as often as one.
+      guard voters.count == 2 else { return [Finding("quorum", .passing, text)] }
+      return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, stop neither of these.")]
+    }
     return [
       Finding(
         "quorum", .warning, "\(text) Missing: \(missingVoters).",
@@ -103,10 +129,11 @@ extension Examination {
       }
       guard let lead else { return nil }
       let trailing = lead.lastIndex - min(vitals.lastIndex, lead.lastIndex)
-      guard vitals.leader.isEmpty || trailing > Self.trailingMax else { return nil }
+      let isSilent = vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax
+      guard isSilent || trailing > Self.trailingMax, vitals.stalledWork.isEmpty else { return nil }
       return Finding(
         "servers", .warning,
-        vitals.leader.isEmpty
+        isSilent
           ? "\(server.name) does not hear the leader." : "\(server.name) is \(trailing) entries behind.",
         remedy:
           "Check its disk and its connection to the leader. If it installs snapshots over and over, raise raft_trailing_logs."

@@ -1,3 +1,4 @@
+import Consensus
 import Model
 import Requests
 
@@ -13,12 +14,18 @@ extension Examination {
     value >= critical ? .critical : value >= warning ? .warning : nil
   }
 
-  private func rounded(_ value: Double) -> Double { (value * 10).rounded() / 10 }
+  func rounded(_ value: Double) -> Double { (value * 10).rounded() / 10 }
 
   var disks: [Finding] {
     var problems: [Finding] = []
     for (patient, vitals) in measured {
-      if let status = grade(max(vitals.diskWriteMean, vitals.diskWriteMax / 20), warning: 50, critical: 500) {
+      if vitals.stalledWork == RaftStall.Work.disk.rawValue {
+        problems.append(
+          Finding(
+            "disk", .critical,
+            "The disk of \(patient.name) hangs: a write to its log has not returned for \(rounded(vitals.stalledFor)) s.",
+            remedy: "Check the device or network file system of its data_dir, and the kernel's log."))
+      } else if let status = grade(max(vitals.diskWriteMean, vitals.diskWriteMax / 20), warning: 50, critical: 500) {
         problems.append(
           Finding(
             "disk", status,
@@ -71,8 +78,20 @@ extension Examination {
         expiring(
           "The signing certificate of the mesh", mesh?.signingExpiry == mesh?.rootExpiry ? nil : mesh?.signingExpiry,
           "The primary datacenter renews it: check the WAN and acl.tokens.replication."),
+        missingMeshRoot,
       ]
     return report("certificates", problems.compactMap(\.self), otherwise: "None expires within 30 days.")
+  }
+
+  /// Without a leader there can be none yet, which another finding explains.
+  private var missingMeshRoot: Finding? {
+    guard let leader = measured.first(where: { !$0.address.isEmpty && $1.leader == $0.address }),
+      leader.vitals.lacksMeshRoot
+    else { return nil }
+    return Finding(
+      "certificates", .critical, "The service mesh has no root certificate, so no proxy gets a certificate.",
+      remedy: "The log of \(leader.patient.name) says why. Check connect.ca_provider and connect.ca_config, and in a "
+        + "secondary datacenter the WAN and acl.tokens.replication.")
   }
 
   var descriptors: [Finding] {
@@ -97,6 +116,12 @@ extension Examination {
             "load", .warning,
             "\(patient.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
             remedy: "Run `consul operator requests` there to see who sends them."))
+      }
+      if vitals.droppedLogLines > 0 {
+        problems.append(
+          Finding(
+            "log", .warning, "\(patient.name) dropped \(vitals.droppedLogLines) log lines in the last minute.",
+            remedy: "Nothing reads its standard output, or the disk of log_file or syslog does not keep up."))
       }
       if vitals.droppedAuditEvents > 0 {
         problems.append(

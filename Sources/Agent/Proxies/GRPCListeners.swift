@@ -26,6 +26,8 @@ struct GRPCListeners: Sendable {
       configuration.addresses.grpc.map { (address: $0, option: "grpc", isSecure: false) }
       + configuration.addresses.grpcTLS.map { (address: $0, option: "grpc_tls", isSecure: true) }
     let rejections = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC over TLS")
+    let limit = ConnectionLimit(configuration.limits.grpcMaxConnectionsPerClient)
+    let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
     var channels: [any Channel] = []
     for place in places {
       let bootstrap = ServerBootstrap(group: group)
@@ -34,6 +36,7 @@ struct GRPCListeners: Sendable {
         .serverChannelInitializer(ConnectionGate.install(for: .clients))
         .childChannelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
+            try Self.admit(channel, limit, surplus)
             if place.isSecure { try Self.secure(channel, security, rejections) }
             try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
           }
@@ -54,6 +57,16 @@ struct GRPCListeners: Sendable {
       }
     }
     self.channels = channels
+  }
+
+  /// - Throws: beyond the limit, which ends the connection.
+  private static func admit(_ channel: any Channel, _ limit: ConnectionLimit, _ rejections: RejectionLog) throws {
+    guard let address = channel.remoteAddress?.ipAddress else { return }
+    guard limit.acquire(address) else {
+      rejections.log("too many connections; see limits.grpc_max_conns_per_client", from: channel.remoteAddress)
+      throw IOError(errnoCode: EMFILE, reason: "too many connections of one client")
+    }
+    channel.closeFuture.whenComplete { _ in limit.release(address) }
   }
 
   /// - Throws: without a certificate, which ends the connection. Envoy tries again.

@@ -167,6 +167,7 @@ extension RuntimeConfiguration {
     public var overload: Overload
     public var httpMaxConnectionsPerClient: Int
     public var httpsHandshakeTimeout: GoDuration
+    public var grpcMaxConnectionsPerClient: Int
     public var rpcHandshakeTimeout: GoDuration
     public var rpcClientTimeout: GoDuration
     public var rpcMaxConnectionsPerClient: Int
@@ -185,6 +186,7 @@ extension RuntimeConfiguration {
     init(_ reader: inout SettingReader) {
       overload = Overload(&reader)
       httpMaxConnectionsPerClient = reader.int("limits.http_max_conns_per_client")
+      grpcMaxConnectionsPerClient = reader.int("limits.grpc_max_conns_per_client")
       httpsHandshakeTimeout = reader.duration("limits.https_handshake_timeout")
       rpcHandshakeTimeout = reader.duration("limits.rpc_handshake_timeout")
       rpcClientTimeout = reader.duration("limits.rpc_client_timeout")

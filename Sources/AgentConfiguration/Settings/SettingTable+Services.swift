@@ -29,6 +29,9 @@ extension SettingTable {
       "limits.http_max_conns_per_client", .int, default: 200, reload: .http, debug: "HTTPMaxConnsPerClient",
       "Maximum open HTTP and HTTPS connections per client address."),
     Setting(
+      "limits.grpc_max_conns_per_client", .int, default: 2000,
+      "Maximum open gRPC connections per client address; 0: unlimited. Each Envoy has one."),
+    Setting(
       "limits.https_handshake_timeout", .duration, default: "5s", debug: "HTTPSHandshakeTimeout",
       "Timeout for TLS handshakes of the HTTPS listener."),
     Setting(

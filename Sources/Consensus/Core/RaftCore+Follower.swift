@@ -36,6 +36,8 @@ extension RaftCore {
 
   private mutating func follow(_ from: RaftHeader, term newTerm: Term, now: MonotonicInstant) {
     if newTerm > term || role != .follower { becomeFollower(term: newTerm, now: now) }
+    leaderHeardAt = now
+    if pendingReplies.isEmpty || keptUpAt == nil { keptUpAt = now }
     let known = membership.latest.sender(of: from)
     setLeader(RaftServer(id: known?.id ?? from.id, address: from.address, suffrage: known?.suffrage ?? .voter))
   }
@@ -113,6 +115,7 @@ extension RaftCore {
     guard !pendingReplies.isEmpty else { return }
     for pending in pendingReplies where pending.index <= log.durableIndex {
       emit(.reply(token: pending.token, .appendEntries(pending.response)))
+      keptUpAt = leaderHeardAt
     }
     pendingReplies.removeAll { $0.index <= log.durableIndex }
   }

@@ -25,6 +25,10 @@ struct RaftCore: Sendable {
   var role: Role = .follower
   var leader: RaftServer?
   var lastContact: MonotonicInstant?
+  /// When the last message of a leader arrived. Unlike `lastContact`, it has no part in elections and is never cleared.
+  var leaderHeardAt: MonotonicInstant?
+  /// When this server last kept up with a leader, or was one. It stands still while appends wait for the disk.
+  var keptUpAt: MonotonicInstant?
   /// Follower: when to start an election unless the leader makes contact. Candidate: when to retry.
   var electionDeadline: MonotonicInstant?
   var candidacy: Candidacy?
@@ -196,6 +200,7 @@ struct RaftCore: Sendable {
       hardState = HardState(term: newTerm, votedFor: hardState.isIncomplete ? HardState.incompleteLog : nil)
     }
     let wasLeading = leadership
+    if let confirmed = quorumContact { keptUpAt = min(confirmed, now) }
     role = .follower
     candidacy = nil
     leadership = nil

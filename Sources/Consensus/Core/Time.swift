@@ -6,6 +6,8 @@ public struct MonotonicInstant: Sendable, Hashable, Comparable {
 
   public init(nanoseconds: UInt64) { self.nanoseconds = nanoseconds }
 
+  static let never = Self(nanoseconds: .max)
+
   @inlinable
   public static func < (left: Self, right: Self) -> Bool { left.nanoseconds < right.nanoseconds }
 
@@ -19,6 +21,8 @@ public struct MonotonicInstant: Sendable, Hashable, Comparable {
   func since(_ earlier: Self) -> UInt64 {
     nanoseconds > earlier.nanoseconds ? nanoseconds - earlier.nanoseconds : 0
   }
+
+  func duration(since earlier: Self) -> Duration { .nanoseconds(Int64(clamping: since(earlier))) }
 }
 
 /// Wall-clock time as log entries carry it (`AppendedAt`). Informational; nothing is ever decided by it.

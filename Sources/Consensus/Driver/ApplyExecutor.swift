@@ -14,6 +14,9 @@ final class ApplyExecutor: Sendable {
 
   private let state = Monitor(State())
   private let worker: ApplyWorker
+  let applying = BusyTime()
+  /// Apart from `applying`, because a large state rightly takes minutes.
+  let restoring = BusyTime()
   /// Called after work, if `ApplyProgress.isAwaited` was set.
   private let reportProgress: @Sendable () -> Void
 
@@ -63,7 +66,12 @@ final class ApplyExecutor: Sendable {
   }
 
   private func run(_ work: [ApplyWork]) {
-    for item in work { worker.run(item) }
+    for item in work {
+      let busy = if case .restore = item { restoring } else { applying }
+      busy.begin()
+      worker.run(item)
+      busy.end()
+    }
     if worker.progress.isAwaited.exchange(false, ordering: .sequentiallyConsistent) { reportProgress() }
   }
 

@@ -15,6 +15,7 @@ final class LogWriter: Sendable {
   private let state = Monitor(State())
   /// Consul measures the writes of leaders and followers under different names.
   let isLeading = Atomic(false)
+  let busy = BusyTime()
   private let log: any LogStorage
   private let limits: RaftLimits
   private let report: @Sendable (LogBatch, Result<Void, StorageError>) -> Void
@@ -35,7 +36,9 @@ final class LogWriter: Sendable {
   /// Writes on the calling thread.
   func write(_ batch: LogBatch) -> Result<Void, StorageError> {
     let start = MetricClock.now
+    busy.begin(at: start)
     let result = Self.write(batch, to: log)
+    busy.end()
     guard batch.entryCount > 0 else { return result }
     if isLeading.load(ordering: .relaxed) {
       RaftMetrics.dispatch.record(since: start)

@@ -13,6 +13,8 @@ extension RaftNode {
       // Do not wait while there is something to write.
       let mayWait = !replica.hasLogWork
       let deadline = mayWait ? replica.nextDeadline : MonotonicInstant(nanoseconds: 0)
+      // Not waking in time is a stall, too.
+      if mayWait { busy.begin(at: (deadline ?? .never).nanoseconds) }
       let received = inbox.wait(until: deadline) { inbox -> Inbox? in
         inbox.isWaiting = false
         if !inbox.isEmpty || inbox.isClosed {
@@ -26,6 +28,7 @@ extension RaftNode {
         return nil
       }
       let (now, start) = (SystemClock.now(), MetricClock.now)
+      busy.begin(at: now.nanoseconds)
       if let received {
         for input in received.inputs { replica.handle(completed(input), now: now) }
         if !received.proposals.isEmpty { replica.handle(proposals: received.proposals[...], now: now) }
@@ -162,9 +165,12 @@ extension RaftNode {
 
   private func publish(_ replica: Replica) {
     uncontestedFrom.store(replica.uncontestedFrom ?? .max, ordering: .releasing)
-    let current = replica.status(isShutDown: false)
-    let isLeaderNew = status.withLock { status in
-      defer { status = current }
+    lease.update(from: replica)
+    let new = replica.publishedStatus
+    let current = new.status
+    let isLeaderNew = published.withLock { published in
+      let status = published.status
+      published = new
       // Compare the term, too: the same server may have lost leadership and regained it.
       return status.leader != current.leader || current.leader != nil && status.term != current.term
     }
@@ -176,6 +182,7 @@ extension RaftNode {
   }
 
   private func end(_ replica: Replica, _ loop: inout ConsensusLoop) {
+    busy.end()
     if loop.hasWriter { writer.stop() }
     replica.fail(.shutDown)
     executor.submit(replica.takeApplyWork())

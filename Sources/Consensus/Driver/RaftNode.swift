@@ -33,7 +33,10 @@ public final class RaftNode: Sendable {
   let transport: (any RaftTransport)?
   let inbox: Monitor<Inbox>
   let replies = Mutex(Replies())
-  let status: Mutex<RaftStatus>
+  let published: Mutex<PublishedStatus>
+  let lease: LeaderLease
+  /// Since the current turn of the consensus thread began, or the next one was due.
+  let busy = BusyTime()
   let progress = ApplyProgress()
   let executor: ApplyExecutor
   let writer: LogWriter
@@ -48,12 +51,14 @@ public final class RaftNode: Sendable {
   ///
   /// - Parameters:
   ///   - transport: nil for a server without peers.
+  ///   - lease: kept current from now on.
   ///   - observeLeadership: see `observeLeadership(_:)`; an observer given here misses nothing.
   /// - Throws: `storage` if the stored state is unusable; nothing is changed then.
   public init(
     options: RaftOptions, storage: RaftStorage, machine: any StateMachine, transport: (any RaftTransport)? = nil,
-    observeLeadership: (@Sendable (LeadershipChange) -> Void)? = nil
+    lease: LeaderLease = LeaderLease(), observeLeadership: (@Sendable (LeadershipChange) -> Void)? = nil
   ) throws(RaftError) {
+    self.lease = lease
     self.options = options
     self.storage = storage
     self.transport = transport
@@ -64,7 +69,7 @@ public final class RaftNode: Sendable {
     let post: @Sendable (ReplicaInput) -> Void = { Self.post($0, to: inbox) }
     let replica = try Replica(
       options: options, storage: storage, machine: machine, progress: progress, now: SystemClock.now(), post: post)
-    status = Mutex(replica.status(isShutDown: false))
+    published = Mutex(replica.publishedStatus)
     let relay = LeadershipRelay()
     executor = ApplyExecutor(
       worker: ApplyWorker(machine: machine, progress: progress, observeLeadership: { relay.report($0) }),
@@ -217,22 +222,45 @@ public final class RaftNode: Sendable {
   // MARK: Reading
 
   public var currentStatus: RaftStatus {
-    var status = status.withLock { $0 }
+    let now = SystemClock.now()
+    var status = published.withLock { $0 }.status(at: now)
+    status.lastContact = includingApply(status.lastContact, at: now)
     status.appliedIndex = progress.index.load(ordering: .acquiring)
     status.pendingApplyCount = status.commitIndex > status.appliedIndex ? status.commitIndex - status.appliedIndex : 0
     return status
   }
 
-  public var isLeader: Bool { status.withLock { $0.state == .leader } }
+  /// Whether this server knows a leader, and `RaftStatus.lastContact`, without the cost of a whole status.
+  public var leaderContact: (isKnown: Bool, age: Duration?) {
+    let now = SystemClock.now()
+    let contact = published.withLock { $0.contact }
+    return (contact.knowsLeader(at: now), includingApply(contact.age(at: now), at: now))
+  }
+
+  /// A follower's state also ages while its state machine is busy with one piece of work.
+  private func includingApply(_ age: Duration?, at now: MonotonicInstant) -> Duration? {
+    guard let age, age > .zero else { return age }
+    return max(age, executor.applying.duration(at: now), executor.restoring.duration(at: now))
+  }
+
+  public var isLeader: Bool {
+    let now = SystemClock.now()
+    return published.withLock { $0.status.state == .leader && $0.contact.knowsLeader(at: now) }
+  }
+
   /// The leader as far as this server knows.
-  public var leader: RaftServer? { status.withLock { $0.leader } }
-  public var isIncomplete: Bool { status.withLock { $0.isIncomplete } }
-  public var term: Term { status.withLock { $0.term } }
-  public var lastIndex: LogIndex { status.withLock { $0.lastLogIndex } }
-  public var commitIndex: LogIndex { status.withLock { $0.commitIndex } }
+  public var leader: RaftServer? {
+    let now = SystemClock.now()
+    return published.withLock { $0.contact.knowsLeader(at: now) ? $0.status.leader : nil }
+  }
+
+  public var isIncomplete: Bool { published.withLock { $0.status.isIncomplete } }
+  public var term: Term { published.withLock { $0.status.term } }
+  public var lastIndex: LogIndex { published.withLock { $0.status.lastLogIndex } }
+  public var commitIndex: LogIndex { published.withLock { $0.status.commitIndex } }
   public var appliedIndex: LogIndex { progress.index.load(ordering: .acquiring) }
   public var configuration: (servers: RaftConfiguration, index: LogIndex) {
-    status.withLock { ($0.latestConfiguration, $0.latestConfigurationIndex) }
+    published.withLock { ($0.status.latestConfiguration, $0.status.latestConfigurationIndex) }
   }
 
   // MARK: End
@@ -254,7 +282,7 @@ public final class RaftNode: Sendable {
     // The writer thread may have started after the list was taken.
     for thread in threads.withLock({ $0 }) where !thread.isCurrent { thread.join() }
     storage.close()
-    status.withLock { $0.state = .shutdown }
+    published.withLock { $0.status.state = .shutdown }
     uncontestedFrom.store(.max, ordering: .releasing)
   }
 }

@@ -24,7 +24,7 @@ public struct RaftStatus: Sendable, Equatable {
   public var peerCount: Int
   /// The peers as the leader sees them; empty on other servers.
   public var peers: [PeerStatus] = []
-  /// Time since the last contact with the leader: zero on the leader, nil if there was none.
+  /// Time since this server last kept up with a leader, or was one: zero on the leader, nil if it never did.
   public var lastContact: Duration?
   /// The current snapshot policy.
   public var snapshots = SnapshotPolicy()
@@ -37,6 +37,40 @@ public struct RaftStatus: Sendable, Equatable {
   public var snapshotVersionMax: Int { 1 }
   /// The storage error that stopped this server, if any.
   public var failure: RaftError?
+}
+
+/// What a server knows about the leader, as instants: it stays true while the consensus thread does not run.
+struct LeaderContact: Sendable {
+  var isLeader = false
+  var knownUntil: MonotonicInstant?
+  var keptUpAt: MonotonicInstant?
+
+  func knowsLeader(at now: MonotonicInstant) -> Bool { knownUntil.map { now < $0 } ?? false }
+
+  func age(at now: MonotonicInstant) -> Duration? {
+    if isLeader, knowsLeader(at: now) { return .zero }
+    // Zero is how a leader is recognised.
+    return keptUpAt.map { max(now.duration(since: $0), .nanoseconds(1)) }
+  }
+}
+
+/// A status with the time at which it was taken.
+struct PublishedStatus: Sendable {
+  var status: RaftStatus
+  var contact: LeaderContact
+  var takenAt: MonotonicInstant
+
+  /// The status at a later time, if the replica has made no step since.
+  func status(at now: MonotonicInstant) -> RaftStatus {
+    var status = status
+    if !contact.knowsLeader(at: now) {
+      status.leader = nil
+      if status.state == .leader { status.state = .follower }
+    }
+    status.lastContact = contact.age(at: now)
+    for position in status.peers.indices { status.peers[position].lastContact += now.duration(since: takenAt) }
+    return status
+  }
 }
 
 /// A peer as the leader sees it.

@@ -5,6 +5,8 @@ public struct RaftStorage: Sendable {
   public var snapshots: any SnapshotStorage
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?
+  /// Whether `open` found that the files of the log are gone.
+  public private(set) var hasLostLog = false
 
   public init(log: any LogStorage, term: any TermStorage, snapshots: any SnapshotStorage) {
     self.log = log
@@ -33,6 +35,7 @@ public struct RaftStorage: Sendable {
     }
     if let path = try ForeignState.path(in: directory, disk) { throw .foreign(path: path) }
     let term = FileTermStorage(disk: disk, directory: directory)
+    let hasLostLog = try markIfLogIsLost(directory + "/log", term, disk)
     let options =
       options
       ?? FileLog.Options(seed: UInt64.random(in: 0...UInt64.max)) { work in
@@ -42,7 +45,22 @@ public struct RaftStorage: Sendable {
       log: try FileLog(disk: disk, directory: directory + "/log", options: options), term: term,
       snapshots: try FileSnapshots(disk: disk, directory: directory + "/snapshots"))
     storage.lock = lock
+    storage.hasLostLog = hasLostLog
     return storage
+  }
+
+  /// The first segment is durable before any term is stored, and the last one is never removed. So a term without a segment means
+  /// that entries are gone which this server may have acknowledged: it must not vote, or lead with the state of its last snapshot.
+  private static func markIfLogIsLost(
+    _ directory: String, _ term: FileTermStorage, _ disk: any Disk
+  ) throws(StorageError) -> Bool {
+    let names = try onDisk { () throws(DiskError) in try disk.exists(directory) ? disk.list(directory) : [] }
+    guard !names.contains(where: { LogSegment.sequence(ofName: $0) != nil }), let state = try term.load() else {
+      return false
+    }
+    if state.isIncomplete || state.votedFor == HardState.discardsLog { return false }
+    try term.store(HardState(term: state.term, votedFor: HardState.incompleteLog))
+    return true
   }
 
   /// Whether this server lost its state and waits for a leader to send it.

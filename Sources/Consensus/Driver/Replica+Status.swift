@@ -8,11 +8,19 @@ extension Replica {
     return core.leadership?.termStart
   }
 
+  var leaderContact: LeaderContact {
+    LeaderContact(
+      isLeader: core.isLeader, knownUntil: core.leaderKnownUntil, keptUpAt: core.quorumContact ?? core.keptUpAt)
+  }
+
+  var publishedStatus: PublishedStatus {
+    PublishedStatus(status: status(isShutDown: false), contact: leaderContact, takenAt: now)
+  }
+
   func status(isShutDown: Bool) -> RaftStatus {
     let applied = progress.index.load(ordering: .acquiring)
     let state = isShutDown || failure != nil ? .shutdown : role
-    let contact: Duration? =
-      core.isLeader ? .zero : core.lastContact.map { .nanoseconds(Int64(clamping: now.since($0))) }
+    let contact = core.isLeader ? .zero : core.keptUpAt.map { now.duration(since: $0) }
     return RaftStatus(
       state: state, term: core.term, leader: core.leader, lastLogIndex: core.log.lastIndex,
       lastLogTerm: core.log.lastTerm, commitIndex: core.commitIndex, appliedIndex: applied,
@@ -38,7 +46,7 @@ extension Replica {
     guard let leadership = core.leadership else { return [] }
     return leadership.progress.filter { $0.removal == nil }.map {
       PeerStatus(
-        id: $0.server.id, lastContact: .nanoseconds(Int64(clamping: now.since($0.lastContact))),
+        id: $0.server.id, lastContact: now.duration(since: $0.lastContact),
         matchIndex: $0.matchIndex, matchTerm: core.log.term(at: $0.matchIndex) ?? 0)
     }
   }

@@ -1,4 +1,6 @@
 import Model
+import Requests
+import Synchronization
 
 /// The `filter` parameter, bound to the type of the answer's elements.
 struct FilterParameter<Element: Filterable>: Sendable, Hashable {
@@ -6,16 +8,24 @@ struct FilterParameter<Element: Filterable>: Sendable, Hashable {
   /// Nil lets everything through.
   private let filter: Filter<Element>?
 
+  init() {
+    text = ""
+    filter = nil
+  }
+
   /// - Throws: the reason in Consul's words, with the status that it gives it.
   init(_ request: borrowing Request) throws(HTTPError) {
     guard !request.query.isEmpty, let text = request.query["filter"], !text.isEmpty else {
-      self.text = ""
-      filter = nil
+      self.init()
       return
     }
+    try self.init(text: text)
+  }
+
+  init(text: String) throws(HTTPError) {
     self.text = text
     do throws(FilterError) {
-      filter = try Filter(text)
+      filter = text.isEmpty ? nil : try Filter(text)
     } catch {
       throw HTTPError(error)
     }
@@ -26,17 +36,44 @@ struct FilterParameter<Element: Filterable>: Sendable, Hashable {
 
   var isEmpty: Bool { filter == nil }
 
-  func matches(_ element: @autoclosure () -> Element) -> Bool { filter?.matches(element()) ?? true }
-
-  func apply<Original>(to elements: [Original], _ transform: (Original) -> Element) -> [Original] {
-    guard let filter else { return elements }
-    return elements.filter { filter.matches(transform($0)) }
+  /// Hands on the elements that match: at once if that is little work, otherwise after `FilterThreads` have done it. A filter
+  /// that exceeds its budget fails the request.
+  func select<Original: Sendable>(
+    from elements: [Original], as transform: @escaping @Sendable (Original) -> Element, for exchange: Exchange,
+    then proceed: @escaping @Sendable ([Original]) -> Void
+  ) {
+    guard let filter else { return proceed(elements) }
+    if let found = try? filter.select(from: elements, budget: .inline, transform) { return proceed(found) }
+    exchange.takesSeveralTurns()
+    let done: @Sendable (Result<[Original], FilterError>) -> Void = { result in
+      switch result {
+      case .success(let found): proceed(found)
+      case .failure(let error): exchange.failRead(HTTPError(error))
+      }
+    }
+    // Callers that have left must not leave their work behind.
+    let interest = Interest()
+    exchange.onCancel = { interest.isGone.store(true, ordering: .relaxed) }
+    FilterThreads.run(on: exchange.loop, then: done) {
+      if interest.isGone.load(ordering: .relaxed) { return .success([]) }
+      return Result { () throws(FilterError) in try filter.select(from: elements, transform) }
+    }
   }
+}
+
+extension FilterParameter where Element: Sendable {
+  func select(from elements: [Element], for exchange: Exchange, then proceed: @escaping @Sendable ([Element]) -> Void) {
+    select(from: elements, as: { $0 }, for: exchange, then: proceed)
+  }
+}
+
+private final class Interest: Sendable {
+  let isGone = Atomic(false)
 }
 
 extension HTTPError {
   init(_ error: FilterError) {
-    self = .server(error.description)
+    self = error == .tooExpensive ? .badRequest(error.description) : .server(error.description)
     isFromRead = true
   }
 }

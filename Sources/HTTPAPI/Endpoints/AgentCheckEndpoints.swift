@@ -23,16 +23,18 @@ enum AgentChecks {
       check.serviceName.isEmpty ? [.nodeRead(check.node)] : [.serviceRead(check.serviceName)]
     }
     // Where there is nothing to filter, nobody looks at the filter.
-    let found = all.isEmpty ? [] : try FilterParameter<HealthCheck>(request).apply(to: visible.elements) { $0 }
-    var head = ResponseHead()
-    head.isFiltered = visible.isFiltered
-    exchange.json(head) { writer in
-      writer.beginObject()
-      for check in found {
-        writer.member(check.checkID)
-        check.encodeJSON(&writer)
+    let filter = all.isEmpty ? FilterParameter<HealthCheck>() : try FilterParameter(request)
+    filter.select(from: visible.elements, for: exchange) { found in
+      var head = ResponseHead()
+      head.isFiltered = visible.isFiltered
+      exchange.json(head) { writer in
+        writer.beginObject()
+        for check in found {
+          writer.member(check.checkID)
+          check.encodeJSON(&writer)
+        }
+        writer.endObject()
       }
-      writer.endObject()
     }
   }
 

@@ -58,8 +58,9 @@ enum Agent {
 
   static func proxies(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<ConnectedProxy>(request)
-    let found = filter.apply(to: api.control.proxies) { $0 }
-    exchange.json { $0.array(found) { $1.encodeJSON(&$0) } }
+    filter.select(from: api.control.proxies, for: exchange) { found in
+      exchange.json { $0.array(found) { $1.encodeJSON(&$0) } }
+    }
   }
 
   /// `ID/snapshot`: what a proxy has to do, with the key of its certificate.
@@ -112,10 +113,11 @@ enum Agent {
     let rights = exchange.rights
     guard let members = api.control.members(wan: request.isWAN) else { return exchange.json { $0.null() } }
     let visible = Visible(members, rights) { [.nodeRead($0.name)] }
-    let found = filter.apply(to: visible.elements) { $0 }
-    var head = ResponseHead()
-    head.isFiltered = visible.isFiltered
-    exchange.json(head) { $0.array(found) { $1.encodeJSON(&$0) } }
+    filter.select(from: visible.elements, for: exchange) { found in
+      var head = ResponseHead()
+      head.isFiltered = visible.isFiltered
+      exchange.json(head) { $0.array(found) { $1.encodeJSON(&$0) } }
+    }
   }
 
   static func join(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

@@ -18,17 +18,18 @@ enum AgentServices {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<NodeService>(request)
     let visible = Visible(api.local.services(), exchange.rights) { [.serviceRead($0.service)] }
-    let found = filter.apply(to: visible.elements) { $0 }
-    let datacenter = api.local.datacenter
-    var head = ResponseHead()
-    head.isFiltered = visible.isFiltered
-    exchange.json(head) { writer in
-      writer.beginObject()
-      for service in found {
-        writer.member(service.id)
-        AgentService(service, datacenter: datacenter).encodeJSON(&writer)
+    filter.select(from: visible.elements, for: exchange) { found in
+      let datacenter = api.local.datacenter
+      var head = ResponseHead()
+      head.isFiltered = visible.isFiltered
+      exchange.json(head) { writer in
+        writer.beginObject()
+        for service in found {
+          writer.member(service.id)
+          AgentService(service, datacenter: datacenter).encodeJSON(&writer)
+        }
+        writer.endObject()
       }
-      writer.endObject()
     }
   }
 

@@ -58,8 +58,9 @@ enum Catalog {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<Node>(request)
     exchange.read(CatalogNodes(selection: request.selection(exchange.api)), options) { answer in
-      let found = filter.apply(to: answer.value) { $0.value }
-      exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value, as: { $0.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 
@@ -102,8 +103,9 @@ enum Catalog {
     query.peer = request.query["peer"] ?? ""
     query.mergesConfiguration = request.mergesConfiguration
     exchange.readCached(query, options) { answer in
-      let found = filter.apply(to: answer.value) { ServiceNode($0) }
-      exchange.list(exchange.head(answer, options), .catalog, found) { ServiceNode($1).encodeJSON(&$0) }
+      filter.select(from: answer.value, as: { ServiceNode($0) }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .catalog, found) { ServiceNode($1).encodeJSON(&$0) }
+      }
     }
   }
 
@@ -151,12 +153,12 @@ enum Catalog {
     var query = CatalogNodeServices(node: request.suffix)
     query.mergesConfiguration = request.mergesConfiguration
     exchange.read(query, options) { answer in
-      let shown = answer.value.map { found in
-        ShownNode(
-          node: found.node, services: filter.apply(to: found.services) { $0.value },
-          hasServices: !found.services.isEmpty || answer.isFiltered)
+      filter.select(from: answer.value?.services ?? [], as: { $0.value }, for: exchange) { found in
+        let shown = answer.value.map { all in
+          ShownNode(node: all.node, services: found, hasServices: !all.services.isEmpty || answer.isFiltered)
+        }
+        exchange.json(exchange.head(answer, options)) { encode(shown, &$0) }
       }
-      exchange.json(exchange.head(answer, options)) { encode(shown, &$0) }
     }
   }
 

@@ -29,9 +29,9 @@ enum ConfigEntries {
     }
     guard let name else {
       let filter = request.query["filter"] ?? ""
-      let choose = try ConfigEntryFilter.make(filter, kind)
+      let choose = try ConfigEntryFilter.make(filter, kind, for: exchange)
       return exchange.read(ConfigEntryList(kind), options) { answer in
-        send(choose(answer.value.entries), exchange.head(answer, options), exchange)
+        choose(answer.value.entries) { send($0, exchange.head(answer, options), exchange) }
       }
     }
     exchange.read(ConfigEntryGet(kind, name), options) { answer in
@@ -87,22 +87,25 @@ enum ConfigEntries {
 
 /// The `filter` of a list of config entries: what it may name depends on their kind.
 enum ConfigEntryFilter {
+  /// Hands on the entries that match.
+  typealias Selection = @Sendable ([ConfigEntry], _ then: @escaping @Sendable ([ConfigEntry]) -> Void) -> Void
+
   /// - Throws: the reason in Consul's words.
-  static func make(
-    _ expression: String, _ kind: ConfigEntryKind
-  ) throws(HTTPError) -> @Sendable ([ConfigEntry]) -> [ConfigEntry] {
-    if expression.isEmpty { return { $0 } }
-    return try make(expression, kind.type)
+  static func make(_ expression: String, _ kind: ConfigEntryKind, for exchange: Exchange) throws(HTTPError) -> Selection
+  {
+    if expression.isEmpty { return { entries, proceed in proceed(entries) } }
+    return try make(expression, kind.type, for: exchange)
   }
 
   private static func make<Kind: ConfigEntryRecord>(
-    _ expression: String, _ kind: Kind.Type
-  ) throws(HTTPError) -> @Sendable ([ConfigEntry]) -> [ConfigEntry] {
-    do throws(FilterError) {
-      let filter = try Filter<Kind>(expression)
-      return { entries in entries.filter { $0.as(Kind.self).map { filter.matches($0) } ?? false } }
-    } catch {
-      throw HTTPError(error)
+    _ expression: String, _ kind: Kind.Type, for exchange: Exchange
+  ) throws(HTTPError) -> Selection {
+    let filter = try FilterParameter<Kind>(text: expression)
+    return { entries, proceed in
+      let records = entries.compactMap { entry in entry.as(Kind.self).map { (entry: entry, record: $0) } }
+      filter.select(from: records, as: { $0.record }, for: exchange) {
+        proceed($0.map(\.entry))
+      }
     }
   }
 }

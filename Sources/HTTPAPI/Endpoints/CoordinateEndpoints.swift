@@ -38,8 +38,9 @@ enum Coordinates {
     let filter = try FilterParameter<NodeCoordinate>(request)
     let segment = request.query["segment"]
     exchange.read(CoordinateNodes(), options) { answer in
-      let found = filter.apply(to: answer.value.filter { $0.value.isIn(segment) }) { $0.value }
-      exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value.filter { $0.value.isIn(segment) }, as: { $0.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 

@@ -63,8 +63,9 @@ enum DiscoveryChains {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<SharedService>(request)
     exchange.read(SharedServices(), options) { answer in
-      let found = filter.apply(to: answer.value) { $0 }
-      exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 }

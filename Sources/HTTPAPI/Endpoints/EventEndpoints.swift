@@ -53,6 +53,9 @@ private struct EventSelection: Sendable {
   /// What the filter of an event has to be: the same text, or one that the text describes. Without a filter the event was for
   /// everybody.
   private struct Wish: Sendable {
+    /// It is matched against all events that the agent remembers, on an event loop.
+    static let sizeLimit = 256
+
     let text: String
     let pattern: Pattern
 
@@ -75,11 +78,14 @@ private struct EventSelection: Sendable {
 
   private static func wish(_ query: QueryParameters, _ filter: String) throws(HTTPError) -> Wish? {
     guard let text = query[filter], !text.isEmpty else { return nil }
+    var reason = "expression too large"
     do throws(Pattern.Invalid) {
-      return Wish(text: text, pattern: try Pattern(text))
+      let pattern = try Pattern(text)
+      if pattern.size <= Wish.sizeLimit { return Wish(text: text, pattern: pattern) }
     } catch {
-      throw .badRequest(UserEventError.invalidFilter(filter: filter, reason: error.reason).description)
+      reason = error.reason
     }
+    throw .badRequest(UserEventError.invalidFilter(filter: filter, reason: reason).description)
   }
 
   func includes(_ event: UserEvent) -> Bool {
@@ -96,7 +102,7 @@ private struct EventQuestion: Sendable {
   let seenIndex: UInt64
 
   private func matching(_ rights: Rights) -> [UserEvent] {
-    events.all.filter { selection.includes($0) && rights.allows(.eventRead($0.name)) }
+    events.all.filter { rights.allows(.eventRead($0.name)) && selection.includes($0) }
   }
 
   private static func index(_ events: [UserEvent]) -> UInt64 {

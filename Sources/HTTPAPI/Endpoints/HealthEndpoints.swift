@@ -46,8 +46,9 @@ enum Health {
   ) throws(HTTPError) where Query.Reply == [Row<HealthCheck>] {
     let filter = try FilterParameter<HealthCheck>(request)
     exchange.read(query, options) { answer in
-      let found = filter.apply(to: answer.value) { $0.value }
-      exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value, as: { $0.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 
@@ -84,10 +85,12 @@ enum Health {
       exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && !connect && !ingress
       && query.peer.isEmpty && (options.minIndex > 0 || options.cache != nil)
     exchange.readFollowed(query, options) { answer in
-      var found = filter.apply(to: answer.value) { HealthEntry($0) }
-      if onlyPassing, !found.allSatisfy(\.isPassing) { found.removeAll { !$0.isPassing } }
-      exchange.list(exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed), .health, found) {
-        $1.encodeHealth(&$0)
+      filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
+        var found = found
+        if onlyPassing, !found.allSatisfy(\.isPassing) { found.removeAll { !$0.isPassing } }
+        exchange.list(exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed), .health, found) {
+          $1.encodeHealth(&$0)
+        }
       }
     }
   }

@@ -29,8 +29,9 @@ enum Intentions {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<Intention>(request)
     exchange.read(IntentionList(), options) { answer in
-      let found = filter.apply(to: answer.value.intentions) { $0 }
-      exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value.intentions, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 

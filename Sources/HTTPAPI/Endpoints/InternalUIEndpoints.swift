@@ -32,8 +32,9 @@ enum InternalUI {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<Node>(request)
     exchange.read(NodeDetailsList(), options) { answer in
-      let found = filter.apply(to: answer.value) { $0.node.value }
-      exchange.list(exchange.head(answer, options), found) { $1.encodeUI(&$0) }
+      filter.select(from: answer.value, as: { $0.node.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeUI(&$0) }
+      }
     }
   }
 
@@ -51,11 +52,12 @@ enum InternalUI {
     let filter = try FilterParameter<HealthEntry>(request)
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
     exchange.read(ServiceDump(), options) { answer in
-      summarize(answer.value.instances.count, on: exchange.loop) {
-        let found = filter.apply(to: answer.value.instances) { HealthEntry($0) }
-        return UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
-      } then: { summaries in
-        exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value.instances, as: { HealthEntry($0) }, for: exchange) { found in
+        summarize(found.count, on: exchange.loop) {
+          UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
+        } then: { summaries in
+          exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+        }
       }
     }
   }

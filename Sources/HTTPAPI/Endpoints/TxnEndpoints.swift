@@ -118,7 +118,10 @@ struct TransactionAnswer {
     denied = outcome.response.errors.lazy.compactMap { AccessRefusal(described: $0.what) }.first
     isFiltered = answer?.isFiltered ?? false
     // What was refused by its looks never met the state.
-    read = answer.map { $0.knownLeader ? ($0.index, true, $0.lastContactMilliseconds) : (0, false, 0) }
+    read = answer.map { answer in
+      let hasMetState = answer.knownLeader || answer.lastContactMilliseconds > 0
+      return (hasMetState ? answer.index : 0, answer.knownLeader, answer.lastContactMilliseconds)
+    }
   }
 
   func send(_ exchange: Exchange) {

@@ -16,3 +16,5 @@ struct Visible<Element> {
     isFiltered = self.elements.count < elements.count && !rights.isAnonymous
   }
 }
+
+extension Visible: Sendable where Element: Sendable {}

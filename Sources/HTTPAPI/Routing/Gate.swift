@@ -40,6 +40,8 @@ final class Gate: Sendable {
     case malformed
   }
 
+  private static let parametersMax = 256
+
   let api: API
   let router: Router
   /// By the index of the endpoint.
@@ -111,6 +113,10 @@ final class Gate: Sendable {
     let settings = api.settings
     if !settings.blockedEndpoints.isEmpty, !endpoint.traits.contains(.outsideAPI), isBlocked(path) {
       return .answer(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
+    }
+    // Each `tag` and `node-meta` is compared with each instance.
+    if head.hasQuery, head.query.bytes(in: memory).count(where: { $0 == UInt8(ascii: "&") }) >= Self.parametersMax {
+      return .answer(DirectResponse(.badRequest("Too many query parameters, max: \(Self.parametersMax)")))
     }
     guard let query = head.hasQuery ? QueryParameters(head.query.bytes(in: memory)) : QueryParameters() else {
       return .answer(DirectResponse(.server("")))

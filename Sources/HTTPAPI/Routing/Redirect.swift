@@ -4,6 +4,9 @@ import HTTPEngine
 enum Redirect {
   /// As Go's server words it: a link for people who read it, for GET only.
   static func answer(_ method: HTTPMethod, _ status: HTTPStatus, to location: String) -> DirectResponse {
+    guard location.utf8.count <= HeadWriter.valueBytesMax else {
+      return DirectResponse(.badRequest("The URL is too long to be redirected"))
+    }
     var head = ResponseHead(status, method == .get || method == .head ? .html : .none)
     head.isFromAPI = false
     head.headers = [("Location", location)]

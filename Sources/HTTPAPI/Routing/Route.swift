@@ -89,5 +89,14 @@ struct Endpoint: Sendable {
     allow = (["OPTIONS"] + routes.filter(\.isOffered).map(\.method.name)).joined(separator: ",")
   }
 
+  /// Whether a request is served on a connection beyond the limit of its address: what operators need, and what keeps locks and
+  /// instances alive.
+  func outranksConnectionLimit(_ method: HTTPMethod) -> Bool {
+    if method.isSafe { return isEssential }
+    if method == .delete { return path == "/v1/acl/token/" }
+    let checkUpdates = ["pass/", "warn/", "fail/", "update/"].map { "/v1/agent/check/" + $0 }
+    return checkUpdates.contains(path) || ["/v1/session/renew/", "/v1/acl/policy/"].contains(path)
+  }
+
   func route(_ method: HTTPMethod) -> Route? { routes.first { $0.method == method } }
 }

@@ -1,6 +1,8 @@
+import Basics
 import HTTPEngine
 import NIOCore
 import Requests
+import Synchronization
 import Telemetry
 
 /// Handles the requests of one event loop: takes them through the gate, waits for their bodies and for the lookup of their tokens,
@@ -9,6 +11,10 @@ final class APIHandler: RequestHandler {
   let gate: Gate
   let resources: LoopResources
   private let load: LoopLoad?
+  /// The ten seconds in which a refused connection was logged last.
+  private let refusalLoggedIn = Atomic<UInt64>(0)
+  private static let refusedConnections = MetricsRegistry.shared.counter(
+    "overload.refused", [MetricLabel("work", "connections")])
 
   init(_ gate: Gate, _ resources: LoopResources) {
     self.gate = gate
@@ -47,6 +53,20 @@ final class APIHandler: RequestHandler {
         }
       }
     }
+  }
+
+  func isEssential(_ request: IncomingRequest) -> Bool {
+    guard case .handle(let admitted) = gate.decide(request), !admitted.request.isBlocking else { return false }
+    return gate.router.endpoints[admitted.endpoint].outranksConnectionLimit(request.method)
+  }
+
+  func refusedConnection(from address: String, limit: Int) {
+    Self.refusedConnections.increment()
+    let period = MonotonicClock.now() / 10_000_000_000
+    guard refusalLoggedIn.exchange(period, ordering: .relaxed) != period else { return }
+    gate.api.logger.warning(
+      "refusing connections of a client that has too many; see limits.http_max_conns_per_client",
+      metadata: ["from": "\(address)", "limit": "\(limit)"])
   }
 
   private func observe(_ request: IncomingRequest, _ decision: inout Gate.Decision, _ response: ResponseWriter)

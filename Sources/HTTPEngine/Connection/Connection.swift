@@ -25,6 +25,7 @@ final class Connection: ChannelDuplexHandler {
 
   private let shared: LoopConnections
   private let headLimit: Int
+  private let surplus: SurplusConnection?
   private var context: ChannelHandlerContext?
   private var state = State.head(scanned: 0)
   private var input: ByteBuffer?
@@ -60,11 +61,14 @@ final class Connection: ChannelDuplexHandler {
   /// Who works on a deferred response.
   private var owner: (any PendingResponse)?
 
-  /// The sweep at which the last bytes of an incomplete request came.
-  var lastProgress: UInt64 = 0
+  /// The sweep by which the client has to have done what it is expected to.
+  var deadline: UInt64 = 0
+  /// Between a response and the next request, for which there is no deadline.
+  private var isIdle = false
 
   /// - Parameter headLimit: bytes of the head of a request.
-  init(_ shared: LoopConnections, headLimit: Int) {
+  init(_ shared: LoopConnections, headLimit: Int, surplus: SurplusConnection? = nil) {
+    self.surplus = surplus
     self.shared = shared
     self.headLimit = headLimit
   }
@@ -76,6 +80,7 @@ final class Connection: ChannelDuplexHandler {
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
     shared.add(self)
+    shared.expectData(from: self, within: surplus == nil ? Deadline.head : Deadline.surplus)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) { leave() }
@@ -164,13 +169,14 @@ final class Connection: ChannelDuplexHandler {
 
   private func readHead(scanned: Int) -> Bool {
     let parsed = input?.withUnsafeReadableBytes { RequestParser.parse($0, scanned: scanned, limit: headLimit) }
-    guard let outcome = parsed else {
-      shared.expectNothing(from: self)
-      return false
-    }
+    guard let outcome = parsed else { return false }
     switch outcome {
     case .incomplete(let scanned):
-      if scanned > 0 { shared.expectData(from: self) } else { shared.expectNothing(from: self) }
+      // From its first byte, however steadily the others follow.
+      if isIdle, input?.readableBytes != 0 {
+        isIdle = false
+        shared.expectData(from: self, within: Deadline.head)
+      }
       state = .head(scanned: scanned)
       return false
     case .failed(let error):
@@ -193,6 +199,10 @@ final class Connection: ChannelDuplexHandler {
     closesAfterResponse = !head.keepAlive || head.expectsContinue
     state = .answering
     let request = IncomingRequest(head: head, bytes: bytes, client: client)
+    if let surplus {
+      guard shared.handler.isEssential(request) else { return turnAway(surplus) }
+      isDraining = true
+    }
     let next = shared.handler.receive(request, ResponseWriter(connection: self, number: number))
     guard case .answering = state else { return }
     switch next {
@@ -223,7 +233,7 @@ final class Connection: ChannelDuplexHandler {
       let result: Result<ByteBuffer, BodyError>
       switch try body.take(from: &input) {
       case .incomplete:
-        shared.expectData(from: self)
+        shared.expectData(from: self, within: surplus == nil ? Deadline.progress : Deadline.surplus)
         return false
       case .complete(let bytes): result = .success(bytes)
       case .failed(let error):
@@ -243,15 +253,16 @@ final class Connection: ChannelDuplexHandler {
 
   private func discard(_ body: DiscardedBody) -> Bool {
     guard input != nil else {
-      shared.expectData(from: self)
+      shared.expectData(from: self, within: Deadline.progress)
       return false
     }
     do throws(RequestError) {
       guard try body.discard(&input) else {
-        shared.expectData(from: self)
+        shared.expectData(from: self, within: Deadline.progress)
         return false
       }
-      state = .head(scanned: 0)
+      shared.expectNothing(from: self)
+      awaitRequest()
       return true
     } catch {
       context?.close(promise: nil)
@@ -318,8 +329,10 @@ final class Connection: ChannelDuplexHandler {
     owner = nil
     if closes {
       linger()
+    } else if unreadBody == .none {
+      awaitRequest()
     } else {
-      state = unreadBody == .none ? .head(scanned: 0) : .discarding(DiscardedBody(framing: unreadBody))
+      state = .discarding(DiscardedBody(framing: unreadBody))
     }
     if hasDelayedRead {
       hasDelayedRead = false
@@ -327,6 +340,11 @@ final class Connection: ChannelDuplexHandler {
     }
     if !isReading { flushIfNeeded() }
     if !isAdvancing { advance() }
+  }
+
+  private func awaitRequest() {
+    state = .head(scanned: 0)
+    isIdle = true
   }
 
   private func writeHead(
@@ -359,10 +377,17 @@ final class Connection: ChannelDuplexHandler {
   // MARK: endings
 
   /// Answers bytes that are no request, after which nothing on the connection can be understood.
-  private func refuse(_ error: RequestError) {
-    var text = error.text
+  private func refuse(_ error: RequestError) { refuse(error.status, error.text) }
+
+  private func turnAway(_ surplus: SurplusConnection) {
+    shared.handler.refusedConnection(from: surplus.address, limit: surplus.limit)
+    refuse(.tooManyRequests, SurplusConnection.refusal)
+  }
+
+  private func refuse(_ status: HTTPStatus, _ text: String) {
+    var text = text
     text.withUTF8 { body in
-      writeHead(error.status, .known(body.count), closes: true, followedBy: UnsafeRawBufferPointer(body)) {
+      writeHead(status, .known(body.count), closes: true, followedBy: UnsafeRawBufferPointer(body)) {
         $0.write("Content-Type: text/plain; charset=utf-8\r\n")
       }
     }
@@ -373,6 +398,7 @@ final class Connection: ChannelDuplexHandler {
   /// system throw our response away.
   private func linger() {
     state = .lingering
+    surplus?.release()
     input = nil
     guard let context else { return }
     flushIfNeeded()
@@ -383,13 +409,17 @@ final class Connection: ChannelDuplexHandler {
     sent.assumeIsolated().whenComplete { [weak self] result in
       guard let self, case .lingering = state else { return }
       // However long the client takes to read a response, it then has to close in time.
-      if case .success = result, !hasInputEnded { shared.expectData(from: self) } else { abort() }
+      guard case .success = result, !hasInputEnded else { return abort() }
+      shared.expectData(from: self, within: surplus == nil ? Deadline.progress : Deadline.surplus)
     }
   }
 
-  /// The rest of a request did not come in time.
+  /// A request, or the rest of one, did not come in time.
   func timedOut() {
+    if let surplus, case .head = state { return turnAway(surplus) }
     switch state {
+    // A response that nobody asked for would be taken for that of the next request.
+    case .head where input == nil: abort()
     case .body, .head: refuse(.timeout)
     case .discarding, .lingering, .answering, .closed: abort()
     }

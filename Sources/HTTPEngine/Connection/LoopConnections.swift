@@ -1,5 +1,15 @@
 import NIOCore
 
+/// The seconds that clients have.
+enum Deadline {
+  /// For a whole head: from connecting, or from its first byte on a connection that is used again.
+  static let head: UInt64 = 10
+  /// Between two parts of a body, and to close after the last response.
+  static let progress: UInt64 = 60
+  /// For each step of a `SurplusConnection`.
+  static let surplus: UInt64 = 2
+}
+
 /// The connections of one event loop, and what they share.
 final class LoopConnections: @unchecked Sendable {
   // Sendable so that a server can hold one per loop: everything here is used on `loop` only.
@@ -13,13 +23,9 @@ final class LoopConnections: @unchecked Sendable {
   /// Connections whose client has to send something, or to close, in time.
   private var receiving: [ObjectIdentifier: Connection] = [:]
   private var sweeper: RepeatedTask?
+  /// One a second, while something is expected.
   private var sweeps: UInt64 = 0
   private var drained: EventLoopPromise<Void>?
-
-  /// How often incomplete requests are looked at.
-  static let sweepInterval = TimeAmount.seconds(10)
-  /// Sweeps without progress after which a connection is timed out.
-  static let sweepLimit: UInt64 = 6
 
   init(loop: any EventLoop, handler: any RequestHandler) {
     self.loop = loop
@@ -43,13 +49,13 @@ final class LoopConnections: @unchecked Sendable {
     }
   }
 
-  /// Expects the rest of a request, or that the client closes. A connection without progress is timed out.
-  func expectData(from connection: Connection) {
-    connection.lastProgress = sweeps
+  /// Expects the rest of a request, or that the client closes. Otherwise the connection is timed out.
+  func expectData(from connection: Connection, within seconds: UInt64) {
+    connection.deadline = sweeps + seconds
     receiving[ObjectIdentifier(connection)] = connection
     guard sweeper == nil else { return }
-    sweeper = loop.scheduleRepeatedTask(initialDelay: Self.sweepInterval, delay: Self.sweepInterval) { [weak self] _ in
-      self?.sweep()
+    sweeper = loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [weak self] task in
+      if let self { sweep() } else { task.cancel() }
     }
   }
 
@@ -57,9 +63,7 @@ final class LoopConnections: @unchecked Sendable {
 
   private func sweep() {
     sweeps += 1
-    for connection in Array(receiving.values) where sweeps - connection.lastProgress > Self.sweepLimit {
-      connection.timedOut()
-    }
+    for connection in receiving.values.filter({ $0.deadline < sweeps }) { connection.timedOut() }
     if receiving.isEmpty {
       sweeper?.cancel()
       sweeper = nil

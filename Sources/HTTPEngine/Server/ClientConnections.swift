@@ -23,3 +23,22 @@ final class ClientConnections: Sendable {
     }
   }
 }
+
+/// A connection beyond the limit of its address. Programs on one machine share an address, so the limit must not cut off what
+/// keeps their locks or ends an incident: such a connection carries one request, if that is essential.
+final class SurplusConnection {
+  static let refusal = "Your IP is issuing too many concurrent connections, please rate limit your calls\n"
+
+  let address: String
+  let limit: Int
+  private var counted: ClientConnections?
+
+  init(_ address: String, limit: Int, among counted: ClientConnections) {
+    self.address = address
+    self.limit = limit
+    self.counted = counted
+  }
+
+  /// Makes room for the next one.
+  func release() { counted.take()?.release(address) }
+}

@@ -40,6 +40,8 @@ public struct HTTPLimits: Sendable, Equatable {
   public var headSize: Int
   /// Connections that one address may hold; 0 means any number.
   public var connectionsPerClient: Int
+  /// Further connections of that address that may wait at a time to show whether their request is essential.
+  var surplusConnections = 256
 
   public init(headSize: Int = 1 << 20, connectionsPerClient: Int = 200) {
     self.headSize = headSize

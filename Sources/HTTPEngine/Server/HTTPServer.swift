@@ -9,6 +9,7 @@ public final class HTTPServer: Sendable {
   private let group: any EventLoopGroup
   private let limits: @Sendable () -> HTTPLimits
   private let clients = ClientConnections()
+  private let surplusClients = ClientConnections()
   private let loops: [ObjectIdentifier: LoopConnections]
 
   /// - Parameters:
@@ -123,12 +124,21 @@ public final class HTTPServer: Sendable {
 
   private func accept(_ channel: any Channel, _ listener: HTTPListener) throws {
     let limits = limits()
-    if let address = channel.remoteAddress?.ipAddress {
-      guard clients.admit(address, limit: limits.connectionsPerClient) else { return try refuse(channel, listener) }
-      channel.closeFuture.whenComplete { [clients] _ in clients.release(address) }
-    }
     guard let connections = loops[ObjectIdentifier(channel.eventLoop)] else {
       throw IOError(errnoCode: EINVAL, reason: "connection on a foreign event loop")
+    }
+    var surplus: SurplusConnection?
+    if let address = channel.remoteAddress?.ipAddress {
+      if clients.admit(address, limit: limits.connectionsPerClient) {
+        channel.closeFuture.whenComplete { [clients] _ in clients.release(address) }
+      } else if surplusClients.admit(address, limit: limits.surplusConnections) {
+        let admitted = SurplusConnection(address, limit: limits.connectionsPerClient, among: surplusClients)
+        channel.closeFuture.assumeIsolated().whenComplete { _ in admitted.release() }
+        surplus = admitted
+      } else {
+        connections.handler.refusedConnection(from: address, limit: limits.connectionsPerClient)
+        return try refuse(channel, listener)
+      }
     }
     if let tls = listener.tls {
       guard let context = tls() else { throw IOError(errnoCode: ENOENT, reason: "no certificate") }
@@ -137,13 +147,14 @@ public final class HTTPServer: Sendable {
         HandshakeDeadline(timeout: listener.handshakeTimeout),
       ])
     }
-    try channel.pipeline.syncOperations.addHandler(Connection(connections, headLimit: limits.headSize))
+    try channel.pipeline.syncOperations.addHandler(
+      Connection(connections, headLimit: limits.headSize, surplus: surplus))
   }
 
   private func refuse(_ channel: any Channel, _ listener: HTTPListener) throws {
     // Before a handshake there are no words for it.
     guard listener.tls == nil else { throw IOError(errnoCode: EMFILE, reason: "too many connections of one client") }
-    let text = "Your IP is issuing too many concurrent connections, please rate limit your calls\n"
+    let text = SurplusConnection.refusal
     let response =
       "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain; charset=utf-8\r\n"
       + "Content-Length: \(text.utf8.count)\r\nConnection: close\r\n\r\n" + text

@@ -73,11 +73,16 @@ public struct HeadWriter: ~Copyable {
     text.withUTF8 { write(UnsafeRawBufferPointer($0)) }
   }
 
-  /// A whole line, whose value may come from outside: control characters become spaces.
+  /// Bytes of a header's value. Clients and proxies refuse responses with much longer heads.
+  public static let valueBytesMax = 16 << 10
+
+  /// A whole line, whose value may come from outside: control characters become spaces, and it is cut at `valueBytesMax`.
   public mutating func write(_ name: String, _ value: String) {
     write(text: name)
     write(": ")
-    for byte in value.utf8 { write(byte < 0x20 && byte != 0x09 || byte == 0x7F ? 0x20 : byte) }
+    for byte in value.utf8.prefix(Self.valueBytesMax) {
+      write(byte < 0x20 && byte != 0x09 || byte == 0x7F ? 0x20 : byte)
+    }
     write("\r\n")
   }
 

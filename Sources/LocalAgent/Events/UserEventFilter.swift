@@ -48,11 +48,13 @@ struct UserEventFilter {
 
   /// Whether the event is for an agent: its node matches, and one of its services with one of that service's tags.
   func accepts(_ audience: UserEventAudience) -> Bool {
-    if let node, !node.matches(audience.node) { return false }
+    // Every agent does this for every event. One that takes more is for nobody.
+    var budget = WorkBudget(steps: 1_000_000 + 2000 * audience.services.count)
+    if let node, !node.matches(audience.node, &budget) { return false }
     guard let service else { return true }
     return audience.services.contains { candidate in
-      guard service.matches(candidate.name) else { return false }
-      return tag.map { tag in candidate.tags.contains { tag.matches($0) } } ?? true
+      guard service.matches(candidate.name, &budget) else { return false }
+      return tag.map { tag in candidate.tags.contains { tag.matches($0, &budget) } } ?? true
     }
   }
 }

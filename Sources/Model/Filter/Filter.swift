@@ -31,11 +31,35 @@ public struct Filter<Root: Filterable>: Sendable {
   /// - Throws: `FilterError` for text outside the grammar, selectors that the type does not have, operators and values
   ///   that do not fit them.
   public init(_ text: String) throws(FilterError) {
-    root = try BoundFilter(try FilterParser.parse(text), Root.filterMembers)
+    // The parts of all its patterns together.
+    var compilation = WorkBudget(steps: 100_000)
+    root = try BoundFilter(try FilterParser.parse(text), Root.filterMembers, &compilation)
   }
 
+  /// For a single element. One that takes more than its budget does not match.
   public func matches(_ element: Root) -> Bool {
-    root.matches { element.filterMember($0) }
+    var budget = WorkBudget(elements: 1)
+    return (try? matches(element, &budget)) ?? false
+  }
+
+  /// - Throws: `tooExpensive` if the budget runs out.
+  public func matches(_ element: Root, _ budget: inout WorkBudget) throws(FilterError) -> Bool {
+    let result = root.matches(&budget) { element.filterMember($0) }
+    if budget.isExhausted { throw .tooExpensive }
+    return result
+  }
+
+  /// The elements that match.
+  ///
+  /// - Parameter budget: nil for that of so many elements.
+  /// - Throws: `tooExpensive` if it runs out.
+  public func select<Element>(
+    from elements: [Element], budget: WorkBudget? = nil, _ root: (Element) -> Root
+  ) throws(FilterError) -> [Element] {
+    var budget = budget ?? WorkBudget(elements: elements.count)
+    var selected: [Element] = []
+    for element in elements where try matches(root(element), &budget) { selected.append(element) }
+    return selected
   }
 }
 
@@ -46,11 +70,13 @@ private indirect enum BoundFilter: Sendable {
   case not(BoundFilter)
   case match(member: Int, [FilterStep], FilterTest, negated: Bool)
 
-  init(_ expression: FilterExpression, _ members: [(name: String, shape: Shape)]) throws(FilterError) {
+  init(
+    _ expression: FilterExpression, _ members: [(name: String, shape: Shape)], _ budget: inout WorkBudget
+  ) throws(FilterError) {
     switch expression {
-    case .or(let a, let b): self = .or(try BoundFilter(a, members), try BoundFilter(b, members))
-    case .and(let a, let b): self = .and(try BoundFilter(a, members), try BoundFilter(b, members))
-    case .not(let inner): self = .not(try BoundFilter(inner, members))
+    case .or(let a, let b): self = .or(try BoundFilter(a, members, &budget), try BoundFilter(b, members, &budget))
+    case .and(let a, let b): self = .and(try BoundFilter(a, members, &budget), try BoundFilter(b, members, &budget))
+    case .not(let inner): self = .not(try BoundFilter(inner, members, &budget))
     case .match(let selector, let comparison, let value):
       guard let member = members.firstIndex(where: { $0.name == selector[0] }) else {
         throw .invalidSelector(selector[0])
@@ -59,6 +85,7 @@ private indirect enum BoundFilter: Sendable {
       let positive = comparison.positive
       let test = try FilterTest(
         comparison, positive.operator, value, shape: shape, selector: selector.joined(separator: "."))
+      if case .matches(let pattern) = test, !budget.spend(pattern.size) { throw .tooExpensive }
       self = .match(member: member, steps, test, negated: positive.negated)
     }
   }
@@ -97,34 +124,35 @@ private indirect enum BoundFilter: Sendable {
     .invalidSelector(selector[...depth].joined(separator: "."))
   }
 
-  func matches(_ member: (Int) -> Selected) -> Bool {
+  func matches(_ budget: inout WorkBudget, _ member: (Int) -> Selected) -> Bool {
     switch self {
-    case .or(let a, let b): a.matches(member) || b.matches(member)
-    case .and(let a, let b): a.matches(member) && b.matches(member)
-    case .not(let inner): !inner.matches(member)
+    case .or(let a, let b): a.matches(&budget, member) || b.matches(&budget, member)
+    case .and(let a, let b): a.matches(&budget, member) && b.matches(&budget, member)
+    case .not(let inner): !inner.matches(&budget, member)
     case .match(let index, let steps, let test, let negated):
-      Self.test(member(index), steps[...], test, negated)
+      !budget.isExhausted && Self.test(member(index), steps[...], test, negated, &budget)
     }
   }
 
   private static func test(
-    _ value: Selected, _ steps: ArraySlice<FilterStep>, _ test: FilterTest, _ negated: Bool
+    _ value: Selected, _ steps: ArraySlice<FilterStep>, _ test: FilterTest, _ negated: Bool, _ budget: inout WorkBudget
   ) -> Bool {
+    guard budget.spend(10 + value.length) else { return false }
     // Of a list of records one that fits is enough, for the negated operators, too.
     if case .records(let records) = value, !steps.isEmpty {
-      return records.contains { Self.test(.record($0), steps, test, negated) }
+      return records.contains { Self.test(.record($0), steps, test, negated, &budget) }
     }
-    guard let step = steps.first else { return test.holds(for: value) != negated }
+    guard let step = steps.first else { return test.holds(for: value, &budget) != negated }
     let rest = steps.dropFirst()
     switch (step, value) {
-    case (.field(let field), .record(let record)): return Self.test(record.select(field), rest, test, negated)
+    case (.field(let field), .record(let record)): return Self.test(record.select(field), rest, test, negated, &budget)
     case (.key(let key), .map(let map)):
-      return Self.test(map[key].map { .string($0) } ?? .absent, rest, test, negated)
+      return Self.test(map[key].map { .string($0) } ?? .absent, rest, test, negated, &budget)
     case (.key(let key), .lists(let lists)):
-      return Self.test(lists[key].map { .strings($0) } ?? .absent, rest, test, negated)
+      return Self.test(lists[key].map { .strings($0) } ?? .absent, rest, test, negated, &budget)
     case (.key(let key), .recordMap(let members)):
       let found = members.first { $0.key == key }
-      return Self.test(found.map { .record($0.value) } ?? .absent, rest, test, negated)
+      return Self.test(found.map { .record($0.value) } ?? .absent, rest, test, negated, &budget)
     default: return negated
     }
   }
@@ -175,7 +203,7 @@ private enum FilterTest: Sendable {
     }
   }
 
-  func holds(for value: Selected) -> Bool {
+  func holds(for value: Selected, _ budget: inout WorkBudget) -> Bool {
     switch (self, value) {
     case (.string(let wanted), .string(let text)): text == wanted
     case (.int(let wanted), .int(let number)): number == wanted
@@ -192,8 +220,22 @@ private enum FilterTest: Sendable {
     case (.isEmpty, .lists(let lists)): lists.isEmpty
     case (.isEmpty, .records(let records)): records.isEmpty
     case (.isEmpty, .recordMap(let members)): members.isEmpty
-    case (.matches(let pattern), .string(let text)): pattern.matches(text)
+    case (.matches(let pattern), .string(let text)): pattern.matches(text, &budget)
     default: false
+    }
+  }
+}
+
+extension Selected {
+  /// The bytes or elements that a comparison may have to look at.
+  fileprivate var length: Int {
+    switch self {
+    case .string(let text): text.utf8.count
+    case .strings(let list): list.count
+    case .map(let map): map.count
+    case .records(let records): records.count
+    case .recordMap(let members): members.count
+    default: 0
     }
   }
 }
@@ -211,6 +253,7 @@ extension String {
   /// In a time linear in both texts (Knuth, Morris, Pratt: "Fast Pattern Matching in Strings", 1977).
   fileprivate func containsBytes(of part: String) -> Bool {
     if part.isEmpty { return true }
+    if part.utf8.count > utf8.count { return false }
     let part = Array(part.utf8)
     // For each beginning of `part`: how long the longest shorter beginning is that it ends with.
     var borders = [0]

@@ -40,9 +40,12 @@ public enum FilterError: Error, Equatable, CustomStringConvertible {
   case notCoercible(value: String, selector: String, reason: String)
   case invalidPattern(String, reason: String)
   case tooLong(limit: Int)
+  /// It takes more than its `WorkBudget`.
+  case tooExpensive
 
   public var description: String {
-    "Failed to create boolean expression evaluator: " + detail
+    self == .tooExpensive
+      ? "Failed to apply the filter: " + detail : "Failed to create boolean expression evaluator: " + detail
   }
 
   /// What is wrong, without saying what was being done.
@@ -56,6 +59,7 @@ public enum FilterError: Error, Equatable, CustomStringConvertible {
     case .invalidPattern(let pattern, let reason):
       "Failed to compile regular expression \"\(pattern)\": error parsing regexp: \(reason)"
     case .tooLong(let limit): "expression is longer than \(limit) bytes"
+    case .tooExpensive: "the expression takes more work than one request may; use fewer or simpler regular expressions"
     }
   }
 }

@@ -1,6 +1,6 @@
 /// A regular expression in the syntax of RE2 (github.com/google/re2/wiki/Syntax), matched in time linear in the text: the
-/// program runs all alternatives at once (Thompson 1968, Pike's virtual machine), so that no pattern of a client can keep an
-/// agent busy.
+/// program runs all alternatives at once (Thompson 1968, Pike's virtual machine). That is still the size of the pattern
+/// times the length of the text, so patterns of callers are matched with a `WorkBudget`.
 ///
 /// Answers whether a match exists somewhere in the text, and what its groups matched. Unicode classes by name (`\p{…}`) are
 /// not supported.
@@ -27,19 +27,29 @@ public struct Pattern: Sendable {
   let program: [Instruction]
   /// How many groups in parentheses the pattern has.
   public let groupCount: Int
+  /// The number of its parts once repetitions are written out: what it costs to compile, and at most for each character.
+  public let size: Int
 
   /// - Throws: `Invalid` for text that is no pattern, or one whose program would be too large.
   public init(_ text: String) throws(Invalid) {
     var parser = PatternParser(text)
-    program = try PatternCompiler.compile(try parser.pattern())
+    let compiled = try PatternCompiler(try parser.pattern())
+    program = compiled.program
+    size = compiled.size
     groupCount = parser.groupCount
   }
 
   /// Whether some part of `text` matches.
   public func matches(_ text: String) -> Bool {
-    let scalars = Array(text.unicodeScalars)
-    var machine = Machine(program: program, text: scalars)
-    return machine.run()
+    var unlimited = WorkBudget(steps: .max)
+    return matches(text, &unlimited)
+  }
+
+  /// The same; false if the budget runs out.
+  public func matches(_ text: String, _ budget: inout WorkBudget) -> Bool {
+    guard budget.spend(50 + program.count / 16 + text.utf8.count) else { return false }
+    var machine = Machine(program: program, text: Array(text.unicodeScalars))
+    return machine.run(&budget)
   }
 
   /// The set of instructions that are live at one place of the text.
@@ -65,18 +75,20 @@ public struct Pattern: Sendable {
   private struct Machine {
     let program: [Instruction]
     let text: [UnicodeScalar]
+    /// The instructions that `add` has yet to look at.
+    var pending: [Int] = []
 
-    mutating func run() -> Bool {
+    mutating func run(_ budget: inout WorkBudget) -> Bool {
       var now = Threads(program.count)
       var next = Threads(program.count)
       for place in 0...text.count {
-        if add(0, at: place, to: &now) { return true }
-        guard place < text.count else { return false }
+        if add(0, at: place, to: &now) { return budget.spend(now.list.count) }
+        guard budget.spend(now.list.count), place < text.count else { return false }
         for instruction in now.list {
-          guard case .characters(let characters) = program[instruction], characters.contains(text[place]) else {
-            continue
-          }
-          if add(instruction + 1, at: place + 1, to: &next) { return true }
+          guard case .characters(let characters) = program[instruction] else { continue }
+          guard budget.spend(characters.ranges.count / 4) else { return false }
+          guard characters.contains(text[place]) else { continue }
+          if add(instruction + 1, at: place + 1, to: &next) { return budget.spend(next.list.count) }
         }
         swap(&now, &next)
         next.clear()
@@ -85,8 +97,8 @@ public struct Pattern: Sendable {
     }
 
     /// Adds an instruction and all that it leads to without reading; true when a match is among them.
-    private func add(_ start: Int, at place: Int, to threads: inout Threads) -> Bool {
-      var pending = [start]
+    private mutating func add(_ start: Int, at place: Int, to threads: inout Threads) -> Bool {
+      pending.append(start)
       while let instruction = pending.popLast() {
         guard threads.insert(instruction) else { continue }
         switch program[instruction] {

@@ -31,7 +31,7 @@ extension EndpointSource {
     let found = inputs.answer(health, in: datacenter, isRequired: datacenter.isEmpty)
     if filter.isEmpty { return found }
     let subset = try? Filter<CheckServiceNode>(filter)
-    return found?.filter { subset?.matches(CheckServiceNode($0)) ?? false }
+    return found.map { all in (try? subset?.select(from: all) { CheckServiceNode($0) }) ?? [] }
   }
 
   /// What the prepared query finds.

@@ -85,13 +85,17 @@ public final class RPCClient: Sendable {
   /// - Parameters:
   ///   - address: `host:port` of the server.
   ///   - timeout: until the response; nil for `callTimeout`.
+  ///   - isRateLimited: whether the call counts towards `Settings.rate`.
   ///   - completion: receives the result as MessagePack; runs on `loop`, once, unless the call is cancelled.
   @discardableResult
   public func call(
-    _ method: String, _ argument: RPCArgument, to address: String, timeout: TimeAmount? = nil, on loop: any EventLoop,
+    _ method: String, _ argument: RPCArgument, to address: String, timeout: TimeAmount? = nil,
+    isRateLimited: Bool = true, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
   ) -> (any PendingQuery)? {
-    if isLimited.load(ordering: .acquiring), bucket.withLock({ $0?.take(now: MonotonicClock.now()) }) == false {
+    if isRateLimited, isLimited.load(ordering: .acquiring),
+      bucket.withLock({ $0?.take(now: MonotonicClock.now()) }) == false
+    {
       ServerMetrics.callsExceeded.increment()
       completion(.failure(.rateLimited))
       return nil

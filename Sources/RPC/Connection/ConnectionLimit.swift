@@ -1,11 +1,11 @@
 import Synchronization
 
 /// Limits the connections per client address, so that one client cannot use them all.
-final class ConnectionLimit: Sendable {
+public final class ConnectionLimit: Sendable {
   private let perClient: Mutex<(limit: Int, counts: [String: Int])>
 
   /// - Parameter limit: 0 for no limit.
-  init(_ limit: Int) { perClient = Mutex((limit, [:])) }
+  public init(_ limit: Int) { perClient = Mutex((limit, [:])) }
 
   /// For configuration reloads; existing connections stay open.
   func set(_ limit: Int) { perClient.withLock { $0.limit = limit } }
@@ -13,7 +13,7 @@ final class ConnectionLimit: Sendable {
   var limit: Int { perClient.withLock { $0.limit } }
 
   /// Counts one more connection, until `release`. False if the limit is reached.
-  func acquire(_ client: String) -> Bool {
+  public func acquire(_ client: String) -> Bool {
     perClient.withLock { state in
       let count = state.counts[client] ?? 0
       guard state.limit <= 0 || count < state.limit else { return false }
@@ -22,7 +22,7 @@ final class ConnectionLimit: Sendable {
     }
   }
 
-  func release(_ client: String) {
+  public func release(_ client: String) {
     perClient.withLock { state in
       let remaining = (state.counts[client] ?? 1) - 1
       state.counts[client] = remaining > 0 ? remaining : nil

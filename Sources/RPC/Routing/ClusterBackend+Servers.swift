@@ -91,13 +91,18 @@ extension ClusterBackend {
 
   // MARK: Balance
 
+  /// Moves calls and streams away from servers that do not answer or have lost the leader.
+  public func startMonitoring(on loop: any EventLoop) { monitor.start(on: loop) }
+
   /// Periodically changes the server that a client uses, so that agents stay evenly distributed.
   ///
   /// - Parameter nodeCount: the known size of the cluster; larger clusters rebalance less often.
   public func startRebalancing(on loop: any EventLoop, nodeCount: @escaping @Sendable () -> Int) {
     guard server == nil else { return }
+    let clientsPerServer = nodeCount() / max(servers.addresses.count, 1)
+    monitor.setClientsPerServer(clientsPerServer)
     // At most 64 changes per second and server (wire/rpc.md, section 5).
-    let load = Double(nodeCount()) / Double(max(servers.addresses.count, 1)) * 0.015625
+    let load = Double(clientsPerServer) / 64
     let pause = max(Double.random(in: 120...180), load)
     loop.scheduleTask(in: .milliseconds(Int64(pause * 1000))) { [weak self] in
       guard let self else { return }
@@ -106,11 +111,11 @@ extension ClusterBackend {
     }
   }
 
-  /// Adopts the first order whose first server responds.
+  /// Adopts the first order whose first server is current.
   private func tryOrder(_ order: ArraySlice<String>, on loop: any EventLoop, skipped: [String] = []) {
     guard let first = order.first else { return }
-    client.call("Status.Ping", RPCArgument(RPCEmpty()), to: first, on: loop) { [self] result in
-      if case .success = result {
+    monitor.probe(first, on: loop) { [self] condition, _ in
+      if condition == .current {
         servers.adopt(Array(order) + skipped)
       } else {
         tryOrder(order.dropFirst(), on: loop, skipped: skipped + [first])

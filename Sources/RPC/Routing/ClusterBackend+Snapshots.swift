@@ -10,8 +10,10 @@ extension ClusterBackend: SnapshotBackend {
     var options = options
     options.minIndex = 0
     let read = options
+    var requirements = RouteRequirements("Snapshot.Save", read)
+    requirements.staysAtServer = true
     _ = route(
-      RouteRequirements("Snapshot.Save", read), on: loop,
+      requirements, on: loop,
       { (result: Result<Answer<any SnapshotArchiveStream>, RouteError>) in
         completion(result.mapError(\.serverError))
       },
@@ -41,8 +43,10 @@ extension ClusterBackend: SnapshotBackend {
     _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
   ) {
+    var requirements = RouteRequirements(write: "Snapshot.Restore", datacenter: datacenter)
+    requirements.staysAtServer = true
     _ = route(
-      RouteRequirements(write: "Snapshot.Restore", datacenter: datacenter), on: loop,
+      requirements, on: loop,
       { (result: Result<Void, RouteError>) in completion(result.mapError(\.serverError)) },
       local: { [server] done in
         if let server {

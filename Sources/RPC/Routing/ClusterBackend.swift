@@ -12,7 +12,7 @@ import Wire
 ///
 ///     stale read  ──▶ this server, once it has heard from a leader
 ///     other       ──▶ the leader; held for a while if there is none
-///     client      ──▶ one of the servers, always the same until it fails
+///     client      ──▶ one of the servers, always the same until it fails or loses the leader (`ServerMonitor`)
 public final class ClusterBackend: Sendable {
   public let datacenter: String
   /// Nil on client agents.
@@ -22,6 +22,7 @@ public final class ClusterBackend: Sendable {
   public let servers: ServerList
   /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
   let holdTimeout: TimeAmount
+  let monitor: ServerMonitor
   let clientView = Mutex(ClusterView())
   /// This agent's gossip, once it runs.
   public let gossip = GossipHandle()
@@ -31,8 +32,17 @@ public final class ClusterBackend: Sendable {
     datacenter = server.datacenter
     self.server = server
     self.client = client
-    servers = ServerList()
+    let servers = ServerList()
+    self.servers = servers
     self.holdTimeout = holdTimeout
+    monitor = ServerMonitor(client: client, servers: servers, members: server.members)
+    server.raft.observeLeader { [users = servers.users] leader in
+      guard let leader else { return }
+      // A former leader that is cut off or stuck would keep forwarded calls until they time out.
+      for former in users.servers where former.datacenter.isEmpty && former.address != leader.address {
+        users.evict(from: former)
+      }
+    }
     server.secondary?.connect(self)
     server.catchUp.connect(
       CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
@@ -47,6 +57,7 @@ public final class ClusterBackend: Sendable {
     self.client = client
     self.servers = servers
     self.holdTimeout = holdTimeout
+    monitor = ServerMonitor(client: client, servers: servers, members: nil)
   }
 
   // MARK: Where to
@@ -78,11 +89,11 @@ public final class ClusterBackend: Sendable {
     let all = server.members.candidates(in: datacenter)
     if all.isEmpty { return .refused(.noPathToDatacenter(datacenter)) }
     let untried = all.filter { !tried.contains($0.rpcAddress) }
-    let alive = untried.filter { $0.status == .alive }
-    guard let other = alive.randomElement() ?? untried.randomElement() else {
+    let alive = servers.preferred(among: untried.filter { $0.status == .alive }.map(\.rpcAddress))
+    guard let other = alive.randomElement() ?? untried.randomElement()?.rpcAddress else {
       return .refused(.datacenterUnreachable(datacenter))
     }
-    return .server(other.rpcAddress)
+    return .server(other)
   }
 
   /// Deprioritises servers that failed.
@@ -92,7 +103,8 @@ public final class ClusterBackend: Sendable {
     case .connecting, .broken, .timeout:
       ServerMetrics.callsFailed.increment()
       servers.failed(address)
-    case .remote(let text) where text.contains("against a different server"): servers.failed(address)
+    case .remote(let text) where text.contains("against a different server") || text.contains("No cluster leader"):
+      servers.failed(address)
     case .remote, .malformed, .rateLimited, .shutDown: break
     }
   }
@@ -130,13 +142,17 @@ public final class ClusterBackend: Sendable {
   }
 
   /// Executes a received request. `argument` is sent if the request has to be forwarded (see `forwarded`).
+  ///
+  /// - Parameter shortened: the argument of a blocking query with another wait, for when part of it has passed.
   func route(
-    _ requirements: RouteRequirements, _ argument: RPCArgument, on loop: any EventLoop,
+    _ requirements: RouteRequirements, _ argument: RPCArgument,
+    shortened: (@Sendable (GoDuration) -> RPCArgument)? = nil, on loop: any EventLoop,
     _ completion: @escaping RPCMethods.Completion,
     local: @escaping RoutedCall<ByteBuffer>.Local
   ) -> (any PendingQuery)? {
     route(requirements, on: loop, { completion($0.mapError(\.failure)) }, local: local) { [self] address, done in
-      client.call(requirements.method, argument, to: address, timeout: timeout(of: requirements), on: loop, done)
+      let argument = requirements.remainingWait.flatMap { shortened?($0) } ?? argument
+      return client.call(requirements.method, argument, to: address, timeout: timeout(of: requirements), on: loop, done)
     }
   }
 
@@ -147,6 +163,8 @@ public final class ClusterBackend: Sendable {
 }
 
 extension ClusterBackend: Backend {
+  public var leaderSilence: GoDuration? { if let server { server.leaderSilence } else { monitor.leaderSilence } }
+
   @discardableResult
   public func query<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
@@ -156,11 +174,12 @@ extension ClusterBackend: Backend {
       return read(query, options, on: loop, completion)
     }
     let handle = ReplaceableQuery()
+    let requirements = RouteRequirements(Query.method, options)
     let first = read(query, options, on: loop) { [self] result in
       guard case .success(let answer) = result, answer.isOlder(than: options.maxStale) else {
         return completion(result)
       }
-      var fresh = options
+      var fresh = requirements.continuing(options)
       fresh.consistency = .leaseBased
       handle.replace(by: read(query, fresh, on: loop, completion))
     }
@@ -194,13 +213,14 @@ extension ClusterBackend: Backend {
       requirements, on: loop,
       { (result: Result<Answer<Query.Reply>, RouteError>) in completion(result.mapError(\.serverError)) },
       local: { [server] done in
-        if let server { return server.query(query, options, on: loop, done) }
+        if let server { return server.query(query, requirements.continuing(options), on: loop, done) }
         done(.failure(.noServers))
         return nil
       },
       remote: { [self] address, done in
         client.call(
-          Query.method, argument(of: query, options), to: address, timeout: timeout(of: requirements), on: loop
+          Query.method, argument(of: query, requirements.continuing(options)), to: address,
+          timeout: timeout(of: requirements), on: loop
         ) { result in
           let size = (try? result.get())?.readableBytes ?? 0
           LongReplies.work(isLong: size > LongReplies.bytes, on: loop, { Self.answer(to: query, result) }, done)

@@ -15,6 +15,27 @@ struct RouteRequirements: Sendable {
   var isHeldWithoutLeader = true
   /// How long the request itself may block.
   var blockingTime: TimeAmount?
+  /// When a blocking query began, and the wait that it asked for.
+  private(set) var wait: (start: NIODeadline, asked: GoDuration)?
+  /// Whether a call stays at its server however that fares. A restore keeps all followers from their leader for a while.
+  var staysAtServer = false
+
+  /// Whether executing it twice does no harm.
+  var isRepeatable: Bool { isRead || method == SessionRenew.method }
+
+  /// What is left of the wait of a blocking query that begins anew at another server; nil if it has only just begun.
+  var remainingWait: GoDuration? {
+    guard let wait else { return nil }
+    let elapsed = NIODeadline.now() - wait.start
+    return elapsed < .milliseconds(100) ? nil : BlockingTime.remaining(of: wait.asked, after: elapsed)
+  }
+
+  /// The options for the next attempt.
+  func continuing(_ options: QueryOptions) -> QueryOptions {
+    var options = options
+    options.maxTime = remainingWait ?? options.maxTime
+    return options
+  }
 
   init(write method: String, datacenter: String) {
     self.method = method
@@ -43,7 +64,9 @@ struct RouteRequirements: Sendable {
     datacenter = options.datacenter
     isRead = true
     isStale = options.consistency == .stale
-    if options.minIndex > 0 { blockingTime = BlockingTime.limit(options.maxTime) }
+    guard options.minIndex > 0 else { return }
+    blockingTime = BlockingTime.limit(options.maxTime)
+    wait = (.now(), options.maxTime)
   }
 }
 
@@ -72,7 +95,7 @@ enum RouteError: Error, Equatable {
     case .local(.noLeader): true
     case .local: false
     case .remote(.connecting): true
-    case .remote(.broken): requirements.isRead
+    case .remote(.broken): requirements.isRepeatable
     case .remote(.remote(let text)):
       text.contains("No cluster leader") || text.contains("node is not the leader")
         || text.contains("please resubmit call for rechunking")
@@ -87,7 +110,7 @@ enum RouteError: Error, Equatable {
   func isConnectionFailure(for requirements: RouteRequirements) -> Bool {
     switch self {
     case .remote(.connecting): true
-    case .remote(.broken): requirements.isRead
+    case .remote(.broken): requirements.isRepeatable
     default: false
     }
   }

@@ -3,7 +3,7 @@ import Requests
 
 /// A request being routed to a server that can execute it. Held and retried while there is no leader, until it succeeds or
 /// times out.
-final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
+final class RoutedCall<Value: Sendable>: PendingQuery, ServerUser, @unchecked Sendable {
   // Sendable: mutable state is used on `loop` only.
 
   typealias Completion = @Sendable (Result<Value, RouteError>) -> Void
@@ -15,6 +15,8 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
 
   /// How often a held request checks for a leader. A check costs one lock.
   private static var pollInterval: TimeAmount { .milliseconds(5) }
+  /// How long a write may still take at a server that other calls have left. It cannot be sent again.
+  private static var writeGrace: TimeAmount { .seconds(1) }
 
   private let requirements: RouteRequirements
   private let backend: ClusterBackend
@@ -30,6 +32,8 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
   /// Servers of another datacenter that have been tried.
   private var tried: Set<String> = []
   private var current: (any PendingQuery)?
+  /// Where the current attempt waits, if at another server.
+  private var server: ServerUsers.Server?
   private var attempt = 0
   private var timer: Scheduled<Void>?
 
@@ -45,7 +49,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
     self.local = local
     self.remote = remote
     pause = .nanoseconds(backend.holdTimeout.nanoseconds / 16)
-    deadline = .now() + backend.holdTimeout + (requirements.blockingTime ?? .zero)
+    deadline = (requirements.wait?.start ?? .now()) + backend.holdTimeout + (requirements.blockingTime ?? .zero)
   }
 
   func start() {
@@ -80,6 +84,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
     case .server(let address):
       attempt += 1
       let attempt = attempt
+      wait(at: address)
       let waiting = remote(address) { [self] in
         attemptEnded($0.mapError { .remote($0) }, at: destination, attempt: attempt)
       }
@@ -92,6 +97,41 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
     if completion != nil, self.attempt == attempt, timer == nil { current = waiting }
   }
 
+  private func wait(at address: String) {
+    guard !requirements.staysAtServer else { return }
+    let datacenter = backend.isForOtherDatacenter(requirements) ? requirements.datacenter : ""
+    let server = ServerUsers.Server(address: address, datacenter: datacenter)
+    self.server = server
+    backend.servers.users.add(self, at: server)
+  }
+
+  private func endAttempt() {
+    current = nil
+    timer?.cancel()
+    timer = nil
+    if let server = server.take() { backend.servers.users.remove(self, at: server) }
+  }
+
+  func leave(server address: String) {
+    loop.execute { [self] in
+      guard server?.address == address else { return }
+      guard requirements.isRepeatable else {
+        timer = timer ?? loop.scheduleTask(in: Self.writeGrace) { self.giveUp(at: address) }
+        return
+      }
+      current?.cancel()
+      endAttempt()
+      attempt += 1
+      tryNow()
+    }
+  }
+
+  private func giveUp(at address: String) {
+    current?.cancel()
+    let reason = "server \(address) is unresponsive or has lost the leader; the write may or may not have been applied"
+    finish(.failure(.remote(.broken(reason))))
+  }
+
   private func scheduleRetry() {
     // The scheduled task retains the call: callers need not keep it.
     timer = loop.scheduleTask(in: Self.pollInterval) { self.tryNow() }
@@ -99,7 +139,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
 
   private func attemptEnded(_ result: Result<Value, RouteError>, at destination: Destination, attempt: Int) {
     guard completion != nil, attempt == self.attempt else { return }
-    current = nil
+    endAttempt()
     guard case .failure(let error) = result else { return finish(result) }
     backend.recordFailure(error, at: destination)
     if backend.isForOtherDatacenter(requirements) { return tryAnotherRemoteServer(after: error, at: destination) }
@@ -144,9 +184,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, @unchecked Sendable {
 
   private func stop() {
     completion = nil
-    timer?.cancel()
-    timer = nil
-    current = nil
+    endAttempt()
   }
 
   func cancel() {

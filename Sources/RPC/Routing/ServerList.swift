@@ -5,9 +5,15 @@ import Synchronization
 public final class ServerList: Sendable {
   private struct State {
     var addresses: [String] = []
+    /// Servers that were replaced, and until when calls to their datacenter prefer the others.
+    var avoided: [String: NIODeadline] = [:]
   }
 
+  private static let avoidanceTime = TimeAmount.seconds(30)
+
   private let state: Mutex<State>
+  /// What waits at these servers, and at those of other datacenters.
+  let users = ServerUsers()
 
   /// - Parameter addresses: `host:port` of each server, in any order.
   public init(_ addresses: [String] = []) { state = Mutex(State(addresses: addresses.shuffled())) }
@@ -35,6 +41,24 @@ public final class ServerList: Sendable {
       guard state.addresses.first == address, state.addresses.count > 1 else { return }
       state.addresses.append(state.addresses.removeFirst())
     }
+  }
+
+  /// Sends new calls to `better` instead of `address`.
+  func replace(_ address: String, by better: String) {
+    let now = NIODeadline.now()
+    state.withLock { state in
+      state.avoided = state.avoided.filter { $0.value > now && $0.key != better }
+      state.avoided[address] = now + Self.avoidanceTime
+      guard state.addresses.first == address, state.addresses.contains(better) else { return }
+      state.addresses = [better] + state.addresses.filter { $0 != better && $0 != address } + [address]
+    }
+  }
+
+  /// The servers that were not replaced lately, or all if there are no others.
+  func preferred(among addresses: [String]) -> [String] {
+    let now = NIODeadline.now()
+    let preferred = state.withLock { state in addresses.filter { state.avoided[$0, default: now] <= now } }
+    return preferred.isEmpty ? addresses : preferred
   }
 
   /// A new random order, which keeps the load of many agents balanced when servers come and go.

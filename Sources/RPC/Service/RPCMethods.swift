@@ -17,6 +17,9 @@ public final class RPCMethods: Sendable {
     public var audit: AuditLog?
     /// Examines this server's process, on a thread that may block.
     public var vitals: (@Sendable () -> Vitals)?
+    /// How long the rest of a request may take to arrive, unless much of it keeps coming.
+    public var requestTimeout = TimeAmount.seconds(10)
+
     public init() {}
   }
 
@@ -114,9 +117,15 @@ struct RPCMethodTable {
       let isChanged = backend.redirect(Query.self, &request)
       let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
       let options = request.options.queryOptions(datacenter: request.datacenter)
-      return backend.route(RouteRequirements(Query.method, options), forwarded, on: loop, completion) {
+      let requirements = RouteRequirements(Query.method, options)
+      let shortened: @Sendable (GoDuration) -> RPCArgument = { [request] wait in
+        var request = request
+        request.options.maxTime = wait
+        return backend.argument(request)
+      }
+      return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) {
         [request] completion in
-        Self.evaluate(Query.self, request, options, server, on: loop, completion)
+        Self.evaluate(Query.self, request, requirements.continuing(options), server, on: loop, completion)
       }
     }
   }
@@ -128,9 +137,12 @@ struct RPCMethodTable {
     let filter = request.options.filter
     do throws(ServerError) {
       return server.query(try Query(request: request), options, on: loop) { result in
+        let encoded: @Sendable () -> Result<ByteBuffer, ServerError> = {
+          result.flatMap { encode($0, of: Query.self, filter: filter) }
+        }
+        guard filter.isEmpty else { return FilterThreads.run(on: loop, then: completion, encoded) }
         let isLong = (try? result.get()).map { Query.isLong($0.value) } ?? false
-        LongReplies.work(
-          isLong: isLong, on: loop, { result.flatMap { encode($0, of: Query.self, filter: filter) } }, completion)
+        LongReplies.work(isLong: isLong, on: loop, encoded, completion)
       }
     } catch {
       completion(.failure(error))

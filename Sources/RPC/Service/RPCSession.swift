@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import Requests
 import Server
@@ -33,6 +34,15 @@ final class RPCSession: @unchecked Sendable {
   /// Received bytes that are not acknowledged yet, because a request is being executed.
   private var unconsumed = 0
   private var isHandling = false
+  /// Runs while a request has begun and is not complete.
+  private var deadline: Scheduled<Void>?
+  /// Bytes that arrived since the deadline was set.
+  private var progress = 0
+
+  /// A method's name, a sequence number and a trace context.
+  private static let headerBytesMax = 512
+  /// What has to arrive of an incomplete request in each `requestTimeout`.
+  private static let progressMin = 64 << 10
 
   init(
     _ methods: RPCMethods, on channel: any Channel, send: @escaping (ByteBuffer) -> Void,
@@ -46,12 +56,13 @@ final class RPCSession: @unchecked Sendable {
     self.consume = consume
     self.violation = violation
     self.end = end
-    decoder = RPCMessageDecoder(bodyBytesMax: methods.settings.requestBytesMax)
+    decoder = RPCMessageDecoder(headerBytesMax: Self.headerBytesMax, bodyBytesMax: methods.settings.requestBytesMax)
   }
 
   func receive(_ bytes: ByteBuffer) {
     if case .over = state { return consume(bytes.readableBytes) }
     decoder.append(bytes)
+    progress += bytes.readableBytes
     if case .idle = state {
       consume(bytes.readableBytes)
       handleNext()
@@ -69,6 +80,7 @@ final class RPCSession: @unchecked Sendable {
 
   /// Cancels the current request.
   func cancel() {
+    deadline.take()?.cancel()
     guard case .busy(let waiting) = state else { return state = .over }
     state = .over
     waiting?.cancel()
@@ -89,10 +101,25 @@ final class RPCSession: @unchecked Sendable {
         violation("net/rpc: \(error)")
         return end()
       }
-      guard let message else { return }
+      guard let message else {
+        if decoder.isInsideMessage, deadline == nil { expectProgress() }
+        return
+      }
+      deadline.take()?.cancel()
       state = .busy(waiting: nil)
       ServerMetrics.request.increment()
       handle(message.header, message.body)
+    }
+  }
+
+  private func expectProgress() {
+    progress = 0
+    deadline = loop.scheduleTask(in: methods.settings.requestTimeout) { [weak self] in
+      guard let self, case .idle = state else { return }
+      if progress >= Self.progressMin { return expectProgress() }
+      state = .over
+      violation("net/rpc: the rest of a request did not arrive in time")
+      end()
     }
   }
 
@@ -126,7 +153,8 @@ final class RPCSession: @unchecked Sendable {
       bytes.writeRPCMessage(response, body: body)
     case .failure(let failure):
       ServerMetrics.requestError.increment()
-      response.error = failure.text
+      // Errors quote requests, and callers give up a header that is too long.
+      response.error = failure.text.shortened(to: 32 << 10)
       bytes.writeRPCMessage(response, body: RPCBody.empty)
       state = failure.endsSession ? .over : .idle
     }

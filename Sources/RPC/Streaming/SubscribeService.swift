@@ -13,9 +13,15 @@ public struct SubscribeService: Sendable {
   private let server: ServerNode
   private let publisher: EventPublisher
   private let connections: StreamConnections
+  private let remoteServers: ServerList
 
-  /// - Parameter connections: connections to servers of other datacenters.
-  public init(_ server: ServerNode, group: any EventLoopGroup, connections: StreamConnections) {
+  /// - Parameters:
+  ///   - connections: connections to servers of other datacenters.
+  ///   - servers: knows which of those to avoid.
+  public init(
+    _ server: ServerNode, group: any EventLoopGroup, connections: StreamConnections, servers: ServerList = ServerList()
+  ) {
+    remoteServers = servers
     self.server = server
     self.connections = connections
     publisher = EventPublisher(server.store, group: group)
@@ -104,11 +110,13 @@ public struct SubscribeService: Sendable {
     guard server.members.datacenters.contains(datacenter) else {
       throw GRPCStatus(.unavailable, ServerError.noPathToDatacenter(datacenter).description)
     }
-    let servers = server.members.candidates(in: datacenter).map(\.rpcAddress).shuffled()
+    let all = server.members.candidates(in: datacenter).map(\.rpcAddress).shuffled()
+    let preferred = remoteServers.preferred(among: all)
+    let servers = preferred + all.filter { !preferred.contains($0) }
     guard !servers.isEmpty else {
       throw GRPCStatus(.unavailable, ServerError.datacenterUnreachable(datacenter).description)
     }
-    let forwarded = ForwardedSubscription(call)
+    let forwarded = ForwardedSubscription(call, in: datacenter, remoteServers.users)
     connect(forwarded, Array(message.readableBytesView), to: servers[...])
     return forwarded
   }
@@ -116,6 +124,7 @@ public struct SubscribeService: Sendable {
   /// Connects to the first reachable server.
   private func connect(_ forwarded: ForwardedSubscription, _ request: [UInt8], to servers: ArraySlice<String>) {
     guard let address = servers.first else { return }
+    forwarded.wait(at: address)
     connections.connection(to: address) { [self] result in
       if case .failure = result, servers.count > 1 {
         connect(forwarded, request, to: servers.dropFirst())
@@ -136,13 +145,34 @@ extension ProtobufMessage {
 }
 
 /// A subscription served by another server. Messages are forwarded unchanged, with backpressure.
-private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, @unchecked Sendable {
+private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, ServerUser, @unchecked Sendable {
   // Sendable: mutable state is used on the loop of `call` only.
 
   private let call: GRPCServerCall
   private var remoteCall: GRPCClientCall?
 
-  init(_ call: GRPCServerCall) { self.call = call }
+  private let users: ServerUsers
+  private var server: ServerUsers.Server
+
+  init(_ call: GRPCServerCall, in datacenter: String, _ users: ServerUsers) {
+    self.call = call
+    self.users = users
+    server = ServerUsers.Server(address: "", datacenter: datacenter)
+  }
+
+  func wait(at address: String) {
+    call.onLoop { [self] in
+      guard call.isOpen else { return }
+      users.remove(self, at: server)
+      server.address = address
+      users.add(self, at: server)
+    }
+  }
+
+  /// The subscriber subscribes again, and is forwarded to a better server.
+  func leave(server address: String) {
+    ended(GRPCStatus(.unavailable, "server \(address) is unresponsive or has lost the leader"))
+  }
 
   func take(_ connection: Result<GRPCConnection, GRPCStatus>, _ request: [UInt8]) {
     call.onLoop { [self] in
@@ -173,6 +203,7 @@ private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, @unch
   func becameWritable() { remoteCall?.setReading(true) }
 
   func ended() {
+    users.remove(self, at: server)
     remoteCall?.cancel()
     remoteCall = nil
   }

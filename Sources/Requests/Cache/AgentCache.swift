@@ -43,13 +43,57 @@ public final class AgentCache: Sendable {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
-    let fallback: @Sendable () -> (any PendingQuery)? = { [self] in
-      readCached(query, options, on: loop, completion)
+    withinMaxStale(query, options, on: loop, completion) { [self] completion in
+      let cached: @Sendable () -> (any PendingQuery)? = { [self] in readCached(query, options, on: loop, completion) }
+      return readStreamed(query, options, on: loop, fallback: cached, completion)
     }
-    if let read = views.flatMap({ query.read($0, options, on: loop, fallback: fallback, completion) }) {
-      return read.pending
+  }
+
+  private typealias Completion<Reply: Sendable> = @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
+
+  private func readStreamed<Query: CacheableQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    fallback: @escaping @Sendable () -> (any PendingQuery)?, _ completion: @escaping Completion<Query.Reply>
+  ) -> PendingQuery? {
+    // A stream may come from any server.
+    guard let views, options.consistency != .consistent,
+      let read = query.read(views, options, on: loop, fallback: fallback, aging(completion))
+    else { return fallback() }
+    return read.pending
+  }
+
+  /// Makes answers from memory tell that their source has lost the leader.
+  private func aging<Reply>(_ completion: @escaping Completion<Reply>) -> Completion<Reply> {
+    { [backend] result in
+      guard case .success(var cached) = result, let silence = backend.leaderSilence else { return completion(result) }
+      let milliseconds = UInt64(clamping: silence.nanoseconds / 1_000_000)
+      cached.answer.knownLeader = false
+      cached.answer.lastContactMilliseconds = max(cached.answer.lastContactMilliseconds, milliseconds)
+      cached.age = cached.age.map { max($0, milliseconds / 1000) }
+      completion(.success(cached))
     }
-    return readCached(query, options, on: loop, completion)
+  }
+
+  /// Asks the leader if `read` gives an answer that is older than `max_stale`.
+  private func withinMaxStale<Query: CacheableQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>,
+    read: (@escaping Completion<Query.Reply>) -> PendingQuery?
+  ) -> PendingQuery? {
+    guard options.maxStale > .zero else { return read(completion) }
+    let handle = ReplaceableQuery()
+    let first = read { [backend] result in
+      guard case .success(let found) = result, found.answer.isOlder(than: options.maxStale) else {
+        return completion(result)
+      }
+      var fresh = options
+      fresh.consistency = .leaseBased
+      // The wait is over.
+      fresh.minIndex = 0
+      handle.replace(
+        by: query.fetch(from: backend, fresh, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) })
+    }
+    handle.begin(with: first)
+    return handle
   }
 
   private func readCached<Query: CacheableQuery>(
@@ -76,13 +120,12 @@ public final class AgentCache: Sendable {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
-    let ask: @Sendable () -> (any PendingQuery)? = { [backend] in
-      query.fetch(from: backend, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
+    withinMaxStale(query, options, on: loop, completion) { [self] completion in
+      let ask: @Sendable () -> (any PendingQuery)? = { [backend] in
+        query.fetch(from: backend, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
+      }
+      return readStreamed(query, options, on: loop, fallback: ask, completion)
     }
-    if let read = views.flatMap({ query.read($0, options, on: loop, fallback: ask, completion) }) {
-      return read.pending
-    }
-    return ask()
   }
 
   /// The same for responses that take more than one query.
@@ -106,6 +149,7 @@ public final class AgentCache: Sendable {
     let entry = entry(key) {
       CacheEntry(mode, on: loop, settings: settings, keeps: keeps, fetch: fetch) { [weak self] in self?.forget(key) }
     }
+    let completion = aging(completion)
     let freshness = options.cache ?? CacheFreshness()
     let minIndex = mode == .followed ? options.minIndex : 0
     if let found = entry.found(minIndex: minIndex, freshness) {

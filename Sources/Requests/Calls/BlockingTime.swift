@@ -18,6 +18,11 @@ public enum BlockingTime {
     return .nanoseconds(wait.nanoseconds + max(wait.nanoseconds / 16, 1))
   }
 
+  /// What is left of the asked time. Never zero, which would ask for the default.
+  public static func remaining(of asked: GoDuration, after elapsed: TimeAmount) -> GoDuration {
+    max(GoDuration(nanoseconds: bounded(asked).nanoseconds - elapsed.nanoseconds), .milliseconds(1))
+  }
+
   private static func bounded(_ asked: GoDuration) -> GoDuration {
     let wait = asked.nanoseconds <= 0 ? defaultWait : asked
     return min(wait, maximumWait)

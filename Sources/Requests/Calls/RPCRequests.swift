@@ -69,8 +69,7 @@ extension Array {
   mutating func filter<Root: Filterable>(
     _ expression: String, _ root: (Element) -> Root
   ) throws(FilterError) {
-    let filter = try Filter<Root>(expression)
-    removeAll { !filter.matches(root($0)) }
+    self = try Filter<Root>(expression).select(from: self, root)
   }
 }
 

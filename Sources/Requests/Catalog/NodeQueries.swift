@@ -86,7 +86,9 @@ public enum NodeServicesContent: IndexedContent {
 
   public static func filter(_ value: inout NodeServicesByID?, by expression: String) throws(FilterError) {
     let filter = try Filter<NodeService>(expression)
-    if let services = value?.services { value?.services = services.filter { filter.matches($0.value.value) } }
+    guard let services = value?.services else { return }
+    let selected = try filter.select(from: Array(services)) { $0.value.value }
+    value?.services = Dictionary(uniqueKeysWithValues: selected.map { ($0.key, $0.value) })
   }
 }
 

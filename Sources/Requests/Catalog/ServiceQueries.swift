@@ -33,18 +33,28 @@ public struct CatalogServices: CacheableQuery {
   }
 
   public func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceSummary]> {
-    guard let matcher else { return nodeMeta.isEmpty ? state.services() : state.services(nodeMeta: nodeMeta) }
-    return state.services().map { all in
-      all.compactMap { service in
-        let instances = state.serviceNodes(service.name, tags: []).value
-          .filter { nodeMeta.isEmpty || $0.node.value.meta.contains(all: nodeMeta) }
-          .filter { matcher.matches(ServiceNode($0)) }
-        guard !instances.isEmpty else { return nil }
-        var tags: [String] = []
+    nodeMeta.isEmpty || needsRefining ? state.services() : state.services(nodeMeta: nodeMeta)
+  }
+
+  public var needsRefining: Bool { matcher != nil }
+
+  public func refine(_ reply: [ServiceSummary], in state: StateSnapshot) throws(ServerError) -> [ServiceSummary] {
+    guard let matcher else { return reply }
+    let candidates = reply.flatMap { service in
+      state.serviceNodes(service.name, tags: []).value
+        .filter { nodeMeta.isEmpty || $0.node.value.meta.contains(all: nodeMeta) }
+        .map { (name: service.name, instance: $0) }
+    }
+    do throws(FilterError) {
+      let matching = Dictionary(grouping: try matcher.select(from: candidates) { ServiceNode($0.instance) }, by: \.name)
+      return reply.compactMap { service in
+        guard let found = matching[service.name] else { return nil }
         var seen: Set<String> = []
-        for tag in instances.flatMap(\.service.value.tags) where seen.insert(tag).inserted { tags.append(tag) }
+        let tags = found.flatMap(\.instance.service.value.tags).filter { seen.insert($0).inserted }
         return ServiceSummary(name: service.name, tags: tags)
       }
+    } catch {
+      throw .invalid(error.description)
     }
   }
 

@@ -58,6 +58,13 @@ public struct Vitals: Record {
   public var lastIndex: UInt64 = 0
   /// It has lost entries that it had acknowledged, and does not vote.
   public var isIncomplete = false
+  /// Seconds since it last kept up with a leader.
+  public var lastContact = 0.0
+  /// What Raft has begun and not finished for a long time (`RaftStall.Work`), and for how many seconds; "" if nothing.
+  public var stalledWork = ""
+  public var stalledFor = 0.0
+  /// The service mesh is enabled, and has no root certificate.
+  public var lacksMeshRoot = false
   /// Milliseconds per synced write of the log; 0 without writes.
   public var diskWriteMean = 0.0
   public var diskWriteMax = 0.0
@@ -73,6 +80,7 @@ public struct Vitals: Record {
   public var refusedRequests = 0
   public var slowRequests = 0
   public var droppedAuditEvents = 0
+  public var droppedLogLines = 0
 
   public init() {}
 
@@ -82,6 +90,10 @@ public struct Vitals: Record {
     $0.field("Voters", \.voters)
     $0.field("LastIndex", \.lastIndex)
     $0.field("Incomplete", \.isIncomplete)
+    $0.field("LastContact", \.lastContact)
+    $0.field("StalledWork", \.stalledWork)
+    $0.field("StalledFor", \.stalledFor)
+    $0.field("LacksMeshRoot", \.lacksMeshRoot)
     $0.field("DiskWriteMean", \.diskWriteMean)
     $0.field("DiskWriteMax", \.diskWriteMax)
     $0.field("DiskBytes", \.diskBytes)
@@ -94,5 +106,6 @@ public struct Vitals: Record {
     $0.field("RefusedRequests", \.refusedRequests)
     $0.field("SlowRequests", \.slowRequests)
     $0.field("DroppedAuditEvents", \.droppedAuditEvents)
+    $0.field("DroppedLogLines", \.droppedLogLines)
   }
 }

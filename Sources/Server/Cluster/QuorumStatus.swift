@@ -9,6 +9,8 @@ struct QuorumStatus: Sendable, Equatable {
   }
 
   var count: Int
+  /// Whether this server has lost entries that it had acknowledged.
+  var hasLostLog = false
   /// Sorted by name.
   var unreachable: [UnreachableVoter]
 
@@ -30,6 +32,7 @@ struct QuorumStatus: Sendable, Equatable {
 
   /// Describes what is missing and how to fix it.
   var summary: String {
+    if hasLostLog { return "this server has lost its Raft log and does not vote. \(ServerNode.lostLogRemedy)" }
     if count == 0 {
       return "this server belongs to no cluster yet; check bootstrap_expect and retry_join of all servers"
     }
@@ -52,4 +55,12 @@ struct QuorumStatus: Sendable, Equatable {
       return (names.count == 1 ? last : "\(names.dropLast().joined(separator: ", ")) and \(last)") + " \(words)"
     }
   }
+}
+
+extension ServerNode {
+  public static let lostLogRemedy = """
+    A leader will replicate the log if the other servers can elect one. If there are none, stop the agent, move the directory \
+    raft out of the data directory, start the agent and run `consul snapshot restore FILE`; or follow raft/peers.info to go on \
+    from the last snapshot in raft/snapshots, without the writes since then.
+    """
 }

@@ -37,11 +37,14 @@ final class LeaderTasks: Sendable {
   private let now: @Sendable () -> UInt64
   private let state: Mutex<State>
 
-  /// - Parameter now: the clock of `loop`, in nanoseconds.
+  /// - Parameters:
+  ///   - now: the clock of `loop`, in nanoseconds.
+  ///   - holdsLease: whether this server may answer as the leader at this moment.
   init(
     settings: ServerNode.Settings, store: StateStore, secondary: SecondaryDatacenter? = nil, proposals: LeaderProposals,
     loop: any EventLoop,
-    now: @escaping @Sendable () -> UInt64 = MonotonicClock.now
+    now: @escaping @Sendable () -> UInt64 = MonotonicClock.now,
+    holdsLease: @escaping @Sendable () -> Bool = { true }
   ) {
     self.settings = settings
     state = Mutex(State(initialConfigEntries: settings.initialConfigEntries))
@@ -50,6 +53,8 @@ final class LeaderTasks: Sendable {
     self.loop = loop
     self.now = now
     sessions = SessionTimers(loop: loop, now: now) { [proposals] id, completion in
+      // Without the lease, renewals are refused: their absence says nothing about the session's owner.
+      guard holdsLease() else { return completion(false) }
       let start = MetricClock.now
       proposals.propose(SessionDestroy.command(id: id, datacenter: settings.datacenter)) {
         ServerMetrics.sessionEnd.record(since: start)

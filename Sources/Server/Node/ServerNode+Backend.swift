@@ -86,6 +86,7 @@ extension ServerNode: Backend {
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
     let access = query.isOpen ? nil : requestAccess(options.token)
+    let completion = query.needsRefining ? refining(query, on: loop, completion) : completion
     if options.minIndex == 0 {
       do throws(ServerError) {
         let start = Query.duration == nil ? 0 : MetricClock.now
@@ -102,14 +103,34 @@ extension ServerNode: Backend {
       completion(.failure(.overloaded(elsewhere: true)))
       return nil
     }
-    let completion: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
-      completion(isLeader ? result : result.map { withMetadata($0) })
+    let woken: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
+      // Leadership may have ended while the query waited; it then goes to the new leader.
+      let isAllowed = options.consistency == .stale || isLeader
+      completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
     }
     let blocking = BlockingQuery(
-      query, store: store, minIndex: options.minIndex, access: access, on: loop, completion: completion)
+      query, store: store, minIndex: options.minIndex, access: access, on: loop, completion: woken)
     let timeout = BlockingTime.timeout(options.maxTime)
     if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
     return blocking
+  }
+
+  /// Has answers refined off the event loop before `completion` gets them.
+  private func refining<Query: ReadQuery>(
+    _ query: Query, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void {
+    { [store] result in
+      guard case .success(let answer) = result else { return completion(result) }
+      let state = store.current
+      FilterThreads.run(on: loop, then: completion) {
+        Result { () throws(ServerError) in
+          var refined = answer
+          refined.value = try query.refine(answer.value, in: state)
+          return refined
+        }
+      }
+    }
   }
 
   /// The permissions of a request's token; nil without ACLs.
@@ -119,19 +140,24 @@ extension ServerNode: Backend {
   }
 
   /// Adds the server's contact with the leader to an answer.
-  private func withMetadata<Reply>(_ answer: Answer<Reply>) -> Answer<Reply> {
+  func withMetadata<Reply>(_ answer: Answer<Reply>) -> Answer<Reply> {
     if isLeader || !answer.knownLeader { return answer }
-    let status = raft.currentStatus
+    let contact = raft.leaderContact
     var answer = answer
-    answer.knownLeader = status.leader != nil
-    answer.lastContactMilliseconds = status.lastContact.map { UInt64(clamping: $0.milliseconds) } ?? 0
+    answer.knownLeader = contact.isKnown
+    answer.lastContactMilliseconds = contact.age.map { UInt64(clamping: $0.milliseconds) } ?? 0
     return answer
+  }
+
+  public var leaderSilence: GoDuration? {
+    guard !isLeader, let age = raft.leaderContact.age, age > LeaderSilence.limit else { return nil }
+    return GoDuration(age)
   }
 
   /// Whether this server has heard from a leader since it started. Until then its state may be of any age.
   public var hasHeardFromLeader: Bool {
     if hasHeardLeader.isSet { return true }
-    guard isLeader || raft.currentStatus.leader != nil else { return false }
+    guard isLeader || raft.leader != nil else { return false }
     hasHeardLeader.set()
     return true
   }

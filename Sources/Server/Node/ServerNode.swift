@@ -55,6 +55,7 @@ public final class ServerNode: Sendable {
   let leaderTasks: LeaderTasks
   let memberReconciler: MemberReconciler
   private let leaderLogger: LeaderChangeLogger
+  private let watchdog: StallWatchdog
   /// The members of this agent's gossip pools.
   public let members: MemberTable
   let leadership: Leadership
@@ -113,7 +114,8 @@ public final class ServerNode: Sendable {
     logins = LoginService(settings.providers, logger: settings.logger)
     let proposals = LeaderProposals(logger: settings.logger, members: members)
     let leaderTasks = LeaderTasks(
-      settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop)
+      settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
+      holdsLease: { leadership.isLeading })
     let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
       proposals.propose($0)
     }
@@ -122,17 +124,18 @@ public final class ServerNode: Sendable {
     self.memberReconciler = memberReconciler
     self.leadership = leadership
     leaderLogger = LeaderChangeLogger(members: members, on: loop, logger: settings.logger)
+    watchdog = StallWatchdog(logger: settings.logger)
     raftID = raftOptions.id
     raft = try RaftNode(
       options: raftOptions, storage: storage,
       machine: CommandApplier(store: store, logger: settings.logger, stop: settings.stop) { leaderTasks.applied($0) },
-      transport: transport,
+      transport: transport, lease: leadership.lease,
       observeLeadership: { change in
         switch change {
-        case .gained:
+        case .gained(let term):
           leaderTasks.startLeading()
           memberReconciler.startLeading()
-          leadership.acquired()
+          leadership.acquired(term: term)
         case .lost:
           leadership.lost()
           memberReconciler.stopLeading()
@@ -147,6 +150,7 @@ public final class ServerNode: Sendable {
     raft.observeLeader { [hasHeardLeader] in if $0 != nil { hasHeardLeader.set() } }
     memberReconciler.start(raft)
     leaderLogger.start(raft)
+    watchdog.start(raft, on: loop)
   }
 
   /// For configuration reloads.
@@ -165,13 +169,17 @@ public final class ServerNode: Sendable {
     leaderTasks.accessControl.replicationTokenChanged()
   }
 
+  /// Whether this server may answer as the leader. It is checked against the clock, so it ends even if Raft's threads are stuck.
   public var isLeader: Bool { leadership.isLeading }
 
   /// Calls `observer` whenever this server becomes leader, and immediately if it already is.
   public func observeLeadership(_ observer: @escaping @Sendable () -> Void) { leadership.observe(observer) }
 
   /// Call it before the server's connections are closed; otherwise the log would report a lost leader.
-  public func willShutDown() { leaderLogger.stop() }
+  public func willShutDown() {
+    leaderLogger.stop()
+    watchdog.stop()
+  }
 
   /// Stops Raft. All acknowledged writes are on disk.
   public func shutdown() {

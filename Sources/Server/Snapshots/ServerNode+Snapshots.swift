@@ -31,13 +31,14 @@ extension ServerNode: SnapshotBackend {
     on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
   ) {
-    raft.snapshot { result in
+    raft.snapshot { [self] result in
       let answer: Result<Answer<any SnapshotArchiveStream>, ServerError>
       switch result {
       case .failure(let error): answer = .failure(ServerError(error))
       case .success(let reader):
         do throws(SnapshotArchiveError) {
-          answer = .success(Answer(value: try ArchiveProduction(reader), index: reader.metadata.index))
+          let archive: any SnapshotArchiveStream = try ArchiveProduction(reader)
+          answer = .success(withMetadata(Answer(value: archive, index: reader.metadata.index)))
         } catch {
           answer = .failure(.storage(error.description))
         }

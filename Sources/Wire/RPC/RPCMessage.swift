@@ -71,19 +71,20 @@ public struct RPCMessageDecoder<Header: Record>: Sendable {
     public var body: ByteBuffer
   }
 
-  /// Headers are short; the method name is the longest part.
-  static var headerBytesMax: Int { 64 << 10 }
-
+  private let headerBytesMax: Int
   private let bodyBytesMax: Int
   private var received = ByteBuffer()
   private var scanner: MessagePackScanner
   /// The header of the message whose body has not arrived yet.
   private var header: Header?
 
-  /// - Parameter bodyBytesMax: maximum bytes of one body.
-  public init(bodyBytesMax: Int) {
+  /// - Parameters:
+  ///   - headerBytesMax: maximum bytes of one header; that of a response includes the text of its error.
+  ///   - bodyBytesMax: maximum bytes of one body.
+  public init(headerBytesMax: Int = 64 << 10, bodyBytesMax: Int) {
+    self.headerBytesMax = headerBytesMax
     self.bodyBytesMax = bodyBytesMax
-    scanner = MessagePackScanner(bytesMax: Self.headerBytesMax)
+    scanner = MessagePackScanner(bytesMax: headerBytesMax)
   }
 
   /// Whether a message has begun and is not complete.
@@ -106,7 +107,7 @@ public struct RPCMessageDecoder<Header: Record>: Sendable {
       guard let value = try nextValue() else { return nil }
       if let header {
         self.header = nil
-        scanner = MessagePackScanner(bytesMax: Self.headerBytesMax)
+        scanner = MessagePackScanner(bytesMax: headerBytesMax)
         return Message(header: header, body: value)
       }
       do throws(MessagePackError) {

@@ -32,6 +32,18 @@ import Testing
     #expect(again.restored.log.lastIndex == 1)
   }
 
+  @Test func aServerWhoseLogWasDeletedNeitherVotesNorBootstrapsAgain() throws {
+    let disk = SimulatedDisk(seed: 1)
+    _ = try Recovery(open(disk), bootstrap: alone)
+    disk.losePower()
+    #expect(try !open(disk).hasLostLog)
+    disk.losePower()
+    for name in try disk.list("/data/raft/log") { try disk.remove("/data/raft/log/" + name) }
+    let storage = try open(disk)
+    let restored = try Recovery(storage, bootstrap: alone).restored
+    #expect(storage.hasLostLog && restored.hardState.isIncomplete && restored.log.lastIndex == 0)
+  }
+
   @Test func aLogWithoutATermFileIsAnError() throws {
     let disk = SimulatedDisk(seed: 1)
     _ = try Recovery(open(disk), bootstrap: alone)

@@ -70,7 +70,8 @@ final class MemoryBackend: Backend, Sendable {
     }
     let access = access(options.token, query)
     do throws(ServerError) {
-      let found = try query.answer(store.current, for: try access?.reader())
+      var found = try query.answer(store.current, for: try access?.reader())
+      found.result.value = try query.refine(found.result.value, in: store.current)
       guard options.minIndex > 0, max(found.result.index, 1) <= options.minIndex else {
         completion(.success(Answer(found)))
         return nil

@@ -34,6 +34,8 @@ final class TestHandler: RequestHandler, @unchecked Sendable {
     return .respond
   }
 
+  func isEssential(_ request: IncomingRequest) -> Bool { request.path == "/essential" }
+
   private static func finish(_ body: Result<ByteBuffer, BodyError>, _ response: ResponseWriter) {
     switch body {
     case .success(let bytes): response.send(.ok, text: String(buffer: bytes))

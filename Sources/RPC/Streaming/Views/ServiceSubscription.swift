@@ -7,7 +7,7 @@ import Synchronization
 
 /// The subscription to one service: keeps its view current, notifies waiting queries, and resubscribes when the stream ends, at
 /// another server if one failed.
-final class ServiceSubscription: GRPCResponses, Sendable {
+final class ServiceSubscription: ServerUser, Sendable {
   private struct State {
     var view = HealthView()
     var waiters: [ObjectIdentifier: ViewWaiter] = [:]
@@ -16,6 +16,23 @@ final class ServiceSubscription: GRPCResponses, Sendable {
     var disconnectedAt: NIODeadline? = .now()
     var phase = Phase.resting
     var failures = 0
+    /// The number of the current attempt. A server that was left may still answer an earlier one.
+    var attempt = 0
+  }
+
+  /// Receives the responses of one attempt.
+  private final class Responses: GRPCResponses, Sendable {
+    let subscription: ServiceSubscription
+    let attempt: Int
+
+    init(_ subscription: ServiceSubscription, attempt: Int) {
+      self.subscription = subscription
+      self.attempt = attempt
+    }
+
+    func begun() { subscription.state.withLock { if $0.attempt == attempt { $0.disconnectedAt = nil } } }
+    func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
+    func ended(_ status: GRPCStatus) { subscription.ended(status, attempt: attempt) }
   }
 
   private enum Phase {
@@ -107,30 +124,34 @@ final class ServiceSubscription: GRPCResponses, Sendable {
     guard let address = views.servers.first else {
       return failed(GRPCStatus(.unavailable, ServerError.noServers.description), error: .noServers, at: nil)
     }
-    let begins = state.withLock { state in
-      guard case .resting = state.phase else { return false }
+    let attempt: Int? = state.withLock { state in
+      guard case .resting = state.phase else { return nil }
       state.phase = .connecting(address: address)
-      return true
+      state.attempt += 1
+      return state.attempt
     }
-    guard begins else { return }
+    guard let attempt else { return }
+    views.servers.users.add(self, at: ServerUsers.Server(address: address))
     views.connections.connection(to: address) { [self] result in
       switch result {
-      case .success(let connection): connection.loop.execute { self.subscribe(on: connection, address) }
-      case .failure(let status): loop.execute { self.failed(status, at: address) }
+      case .success(let connection):
+        connection.loop.execute { self.subscribe(on: connection, address, attempt: attempt) }
+      case .failure(let status): ended(status, attempt: attempt)
       }
     }
   }
 
   /// Runs on the connection's loop, so that nothing arrives before it is done.
-  private func subscribe(on connection: GRPCConnection, _ address: String) {
+  private func subscribe(on connection: GRPCConnection, _ address: String, attempt: Int) {
     let seen: UInt64? = state.withLock { state -> UInt64? in
-      guard case .connecting = state.phase else { return nil }
+      guard state.attempt == attempt, case .connecting = state.phase else { return nil }
       state.view.subscribed()
       return state.view.resumeIndex
     }
     guard let seen else { return }
-    let call = connection.call(SubscribeService.path, request(seen: seen), self)
+    let call = connection.call(SubscribeService.path, request(seen: seen), Responses(self, attempt: attempt))
     let isOver = state.withLock { state in
+      guard state.attempt == attempt else { return true }
       switch state.phase {
       case .connecting:
         state.phase = .streaming(call, address: address)
@@ -155,24 +176,47 @@ final class ServiceSubscription: GRPCResponses, Sendable {
     return request.protobuf()
   }
 
-  func begun() { state.withLock { $0.disconnectedAt = nil } }
+  func leave(server address: String) {
+    loop.execute { [self] in
+      let call: GRPCClientCall?? = state.withLock { state in
+        guard Self.address(state.phase) == address else { return nil }
+        defer { state.phase = .resting }
+        state.attempt += 1
+        if case .streaming(let call, _) = state.phase { return call }
+        return .some(nil)
+      }
+      guard let call else { return }
+      call?.cancel()
+      subscribe()
+    }
+  }
 
-  func received(_ message: ByteBuffer) {
+  private static func address(_ phase: Phase) -> String? {
+    switch phase {
+    case .streaming(_, let address), .connecting(let address): address
+    case .resting, .pausing, .over: nil
+    }
+  }
+
+  private func received(_ message: ByteBuffer, attempt: Int) {
     let event: StreamEvent
     do throws(ProtobufError) {
       event = try StreamEvent(message)
     } catch {
-      let call = state.withLock { state in
+      let call: GRPCClientCall? = state.withLock { state in
+        guard state.attempt == attempt else { return nil }
         state.view.requireSnapshot()
-        if case .streaming(let call, _) = state.phase { return call as GRPCClientCall? }
+        if case .streaming(let call, _) = state.phase { return call }
         return nil
       }
       call?.cancel()
-      return ended(GRPCStatus(.internal, "grpc: error unmarshalling response: \(error)"))
+      return ended(GRPCStatus(.internal, "grpc: error unmarshalling response: \(error)"), attempt: attempt)
     }
     let (waiters, result) = state.withLock { state in
       let before = state.view.index
-      guard state.view.receive(event) else { return ([ViewWaiter](), ViewResult(instances: [], index: 0)) }
+      guard state.attempt == attempt, state.view.receive(event) else {
+        return ([ViewWaiter](), ViewResult(instances: [], index: 0))
+      }
       state.failures = 0
       state.disconnectedAt = nil
       let index = state.view.index
@@ -183,14 +227,10 @@ final class ServiceSubscription: GRPCResponses, Sendable {
     if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }
   }
 
-  func ended(_ status: GRPCStatus) {
+  private func ended(_ status: GRPCStatus, attempt: Int) {
     loop.execute { [self] in
-      let address: String? = state.withLock { state in
-        switch state.phase {
-        case .streaming(_, let address), .connecting(let address): return address
-        default: return nil
-        }
-      }
+      guard let address = state.withLock({ $0.attempt == attempt ? Self.address($0.phase) : nil }) else { return }
+      views.servers.users.remove(self, at: ServerUsers.Server(address: address))
       failed(status, at: address)
     }
   }
@@ -262,6 +302,7 @@ final class ServiceSubscription: GRPCResponses, Sendable {
       defer { state.phase = .over }
       return (state.phase, Self.takeWaiters(&state))
     }
+    if let address = Self.address(phase) { views.servers.users.remove(self, at: ServerUsers.Server(address: address)) }
     switch phase {
     case .pausing(let pause): pause.cancel()
     case .streaming(let call, _): call.cancel()
