@@ -41,7 +41,13 @@ public enum HCL {
     try check(bytes, limits)
     if firstSignificantByte(bytes) == nil { return HCLObject(entries: [], position: .start) }
     var parser = JSONDocumentParser(bytes, depthLimit: limits.depth)
-    return try parser.document()
+    do {
+      return try parser.document()
+    } catch {
+      var error = error
+      error.isInSingleLine = !bytes.dropLast().contains(UInt8(ascii: "\n"))
+      throw error
+    }
   }
 
   /// Parses an integer: decimal, hexadecimal (`0x1F`) or octal (`017`); nil for any other text.

@@ -7,6 +7,7 @@ public struct HCLError: Error, Sendable, Equatable, CustomStringConvertible {
     case tooDeep(limit: Int)
     case invalidEncoding
     case nullCharacter
+    case carriageReturnLineEnds
     case illegalCharacter(String)
     case unterminatedString
     case unterminatedComment
@@ -31,6 +32,8 @@ public struct HCLError: Error, Sendable, Equatable, CustomStringConvertible {
   public let reason: Reason
   public let position: HCLPosition
   public let language: Language
+  /// Whether the document has one line only, so that its number would say nothing.
+  var isInSingleLine = false
 
   public init(_ reason: Reason, at position: HCLPosition, language: Language) {
     self.reason = reason
@@ -38,11 +41,18 @@ public struct HCLError: Error, Sendable, Equatable, CustomStringConvertible {
     self.language = language
   }
 
-  /// HCL errors start with the position; JSON errors use the texts that Consul users know.
+  /// The same error in a document that is embedded in another.
+  public func moved(to position: HCLPosition) -> HCLError {
+    var moved = HCLError(reason, at: position, language: language)
+    moved.isInSingleLine = isInSingleLine
+    return moved
+  }
+
+  /// HCL errors start with the position; JSON errors start with the texts that Consul users know.
   public var description: String {
     switch language {
     case .hcl: "At \(position): \(text)"
-    case .json: text
+    case .json: isInSingleLine ? text : "\(text) (line \(position.line))"
     }
   }
 
@@ -52,6 +62,7 @@ public struct HCLError: Error, Sendable, Equatable, CustomStringConvertible {
     case .tooDeep(let limit): "objects and lists are nested deeper than \(limit) levels"
     case .invalidEncoding: "illegal UTF-8 encoding"
     case .nullCharacter: "unexpected null character (0x00)"
+    case .carriageReturnLineEnds: "lines end with CR alone; save the text with LF or CRLF"
     case .illegalCharacter(let character): "illegal character \(character)"
     case .unterminatedString: "literal not terminated"
     case .unterminatedComment: "comment not terminated"

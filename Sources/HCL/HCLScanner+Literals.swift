@@ -6,7 +6,11 @@ extension HCLScanner {
   mutating func number() throws(HCLError) -> Token {
     let start = index
     let place = position
-    while let byte = current, Self.belongsToNumber(byte, after: index > start ? bytes[index - 1] : nil) { advance() }
+    while let byte = current, currentUnicodeSpace == nil,
+      Self.belongsToNumber(byte, after: index > start ? bytes[index - 1] : nil)
+    {
+      advance()
+    }
     let text = try decoded(start..<index, at: place)
     if let value = Self.integer(text) { return .int(value) }
     if let value = Self.decimal(text) { return .double(value) }

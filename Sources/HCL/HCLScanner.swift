@@ -102,13 +102,41 @@ struct HCLScanner {
     while let byte = current {
       if byte.isWhitespace {
         advance()
+      } else if let space = currentUnicodeSpace {
+        advance(UTF8.width(space))
       } else if byte == UInt8(ascii: "#") || (byte == UInt8(ascii: "/") && self.byte(ahead: 1) == byte) {
-        while let other = current, other != UInt8(ascii: "\n") { advance() }
+        try skipLineComment()
       } else if byte == UInt8(ascii: "/"), self.byte(ahead: 1) == UInt8(ascii: "*") {
         try skipBlockComment()
       } else {
         return
       }
+    }
+  }
+
+  /// The current character if it is not ASCII; nil also for invalid UTF-8.
+  var currentUnicodeScalar: UnicodeScalar? {
+    guard let byte = current, byte >= 0x80 else { return nil }
+    var rest = bytes[index...].makeIterator()
+    var decoder = UTF8()
+    guard case .scalarValue(let scalar) = decoder.decode(&rest) else { return nil }
+    return scalar
+  }
+
+  /// No-break and zero-width spaces come with text from web pages, byte order marks with concatenated files.
+  var currentUnicodeSpace: UnicodeScalar? {
+    guard let scalar = currentUnicodeScalar else { return nil }
+    let isInvisible = ["\u{200B}", "\u{2060}", "\u{FEFF}"].contains(scalar)
+    return scalar.properties.isWhitespace || isInvisible ? scalar : nil
+  }
+
+  private mutating func skipLineComment() throws(HCLError) {
+    let start = index
+    while let byte = current, byte != UInt8(ascii: "\n") { advance() }
+    // With carriage returns alone as line ends, the first comment would swallow the rest of the document.
+    guard current == nil, position.line == 1 else { return }
+    if bytes[start...].drop(while: { $0 != UInt8(ascii: "\r") }).contains(where: { !$0.isWhitespace }) {
+      throw failure(.carriageReturnLineEnds, at: .start)
     }
   }
 
@@ -132,7 +160,13 @@ struct HCLScanner {
     guard let first = current, Self.isLetter(first) else {
       throw failure(.illegalCharacter(characterAtCurrent()))
     }
-    while let byte = current, Self.isLetter(byte) || Self.continuesWord(byte) { advance() }
+    while let byte = current, Self.isLetter(byte) || Self.continuesWord(byte), currentUnicodeSpace == nil {
+      // Typographic quotes and dashes would become part of a key that nothing reads.
+      if let scalar = currentUnicodeScalar, !Self.belongsToWord(scalar) {
+        throw failure(.illegalCharacter("'\(scalar)' (U+\(Self.codePoint(scalar)))"))
+      }
+      advance()
+    }
     let text = try decoded(start..<index, at: place)
     switch text {
     case "true": return .bool(true)
@@ -144,6 +178,16 @@ struct HCLScanner {
   static func isLetter(_ byte: UInt8) -> Bool {
     (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
       || byte == UInt8(ascii: "_") || byte >= 0x80
+  }
+
+  private static func belongsToWord(_ scalar: UnicodeScalar) -> Bool {
+    let properties = scalar.properties
+    return properties.isXIDContinue && !properties.isDefaultIgnorableCodePoint
+  }
+
+  private static func codePoint(_ scalar: UnicodeScalar) -> String {
+    let digits = String(scalar.value, radix: 16, uppercase: true)
+    return String(repeating: "0", count: max(4 - digits.count, 0)) + digits
   }
 
   private static func continuesWord(_ byte: UInt8) -> Bool {

@@ -32,7 +32,7 @@ struct RuleParser {
         warnings.append("the JSON document is truncated and grants nothing")
         return nil
       }
-      throw .syntax(HCLError(error.reason, at: place(error.position), language: error.language))
+      throw .syntax(error.moved(to: place(error.position)))
     }
   }
 

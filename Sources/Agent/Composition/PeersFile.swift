@@ -32,10 +32,10 @@ struct PeersFile {
   /// Parses the list of servers.
   static func parse(_ text: String) throws(Failure) -> RaftConfiguration {
     let value: Dynamic
-    do {
+    do throws(JSONError) {
       value = try Dynamic(json: Array(text.utf8))
     } catch {
-      throw .notJSON("\(error)")
+      throw .notJSON(error.description(in: Array(text.utf8)))
     }
     guard case .array(let elements) = value else { throw .notAList }
     var servers: [RaftServer] = []

@@ -38,7 +38,7 @@ final class AgentTokenStore: Sendable {
     do throws(JSONError) {
       document = try Dynamic(json: Array(text.utf8))
     } catch {
-      throw .damagedFile(path: path, reason: "\(error)")
+      throw .damagedFile(path: path, reason: error.description(in: Array(text.utf8)))
     }
     var found: [AgentTokenKind: String] = [:]
     guard let members = document.object else { throw .damagedFile(path: path, reason: "not an object") }

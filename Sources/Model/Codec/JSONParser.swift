@@ -24,8 +24,12 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
 
   /// The description with the line of the place in `text`, if it has several.
   public func description(in text: [UInt8]) -> String {
-    guard case .invalidCharacter(_, _, let offset) = self, text.dropLast().contains(UInt8(ascii: "\n")) else {
-      return description
+    guard text.dropLast().contains(UInt8(ascii: "\n")) else { return description }
+    let offset: Int
+    switch self {
+    case .invalidCharacter(_, _, let place), .trailingData(let place): offset = place
+    case .unexpectedEnd: offset = text.count - 1
+    case .tooDeep, .tooManyValues, .outOfRange: return description
     }
     return "\(description) (line \(text.prefix(offset).count { $0 == UInt8(ascii: "\n") } + 1))"
   }
