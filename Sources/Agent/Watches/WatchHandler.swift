@@ -169,7 +169,7 @@ struct WatchRequest: Sendable, Equatable {
       let response = try await client.execute(request, timeout: .nanoseconds(timeout.nanoseconds))
       complaint = (200..<300).contains(response.status.code) ? nil : "HTTP status \(response.status.code)"
     } catch {
-      complaint = "\(url): \(error)"
+      complaint = "\(Redaction.hidden(inURLs: url)): \(error)"
     }
     try? await client.shutdown()
     return complaint

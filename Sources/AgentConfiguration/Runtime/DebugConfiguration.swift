@@ -23,7 +23,7 @@ extension RuntimeConfiguration {
     }
     tree.set("Revision", .string(revision))
     tree.set("BuildDate", .string(buildDate))
-    return tree.object
+    return DynamicObject(tree.object.map { ($0, Self.hidingPasswords($1)) })
   }
 
   /// A value for display: durations normalised, secrets hidden, missing values as the zero value of their type.
@@ -98,7 +98,7 @@ extension RuntimeConfiguration {
         "DNSServiceTTL", .object(DynamicObject(dns.serviceTTL.map { ($0.key, .string($0.value.description)) }))
       ),
       ("RetryJoinLAN", Self.redacted(join: join.lan)), ("RetryJoinWAN", Self.redacted(join: join.wan)),
-      ("Segments", []),
+      ("AutoConfig.ServerAddresses", Self.redacted(join: autoConfig.serverAddresses)), ("Segments", []),
     ]
   }
 
@@ -144,26 +144,24 @@ extension RuntimeConfiguration {
   private static func redacted(_ value: Dynamic) -> Dynamic {
     switch value {
     case .array(let elements): .array(elements.map(redacted))
-    case .object(let members): .object(DynamicObject(members.map { ($0, isSecret($0) ? "hidden" : redacted($1)) }))
+    case .object(let members):
+      .object(DynamicObject(members.map { ($0, Redaction.isSecret(name: $0) ? "hidden" : redacted($1)) }))
     default: value
     }
   }
 
-  /// Addresses of cloud auto-join carry credentials, as in `provider=aws secret_access_key=…`.
   private static func redacted(join addresses: [String]) -> Dynamic {
-    shown(
-      addresses.map { address in
-        address.split(separator: " ").map { word in
-          let name = String(word.prefix { $0 != "=" })
-          return word.contains("=") && isSecret(name) ? "\(name)=hidden" : String(word)
-        }.joined(separator: " ")
-      })
+    shown(addresses.map(Redaction.hidden(inJoinAddress:)))
   }
 
-  private static func isSecret(_ name: String) -> Bool {
-    let name = name.lowercased().filter { $0 != "_" }
-    let endings = ["token", "privatekey", "apikey", "password", "authmethod", "header", "headers"]
-    return name.contains("secret") || endings.contains { name.hasSuffix($0) }
+  /// Any option may hold a URL, and any URL a password.
+  private static func hidingPasswords(_ value: Dynamic) -> Dynamic {
+    switch value {
+    case .string(let text): .string(Redaction.hidden(inURLs: text))
+    case .array(let elements): .array(elements.map(hidingPasswords))
+    case .object(let members): .object(DynamicObject(members.map { ($0, hidingPasswords($1)) }))
+    default: value
+    }
   }
 
   private static func shown(_ interface: TLS.Interface) -> Members {

@@ -92,7 +92,7 @@ struct SettingReader {
     do {
       return try template.resolve(text).split(whereSeparator: \.isWhitespace).map(String.init)
     } catch {
-      problem("\(path): error parsing \"\(text)\": \(error)")
+      problem("\(path): error parsing \"\(Redaction.hidden(inJoinAddress: text))\": \(error)")
       return []
     }
   }

@@ -89,7 +89,9 @@ enum Validation {
       throw .invalid("ui_config.metrics_proxy.path_allowlist: paths must begin with a slash. received: \"\(path)\"")
     }
     for (name, url) in ui.dashboardURLTemplates where !url.hasPrefix("http://") && !url.hasPrefix("https://") {
-      throw .invalid("ui_config.dashboard_url_templates values must be a valid http or https URL. \(name): \"\(url)\"")
+      let shown = Redaction.hidden(inURLs: url)
+      throw .invalid(
+        "ui_config.dashboard_url_templates values must be a valid http or https URL. \(name): \"\(shown)\"")
     }
   }
 

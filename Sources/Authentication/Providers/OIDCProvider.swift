@@ -33,7 +33,8 @@ public struct OIDCProvider: Sendable, Equatable {
     issuer = text("issuer")
     guard issuer == url else {
       throw .provider(
-        "oidc: issuer did not match the issuer returned by provider, expected \(url.goQuoted) got \(issuer.goQuoted)")
+        "oidc: issuer did not match the issuer returned by provider, "
+          + "expected \(Redaction.hidden(inURLs: url).goQuoted) got \(issuer.goQuoted)")
     }
     authorizationEndpoint = text("authorization_endpoint")
     tokenEndpoint = text("token_endpoint")

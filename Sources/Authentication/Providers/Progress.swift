@@ -37,7 +37,8 @@ public struct OutboundRequest: Sendable, Equatable {
 
   /// The error text without a response: `Get "https://…": dial tcp …`.
   func failure(_ failure: OutboundFailure) -> String {
-    "\(method.rawValue.prefix(1))\(method.rawValue.dropFirst().lowercased()) \(url.goQuoted): \(failure.reason)"
+    let shown = Redaction.hidden(inURLs: url).goQuoted
+    return "\(method.rawValue.prefix(1))\(method.rawValue.dropFirst().lowercased()) \(shown): \(failure.reason)"
   }
 }
 

@@ -72,11 +72,12 @@ struct HTTPProbe: Probe {
   private func evaluate(_ reply: HTTPReply) -> ProbeResult {
     ProbeResult(
       status: CheckStatus(httpStatus: reply.status),
-      output: "HTTP \(method) \(url): \(reply.statusText) Output: \(reply.body.text)")
+      output: "HTTP \(method) \(Redaction.hidden(inURLs: url)): \(reply.statusText) Output: \(reply.body.text)")
   }
 
   private func failure(_ reason: String, _ url: String) -> ProbeResult {
-    .critical("\(method.prefix(1).uppercased())\(method.dropFirst().lowercased()) \"\(url)\": \(reason)")
+    let text = "\(method.prefix(1).uppercased())\(method.dropFirst().lowercased()) \"\(url)\": \(reason)"
+    return .critical(Redaction.hidden(inURLs: text))
   }
 
   /// The target of a redirect and the request to send there (RFC 9110, section 15.4); nil if the response is no redirect.

@@ -219,6 +219,12 @@ public final class GossipPool: Sendable {
     var result = JoinResult()
     var resolved: [NodeAddress] = []
     for text in addresses {
+      // Its credentials must reach neither a name server nor the log.
+      if let provider = JoinAddress.cloudProvider(in: text) {
+        let error = GossipError.unresolvable(host: provider, reason: "cloud auto-join is not supported")
+        result.failures.append(.init(address: provider, error: error))
+        continue
+      }
       let address = JoinAddress(text, defaultPort: settings.advertised.port)
       let found = await files.run { () -> Result<[NodeAddress], GossipError> in
         do throws(GossipError) { return .success(try address.resolve()) } catch { return .failure(error) }

@@ -23,6 +23,13 @@ struct JoinAddress: Sendable, Equatable {
     }
   }
 
+  /// For settings of cloud auto-join, the one that may be shown: `provider=aws`. Nil for an address.
+  static func cloudProvider(in text: String) -> String? {
+    guard text.contains("=") else { return nil }
+    let provider = text.split(whereSeparator: \.isWhitespace).first { $0.hasPrefix("provider=") } ?? ""
+    return "provider=" + provider.dropFirst("provider=".count).drop { $0 == "\"" }.prefix { $0.isLetter || $0.isNumber }
+  }
+
   /// Resolves all addresses of the host. Blocks during the DNS lookup.
   ///
   /// - Throws: `unresolvable`.

@@ -110,7 +110,7 @@ public struct JoinResult: Sendable, Equatable {
   public var failures: [Failure] = []
 
   public struct Failure: Sendable, Equatable {
-    /// As passed to `join`.
+    /// As passed to `join`, without credentials.
     public var address: String
     public var error: GossipError
   }

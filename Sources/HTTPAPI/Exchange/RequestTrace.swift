@@ -18,8 +18,15 @@ final class RequestTrace {
 
   /// Tokens must not be read off logs.
   static func withoutSecret(_ url: String) -> String {
-    guard let mark = url.firstIndex(of: "?") else { return url }
-    return url[...mark] + QueryParameters.withoutSecrets(url[url.index(after: mark)...])
+    guard let mark = url.firstIndex(of: "?") else { return pathWithoutSecret(url) }
+    return pathWithoutSecret(String(url[..<mark])) + "?" + QueryParameters.withoutSecrets(url[mark...].dropFirst())
+  }
+
+  /// Clients of releases before 1.4 name tokens by their secrets, and an address to join may hold those of a cloud.
+  private static func pathWithoutSecret(_ path: String) -> String {
+    let isCloudJoin = path.contains("=") || path.uppercased().contains("%3D")
+    let prefixes = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/"] + (isCloudJoin ? ["/v1/agent/join/"] : [])
+    return prefixes.first { path.hasPrefix($0) }.map { $0 + "<hidden>" } ?? path
   }
 
   func finish(_ name: String) {
