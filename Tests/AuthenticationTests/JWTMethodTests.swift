@@ -36,6 +36,26 @@ import Testing
     #expect(try !identity.matches("value.absent == x"))
   }
 
+  @Test(arguments: [
+    (#""user" in value"#, false, true), (#""user" not in value"#, true, false), (#""groups" in list"#, false, true),
+    (#"value.user == """#, false, true), (#"value.user != """#, true, false), ("list.groups is empty", true, true),
+    ("list.groups is not empty", false, false), (#""a" not in list.groups"#, true, true),
+  ])
+  func `Selectors tell a missing claim from an empty one`(_ selector: String, ifMissing: Bool, ifEmpty: Bool) throws {
+    let missing = try outcome(TestIssuer.claims(DynamicObject([("user", .null), ("groups", .null)])), method()).get()
+    let empty = try outcome(TestIssuer.claims(DynamicObject([("user", ""), ("groups", [])])), method()).get()
+    #expect(try missing.matches(selector) == ifMissing)
+    #expect(try empty.matches(selector) == ifEmpty)
+    #expect(missing.variables == empty.variables)
+  }
+
+  @Test(
+    arguments: [("other", false), ("", false), (["a", "b"], false), ([], true), (.null, true)] as [(Dynamic, Bool)])
+  func `A method without audiences refuses a token that names one`(_ audience: Dynamic, _ isAccepted: Bool) throws {
+    let text = try reason(TestIssuer.claims(DynamicObject([("aud", audience)])), try method(("BoundAudiences", [])))
+    #expect(text.hasSuffix(isAccepted ? "accepted" : "no audiences are bound"), "\(text)")
+  }
+
   @Test(
     arguments: [
       ("iss", .string("bad"), "invalid issuer claim (iss)"), ("iss", .null, "invalid issuer claim (iss)"),
@@ -112,7 +132,8 @@ import Testing
   // MARK: Fetching keys
 
   @Test func `Keys are fetched once, and again if none matches a signature`() throws {
-    let method = try JWTMethod(settings(("JWKSURL", "http://idp/keys"), ("ClaimMappings", ["user": "user"])))
+    let method = try JWTMethod(
+      settings(("JWKSURL", "http://idp/keys"), ("BoundAudiences", ["consul"]), ("ClaimMappings", ["user": "user"])))
     let memory = ProviderMemory()
     var script = Script()
     script.answer(.get, "http://idp/keys", String(decoding: issuer.keySet, as: UTF8.self))

@@ -32,6 +32,8 @@ public enum Identity: Sendable, Equatable {
 public struct ClaimAttributes: Sendable, Equatable, Filterable {
   public var values = StringMap()
   public var lists: [String: [String]] = [:]
+  /// Mapped values whose claims the token lacks. Selectors do not find them; in names they stand for "", as in Consul.
+  var missingValues: Set<String> = []
 
   public init() {}
 
@@ -42,7 +44,10 @@ public struct ClaimAttributes: Sendable, Equatable, Filterable {
   }
 
   var variables: [String: String] {
-    Dictionary(values.map { ("value.\($0.key)", $0.value) }, uniquingKeysWith: { $1 })
+    var variables: [String: String] = [:]
+    for name in missingValues { variables["value.\(name)"] = "" }
+    for entry in values { variables["value.\(entry.key)"] = entry.value }
+    return variables
   }
 
   public static let filterMembers: [(name: String, shape: Shape)] = [("value", .map), ("list", .lists)]

@@ -19,32 +19,29 @@ struct ClaimMapping: Sendable {
     self.lists = lists
   }
 
-  /// The attributes for the claims. Missing claims result in "" or an empty list.
+  /// The attributes for the claims. A claim that is missing or null results in none.
   ///
   /// - Throws: `AuthenticationError.claim` for claims that are not a string, number or boolean.
   func attributes(of claims: Claims) throws(AuthenticationError) -> ClaimAttributes {
     var attributes = ClaimAttributes()
     for entry in values {
-      let found = Self.claim(entry.key, in: claims.members)
-      attributes.values[entry.value] =
-        try found.map { (value) throws(AuthenticationError) in
-          guard let text = value.claimText else {
-            throw .claim("error converting claim '\(entry.key)' to string from unknown type \(value.goTypeName)")
-          }
-          return text
-        } ?? ""
+      guard let value = Self.claim(entry.key, in: claims.members) else {
+        attributes.missingValues.insert(entry.value)
+        continue
+      }
+      guard let text = value.claimText else {
+        throw .claim("error converting claim '\(entry.key)' to string from unknown type \(value.goTypeName)")
+      }
+      attributes.values[entry.value] = text
     }
     for entry in lists {
-      let found = Self.claim(entry.key, in: claims.members)
-      attributes.lists[entry.value] =
-        try found.map { (value) throws(AuthenticationError) in
-          let elements = value.array ?? [value]
-          let texts = elements.compactMap(\.claimText)
-          guard texts.count == elements.count else {
-            throw .claim("\(entry.key.goQuoted) list claim could not be converted to string list")
-          }
-          return texts
-        } ?? []
+      guard let value = Self.claim(entry.key, in: claims.members) else { continue }
+      let elements = value.array ?? [value]
+      let texts = elements.compactMap(\.claimText)
+      guard texts.count == elements.count else {
+        throw .claim("\(entry.key.goQuoted) list claim could not be converted to string list")
+      }
+      attributes.lists[entry.value] = texts
     }
     return attributes
   }

@@ -4,8 +4,10 @@ import Model
 struct ClaimRules: Sendable {
   /// "" for any issuer.
   var issuer = ""
-  /// The token must have one of these audiences; empty accepts all.
+  /// The token must have one of these audiences, if there are any.
   var audiences: [String] = []
+  /// Whether a token may name an audience although `audiences` is empty. It was then issued for somebody else (section 4.1.3).
+  var acceptsUnboundAudience = false
   /// Assumed time between start and expiration, if the token has only one of them.
   var expirationLeeway = GoDuration.seconds(150)
   var notBeforeLeeway = GoDuration.seconds(150)
@@ -19,6 +21,9 @@ struct ClaimRules: Sendable {
     }
     if !issuer.isEmpty, claims.issuer != issuer { throw Self.failure("invalid issuer claim (iss)") }
     try checkTimes(claims, now: now)
+    if audiences.isEmpty, !claims.audience.isEmpty, !acceptsUnboundAudience {
+      throw .claim("error validating claims: audience claim found in JWT but no audiences are bound")
+    }
     if !audiences.isEmpty, !audiences.contains(where: claims.audience.contains) {
       throw .claim("error validating claims: aud claim does not match any bound audience")
     }

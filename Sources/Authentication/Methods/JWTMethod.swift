@@ -42,6 +42,8 @@ public struct JWTMethod: Sendable {
       source = .keySet(url: keysURL, try Self.trust(keysAuthority, "JWKSCACert"))
     } else {
       source = .discovery(url: discoveryURL, try Self.trust(discoveryAuthority, "OIDCDiscoveryCACert"))
+      // As in Consul: every token of an OpenID provider names an audience.
+      rules.acceptsUnboundAudience = true
     }
     self.algorithms = try SignatureAlgorithm.list(algorithms)
     self.rules = rules

@@ -29,6 +29,8 @@ public struct OIDCMethod: Sendable {
     let algorithms = reader.strings("JWTSupportedAlgs")
     var rules = ClaimRules()
     rules.audiences = reader.strings("BoundAudiences")
+    // The client's id is required as an audience in any case.
+    rules.acceptsUnboundAudience = true
     rules.expirationLeeway = reader.leeway("ExpirationLeeway", standard: rules.expirationLeeway)
     rules.notBeforeLeeway = reader.leeway("NotBeforeLeeway", standard: rules.notBeforeLeeway)
     rules.clockSkew = reader.leeway("ClockSkewLeeway", standard: rules.clockSkew)

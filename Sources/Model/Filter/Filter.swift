@@ -187,6 +187,7 @@ private enum FilterTest: Sendable {
     case (.contains(let key), .map(let map)): map[key] != nil
     case (.contains(let key), .lists(let lists)): lists[key] != nil
     case (.contains(let key), .recordMap(let members)): members.contains { $0.key == key }
+    case (.isEmpty, .absent): true
     case (.isEmpty, .strings(let list)): list.isEmpty
     case (.isEmpty, .map(let map)): map.isEmpty
     case (.isEmpty, .lists(let lists)): lists.isEmpty

@@ -76,6 +76,14 @@ extension Field {
 
   /// Whether the field holds configuration without a fixed shape.
   public var isOpaque: Bool { type is DynamicMap.Type }
+
+  /// Whether `null` empties the field, as Go's decoder does with lists. To other fields it says nothing.
+  fileprivate var isEmptiedByNull: Bool {
+    switch shape {
+    case .strings, .records: true
+    default: false
+    }
+  }
 }
 
 extension Record {
@@ -88,7 +96,7 @@ extension Record {
     }
   }
 
-  /// Sets the fields that `members` names and leaves the others as they are.
+  /// Sets the fields that `members` names and leaves the others as they are. `null` is no value, except for a list.
   ///
   /// - Throws: `DecodingError` at the first member that does not fit; the record may then be partly set.
   public mutating func assign(_ members: DynamicObject, _ context: DecodingContext) throws(DecodingError) {
@@ -102,6 +110,7 @@ extension Record {
         }
         let field = table.fields[index]
         if field.options.contains(.readOnly) { continue }
+        if case .null = value, !field.isEmptiedByNull { continue }
         do throws(DecodingError) {
           try field.operations.decode(base + field.offset, value, context.member(field.name))
         } catch {

@@ -92,11 +92,11 @@ extension Upstream {
 }
 
 extension DynamicMap {
-  /// With the members of another map that this one lacks.
+  /// With the members of another map that this one lacks, or has as null.
   fileprivate func completed(with other: DynamicMap) -> DynamicMap {
     if members.isEmpty { return other }
     var merged = other
-    for (name, value) in members { merged[name] = value }
+    for (name, value) in members where value != .null || other[name] == nil { merged[name] = value }
     return merged
   }
 
