@@ -92,7 +92,7 @@ let package = Package(
         .product(name: "SwiftASN1", package: "swift-asn1"),
         .product(name: "X509", package: "swift-certificates"),
       ]),
-    room("TransportSecurity", ["Model", ssl] + nio("NIOCore")),
+    room("TransportSecurity", ["Model", ssl] + nio("NIOCore", "NIOTLS")),
     room("Descriptors", [logging] + nio("NIOCore")),
     room("AgentConfiguration", ["Model", "HCL", "Mesh"]),
     room(
@@ -168,7 +168,7 @@ let package = Package(
       ["Model", "Wire", "State", "Requests", "Checks", "AccessControl", "Telemetry", logging, crypto] + nio("NIOCore")),
     room(
       "HTTPEngine",
-      ["Descriptors", ssl, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")]
+      ["Descriptors", "TransportSecurity", ssl, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")]
         + nio("NIOCore", "NIOPosix", "NIOTLS")),
     room(
       "HTTPAPI",

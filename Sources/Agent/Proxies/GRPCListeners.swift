@@ -66,9 +66,8 @@ struct GRPCListeners: Sendable {
         from: channel.remoteAddress)
       throw IOError(errnoCode: ENOENT, reason: "no certificate")
     }
-    try channel.pipeline.syncOperations.addHandlers([
-      NIOSSLServerHandler(context: context), HandshakeDeadline(timeout: handshakeTimeout),
-    ])
+    try channel.pipeline.syncOperations.addHandlers(
+      ServerTLS(context).handlers + [HandshakeDeadline(timeout: handshakeTimeout)])
   }
 
   func stop() async {

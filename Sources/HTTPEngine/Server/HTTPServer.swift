@@ -3,6 +3,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
+import TransportSecurity
 
 /// Listening sockets and the connections that they accepted.
 public final class HTTPServer: Sendable {
@@ -132,10 +133,8 @@ public final class HTTPServer: Sendable {
     }
     if let tls = listener.tls {
       guard let context = tls() else { throw IOError(errnoCode: ENOENT, reason: "no certificate") }
-      try channel.pipeline.syncOperations.addHandlers([
-        PlainRequestGuard(), NIOSSLServerHandler(context: context),
-        HandshakeDeadline(timeout: listener.handshakeTimeout),
-      ])
+      try channel.pipeline.syncOperations.addHandlers(
+        [PlainRequestGuard()] + ServerTLS(context).handlers + [HandshakeDeadline(timeout: listener.handshakeTimeout)])
     }
     try channel.pipeline.syncOperations.addHandler(Connection(connections, headLimit: limits.headSize))
   }

@@ -115,7 +115,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler, @u
   private func secure(
     _ context: ChannelHandlerContext, _ opening: TransportSecurity.RPCOpening, _ rest: ByteBuffer
   ) throws {
-    guard let handler = settings.security?.handler(opening) else {
+    guard let secured = settings.security?.tls(opening) else {
       return reject(context, "tls: this server has no certificate")
     }
     switch opening {
@@ -123,11 +123,11 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler, @u
     case .native: state = .native
     case .withoutCertificate: state = .withoutCertificate
     }
-    tls = handler
+    tls = secured.session
     // A client that requests a snapshot half-closes at once. The end of its input may arrive with the first byte and is part of
     // the request.
     try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
-    try context.pipeline.syncOperations.addHandler(handler, position: .before(self))
+    try context.pipeline.syncOperations.addHandlers(secured.handlers, position: .before(self))
     if rest.readableBytes > 0 { context.pipeline.fireChannelRead(rest) }
   }
 

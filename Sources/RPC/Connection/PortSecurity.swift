@@ -21,9 +21,9 @@ public struct PortSecurity: Sendable {
   /// Whether this server has a certificate for such connections.
   func accepts(_ opening: TransportSecurity.RPCOpening) -> Bool { security.serverContext(opening) != nil }
 
-  /// The TLS handler for a connection; nil without a certificate.
-  func handler(_ opening: TransportSecurity.RPCOpening) -> NIOSSLServerHandler? {
-    security.serverContext(opening).map { NIOSSLServerHandler(context: $0) }
+  /// TLS for a connection; nil without a certificate.
+  func tls(_ opening: TransportSecurity.RPCOpening) -> ServerTLS? {
+    security.serverContext(opening).map { ServerTLS($0) }
   }
 
   /// Whether the peer may use this protocol: Raft requires a server certificate if certificates are verified.
