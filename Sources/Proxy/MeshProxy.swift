@@ -23,6 +23,7 @@ public final class MeshProxy: Sendable {
     public var administration: Set<Place> = []
     /// The Unix socket over which listeners pass from a running proxy to this one, and later to the next; nil for none.
     public var handover: String?
+    public var reserved = ReservedPlaces()
     /// How long connections may go on after their listener has closed.
     public var drainTime = Duration.seconds(30)
 
@@ -80,6 +81,7 @@ public final class MeshProxy: Sendable {
     await close(except: Set(wanted.map(\.0)))
     for (place, mode) in wanted where state.withLock({ $0.sockets[place] == nil }) {
       do {
+        if settings.reserved.contains(place) { throw ProxyError("\(place): reserved for the agent") }
         try await listen(on: legacy.sockets.removeValue(forKey: place.description) ?? place.bind(mode: mode), at: place)
       } catch {
         if former == nil { throw ProxyError("cannot listen on \(error)") }

@@ -80,13 +80,28 @@ actor ManagedProxies {
     }
   }
 
+  /// The ports and Unix sockets at which the agent receives tokens.
+  private nonisolated var ownPlaces: [String] {
+    let addresses = configuration.addresses
+    let places = (addresses.http + addresses.https + addresses.grpc + addresses.grpcTLS).map { address in
+      switch address {
+      case .ip(_, let port): String(port)
+      // A relative path must not look like a port.
+      case .unix(let path): path.hasPrefix("/") ? path : "./" + path
+      }
+    }
+    return places + (configuration.isServer ? [String(configuration.ports.server)] : [])
+  }
+
   /// - Returns: how it ended.
   private nonisolated func run(_ id: String, token: String, _ access: ClientConfiguration) async -> String {
     var words = ["connect", "proxy", "-proxy-id=\(id)", "-managed", "-log-level=\(configuration.logging.level)"]
     if configuration.logging.json { words.append("-log-json") }
+    words += ownPlaces.map { "-reserved=\($0)" }
     if !configuration.dataDirectory.isEmpty {
       let folder = configuration.dataDirectory + "/proxies"
       mkdir(folder, 0o700)
+      words.append("-reserved=\(folder)")
       words.append("-handover-socket=\(folder)/\(StructureHash(id).text)")
     }
     let address =

@@ -39,7 +39,7 @@ struct Handover: Sendable {
   ///
   /// - Parameter sockets: gives duplicates, which are closed here.
   func offer(_ sockets: @escaping @Sendable () -> [String: CInt], replaced: @escaping @Sendable () -> Void) throws {
-    let door = try Place.unix(path).bind(mode: 0o600, type: SOCK_SEQPACKET)
+    let door = try Place.unix(path).bind(mode: 0o600, type: SOCK_SEQPACKET, takesOver: true)
     guard listen(door, 1) == 0 else { throw ProxyError.system(path) }
     let source = DispatchSource.makeReadSource(fileDescriptor: door)
     source.setEventHandler {

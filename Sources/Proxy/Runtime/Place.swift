@@ -17,17 +17,32 @@ public enum Place: Hashable, Sendable, CustomStringConvertible {
 
   /// A socket that is bound here. It may block.
   ///
-  /// - Parameter mode: the permissions of a Unix socket.
-  func bind(mode: mode_t? = nil, type: __socket_type = SOCK_STREAM) throws -> CInt {
-    var (on, status) = (CInt(1), stat())
+  /// - Parameters:
+  ///   - mode: the permissions of a Unix socket.
+  ///   - takesOver: whether a Unix socket is replaced although a process listens on it.
+  func bind(mode: mode_t? = nil, type: __socket_type = SOCK_STREAM, takesOver: Bool = false) throws -> CInt {
+    var on = CInt(1)
+    var status = stat()
     return try socket(type) { descriptor, address, size in
       guard case .unix(let path) = self else {
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<CInt>.size))
         return Glibc.bind(descriptor, address, size)
       }
-      if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFSOCK { unlink(path) }
+      if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFSOCK, takesOver || isAbandoned { unlink(path) }
       return Glibc.bind(descriptor, address, size) == 0 ? mode.map { chmod(path, $0) } ?? 0 : -1
     }
+  }
+
+  /// Whether nothing listens here any more. A listener whose backlog is full answers `EAGAIN`, and counts as alive.
+  private var isAbandoned: Bool {
+    var isRefused = false
+    let probe = try? socket(SOCK_STREAM) { descriptor, address, size in
+      _ = fcntl(descriptor, F_SETFL, O_NONBLOCK)
+      isRefused = connect(descriptor, address, size) != 0 && errno == ECONNREFUSED
+      return 0
+    }
+    if let probe { close(probe) }
+    return isRefused
   }
 
   /// - Parameter use: binds or connects it.

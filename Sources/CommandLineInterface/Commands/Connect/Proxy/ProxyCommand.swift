@@ -21,6 +21,8 @@ enum ProxyCommand {
   private static let managed = Flag.bool(
     "managed",
     "Set by the agent: end when the proxy is deregistered and, without -handover-socket, when the agent ends.")
+  private static let reserved = Flag.strings(
+    "reserved", "Set by the agent: a port, Unix socket or folder in which the proxy must not listen. May be repeated.")
   private static let profile = Flag.string("pprof-addr", "Has no effect.")
 
   static var command: Command {
@@ -40,7 +42,8 @@ enum ProxyCommand {
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + DescribedProxy.flags + [
-        level.any, json.any, admin.any, concurrency.any, drain.any, handover.any, managed.any, profile.any,
+        level.any, json.any, admin.any, concurrency.any, drain.any, handover.any, managed.any, reserved.any,
+        profile.any,
       ]
     ) { invocation in
       guard invocation.arguments.isEmpty else { throw CommandFailure("==> Should have no non-flag arguments.") }
@@ -70,6 +73,7 @@ enum ProxyCommand {
     }
     var settings = MeshProxy.Settings()
     (settings.workers, settings.drainTime) = (invocation[concurrency], max(invocation[drain], .zero).duration)
+    settings.reserved = ReservedPlaces(invocation[reserved])
     if !invocation[handover].isEmpty { settings.handover = invocation[handover] }
     if let place = try invocation.place(admin) { settings.administration.insert(.tcp(place.host, place.port)) }
 
