@@ -54,9 +54,10 @@ enum ConfigCommands {
       let client = try invocation.client()
       let title = "\(entry.kind.rawValue)/\(entry.name)"
       let expected = invocation[cas] ? invocation[modifyIndex] : nil
-      _ = try await explaining("Error writing config entry \(title)") {
+      let isWritten = try await explaining("Error writing config entry \(title)") {
         try await client.configEntries.write(entry, ifIndex: expected)
       }
+      guard isWritten else { throw CommandFailure("Config entry not updated: \(title)") }
       invocation.console.out("Config entry written: \(title)")
       return 0
     }
