@@ -13,7 +13,14 @@ extension LocalAgent {
       if sidecar.needsPort { sidecar.listen(on: 1) }
       requests.append(request(sidecar.service, sidecar.checks))
     }
-    return permissions(for: requests)
+    let required = permissions(for: requests)
+    return choosesLogFile(registration) && !required.contains(.meshWrite) ? required + [.meshWrite] : required
+  }
+
+  /// Whether a proxy that runs as the agent's user would write to a file of the registration's choice.
+  private func choosesLogFile(_ registration: ServiceRegistration) -> Bool {
+    guard registration.managedProxy != nil, let sidecar = registration.sidecar else { return false }
+    return !sidecar.service.proxy.value.accessLogs.path.isEmpty
   }
 
   /// The permissions needed to register a check: for its service or the node, and for the check it replaces.

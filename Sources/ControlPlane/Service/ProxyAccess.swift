@@ -24,7 +24,7 @@ struct ProxyAccess: Sendable {
       guard let permission, !authorizer.isUnlimited, !authorizer.allows(permission) else { return nil }
       let refusal = AccessRefusal(
         permission, accessor: authorizer.accessorID,
-        isAnonymous: token.isEmpty || token == ACLToken.anonymousSecret.revealed)
+        isAnonymous: ACLToken.isAnonymous(secret: token))
       return GRPCStatus(.permissionDenied, refusal.description)
     } catch {
       return GRPCStatus(

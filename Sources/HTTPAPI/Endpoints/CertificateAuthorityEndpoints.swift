@@ -34,7 +34,7 @@ enum AuthorityEndpoints {
   /// The same from the agent's memory, which follows the servers.
   static func agentRoots(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var options = request.readOptions(exchange)
-    if options.cache == nil { options.cache = CacheFreshness() }
+    if api.settings.usesCache, options.cache == nil { options.cache = CacheFreshness() }
     exchange.readCached(ConnectCARoots(), options) { [options] answer in
       exchange.json(exchange.head(meta: exchange.meta(answer, options))) { answer.value.encodeJSON(&$0) }
     }

@@ -179,7 +179,7 @@ enum Intentions {
     try exchange.rights.require(.serviceWrite(asked.target))
     var options = request.readOptions(exchange)
     options.minIndex = 0
-    options.cache = CacheFreshness()
+    if api.settings.usesCache { options.cache = CacheFreshness() }
     let allowsByDefault = api.settings.allowsIntentionsByDefault
     exchange.readCached(IntentionMatch([asked.target], as: .destination), options) { answer in
       let decision = IntentionDecision(

@@ -101,7 +101,7 @@ final class Exchange: PendingResponse, @unchecked Sendable {
   var rights: Rights {
     rightsWereChecked = true
     guard hasReturned, let standing else { return initialRights }
-    return (try? standing.rights()) ?? Rights(DenyAll.shared, isAnonymous: token.isEmpty)
+    return (try? standing.rights()) ?? Rights(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
   }
 
   /// The servers are asked for something, and ask what the token may do.

@@ -5,7 +5,7 @@ struct Rights {
   let authorizer: any Authorizer
   /// Whether everything is allowed, so that lists need no filtering.
   let isUnlimited: Bool
-  /// Whether the request carries no token. Nobody is told then that something is kept from them.
+  /// Whether the request has the anonymous token. Nobody is told then that something is kept from them.
   let isAnonymous: Bool
 
   static let unlimited = Rights(AllowAll.shared, isAnonymous: false)

@@ -1,4 +1,5 @@
 import AccessControl
+import Model
 import NIOCore
 
 /// Who made a request, and what they need for it. A request may wait, and its answer go on, for longer than its token lives:
@@ -16,10 +17,10 @@ struct Standing {
   /// - Throws: what a token that does not exist is told.
   func rights() throws(HTTPError) -> Rights {
     do throws(AccessControlError) {
-      return Rights(try resolver.authorizer(for: token), isAnonymous: token.isEmpty)
+      return Rights(try resolver.authorizer(for: token), isAnonymous: ACLToken.isAnonymous(secret: token))
     } catch {
       if let unknownToken { throw unknownToken }
-      var failure = HTTPError(error, accessor: "", isAnonymous: token.isEmpty)
+      var failure = HTTPError(error, accessor: "", isAnonymous: ACLToken.isAnonymous(secret: token))
       failure.isFromRead = failsLikeRead
       throw failure
     }

@@ -202,7 +202,7 @@ final class Gate: Sendable {
       rights = try standing.rights()
     } else if serversAsk, !api.isOpen {
       // Whoever asks here all the same gets nothing.
-      rights = Rights(DenyAll.shared, isAnonymous: token.isEmpty)
+      rights = Rights(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
     }
     return Exchange(
       response, resources, api: api, request: admitted.request, token: token, rights: rights, standing: standing,

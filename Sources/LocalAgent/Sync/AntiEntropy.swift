@@ -179,7 +179,14 @@ final class AntiEntropy: Sendable {
     }
     send(write.request, token: write.token) { [self] result in
       if case .failure(let error) = result, error.leavesFallback, let fallback = write.fallback {
-        send(fallback, token: write.fallbackToken ?? write.token, finish)
+        send(fallback, token: write.fallbackToken ?? write.token) { [logger] result in
+          if case .success = result, let id = write.serviceWithoutCode {
+            logger.warning(
+              "the catalog has a proxy without its Envoy extensions and JSON options: its token lacks mesh:write",
+              metadata: ["service": "\(id)"])
+          }
+          finish(result)
+        }
       } else {
         finish(result)
       }

@@ -1,5 +1,6 @@
 import Checks
 import Model
+import Requests
 
 /// A request to the catalog with the revisions of its entries.
 struct SyncWrite: Sendable, Equatable {
@@ -15,6 +16,8 @@ struct SyncWrite: Sendable, Equatable {
   /// The token of `fallback`; nil for the same.
   var fallbackToken: String?
   var revisions: [String: UInt64]
+  /// The service whose code for its proxy `fallback` leaves out, if any.
+  var serviceWithoutCode: String?
 }
 
 extension LocalState {
@@ -41,8 +44,16 @@ extension LocalState {
       var request = registerRequest(skipNodeUpdate: isNodeInSync)
       request.service = entry.service.forCatalog
       request.checks = checkIDs.compactMap { check($0)?.check }
-      return SyncWrite(
+      var write = SyncWrite(
         request: .register(request), token: tokens.token(entry.token, entry.origin), revisions: revisions)
+      // Files and earlier releases bring code without `mesh:write`. The proxy gets it from this agent; its callers only need
+      // to find the instance.
+      if !entry.service.proxyCode.isEmpty {
+        request.service = request.service?.withoutProxyCode
+        write.fallback = .register(request)
+        write.serviceWithoutCode = id
+      }
+      return write
     case .registerCheck(let id):
       guard let entry = check(id), !entry.sync.isInSync else { return nil }
       var request = registerRequest(skipNodeUpdate: isNodeInSync)

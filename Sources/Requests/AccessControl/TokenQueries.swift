@@ -17,6 +17,13 @@ public struct TokenRead: ReadQuery {
     public var token: ACLToken
     public var policies: [ACLPolicy]
     public var roles: [ACLRole]
+    /// The datacenter whose servers have the token; "" from releases that do not say.
+    public var sourceDatacenter = ""
+
+    /// Whether the token may be used in a datacenter: a local one only where it is kept.
+    public func isValid(in datacenter: String) -> Bool {
+      !token.local || sourceDatacenter.isEmpty || sourceDatacenter.isSameName(as: datacenter)
+    }
 
     /// What the token may do.
     ///
@@ -32,10 +39,18 @@ public struct TokenRead: ReadQuery {
 
   public var name: Name
   public var datacenter: String
+  /// The datacenter that answers, which may be the primary instead of the one that was asked.
+  private var sourceDatacenter = ""
 
   public init(_ name: Name, datacenter: String) {
     self.name = name
     self.datacenter = datacenter
+  }
+
+  public func with(_ server: ServerContext) -> TokenRead {
+    var query = self
+    query.sourceDatacenter = server.datacenter
+    return query
   }
 
   public func evaluate(_ state: StateSnapshot) -> QueryResult<Found?> {
@@ -50,7 +65,7 @@ public struct TokenRead: ReadQuery {
       // Who asks about a secret wants to know what it may do, perhaps in another datacenter, and looks for that themselves.
       let place: String? = if case .accessor = name { datacenter } else { nil }
       let all = TokenPolicies(token, in: state, datacenter: place)
-      return Found(token: token, policies: all.policies, roles: all.roles)
+      return Found(token: token, policies: all.policies, roles: all.roles, sourceDatacenter: sourceDatacenter)
     }
   }
 
@@ -83,6 +98,7 @@ public struct TokenRead: ReadQuery {
   public static func response(_ reply: Found?) -> ACLTokenResponse {
     var response = ACLTokenResponse()
     response.token = reply?.token
+    response.sourceDatacenter = reply?.sourceDatacenter ?? ""
     response.expandedPolicies = reply?.policies ?? []
     response.expandedRoles = reply?.roles ?? []
     return response
@@ -92,7 +108,9 @@ public struct TokenRead: ReadQuery {
     guard var token = response.token else { return nil }
     // Servers of older releases have tokens with rules of their own.
     let rules = token.replaceOwnRules().map { [$0] } ?? []
-    return Found(token: token, policies: response.expandedPolicies + rules, roles: response.expandedRoles)
+    return Found(
+      token: token, policies: response.expandedPolicies + rules, roles: response.expandedRoles,
+      sourceDatacenter: response.sourceDatacenter)
   }
 }
 

@@ -9,6 +9,12 @@ public protocol CatalogRecords {
   func storedNode(id: String) -> Node?
   func storedService(_ id: String, node: String) -> NodeService?
   func storedCheck(_ id: String, node: String) -> HealthCheck?
+  /// The code that config entries give to a proxy. Its agent merges that into the registration.
+  func centralCode(for service: NodeService) -> [ProxyCode]
+}
+
+extension CatalogRecords {
+  public func centralCode(for service: NodeService) -> [ProxyCode] { [] }
 }
 
 extension StateSnapshot: CatalogRecords {
@@ -56,9 +62,21 @@ public struct CatalogPermissions<Records: CatalogRecords> {
     if service.kind == ServiceKind.connectProxy {
       permissions.append(RequiredPermission(.serviceWrite(service.proxy.value.destinationServiceName)))
     }
+    if bringsCode(service, node: node) { permissions.append(RequiredPermission(.meshWrite)) }
     permissions += toReplace(service, node: node)
     names[ServiceKey(service.id, node: node)] = service.service
     return permissions
+  }
+
+  /// Whether a proxy would get code that it has neither by its stored registration nor by config entries. Agents repeat both
+  /// with the token of the service.
+  private func bringsCode(_ service: NodeService, node: String) -> Bool {
+    let code = service.proxyCode
+    if code.isEmpty { return false }
+    let stored = records.storedService(service.id, node: node)?.proxyCode ?? []
+    if code == stored { return false }
+    let known = stored + records.centralCode(for: service)
+    return !code.allSatisfy(known.contains)
   }
 
   /// For the service that has the id of `service`, if it bears another name.

@@ -24,6 +24,7 @@ extension Command {
     case .configEntry(let request):
       let entry = request.entry
       return [RequiredPermission(entry.kind.writeRight(entry.name))]
+        + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
         + entry.referredServices.map { RequiredPermission(.serviceRead($0)) }
     case .intention(let request): return request.requiredPermissions(in: state)
     case .coordinates(let batch): return batch.map { RequiredPermission(.nodeWrite($0.node)) }

@@ -1,4 +1,5 @@
 import AccessControl
+import Model
 
 /// What the token of one request may do, found out when it is first asked.
 public struct RequestAuthorization: Sendable {
@@ -69,8 +70,8 @@ public struct Reader: Sendable {
 
   /// Whether everything may be seen, so that nothing need be looked at.
   let isUnlimited: Bool
-  /// Whether the request carries no token. Nobody is told then that something is kept from them.
-  var isAnonymous: Bool { access.token.isEmpty }
+  /// Whether the request has the anonymous token. Nobody is told then that something is kept from them.
+  var isAnonymous: Bool { ACLToken.isAnonymous(secret: access.token) }
   var token: String { access.token }
   var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
   /// The same for readers who may see the same; nil where nobody knows.

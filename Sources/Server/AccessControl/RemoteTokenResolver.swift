@@ -152,7 +152,8 @@ public final class RemoteTokenResolver: AuthorizerResolver {
       switch result {
       case .success(let answer):
         if answer.value == nil, consistency == .stale { return fetch(secret, .leaseBased) }
-        guard let found = answer.value else { return store(nil, secret) }
+        guard let found = answer.value, found.isValid(in: datacenter) else { return store(nil, secret) }
+        if found.token.local, servers.areInOtherDatacenter { return store(nil, secret) }
         TokenExpansion(servers, options, on: loop).expand(found) { [self] result in
           switch result {
           case .success(let all): store(all, secret)

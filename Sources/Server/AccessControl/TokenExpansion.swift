@@ -4,6 +4,9 @@ import Requests
 
 /// Servers that can look up tokens, policies and roles.
 protocol AccessControlServers: Sendable {
+  /// Whether their local tokens are invalid here, even if their answers do not say where they come from.
+  var areInOtherDatacenter: Bool { get }
+
   /// `completion` runs on `loop`.
   @discardableResult
   func query<Query: ReadQuery>(
@@ -12,11 +15,14 @@ protocol AccessControlServers: Sendable {
   ) -> (any PendingQuery)?
 }
 
-extension SecondaryDatacenter: AccessControlServers {}
+extension SecondaryDatacenter: AccessControlServers {
+  var areInOtherDatacenter: Bool { true }
+}
 
 /// The servers behind a backend.
 struct BackendServers: AccessControlServers {
   let backend: any Backend
+  var areInOtherDatacenter: Bool { false }
 
   @discardableResult
   func query<Query: ReadQuery>(

@@ -63,7 +63,7 @@ enum ACLExplain {
         found = try resolver.authorizer(for: token)
       }
     } catch {
-      return exchange.fail(HTTPError(error, accessor: "", isAnonymous: token.isEmpty))
+      return exchange.fail(HTTPError(error, accessor: "", isAnonymous: ACLToken.isAnonymous(secret: token)))
     }
     guard let authorizer = found as? PolicyAuthorizer else {
       return exchange.fail(.server("the rights of this token do not come from rules"))

@@ -71,8 +71,9 @@ enum ACLTokens {
     try ACL.requireEnabled(api)
     let options = request.readOptions(exchange)
     let query = TokenRead(.secret(Secret(exchange.token)), datacenter: api.backend.datacenter)
+    let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
     exchange.read(query, options) { answer in
-      guard let found = answer.value else { return exchange.failRead(missing) }
+      guard let found = answer.value, found.isValid(in: datacenter) else { return exchange.failRead(missing) }
       exchange.json(exchange.head(answer, options)) { found.token.encodeJSON(&$0) }
     }
   }

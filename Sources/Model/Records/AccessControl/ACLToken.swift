@@ -4,6 +4,9 @@ public struct ACLToken: Record {
   public static let anonymousAccessor = "00000000-0000-0000-0000-000000000002"
   public static let anonymousSecret = Secret("anonymous")
 
+  /// Whether a request with this secret has the anonymous token: by sending none, or by naming it.
+  public static func isAnonymous(secret: String) -> Bool { secret.isEmpty || secret == anonymousSecret.revealed }
+
   /// The public id.
   public var accessorID = ""
   public var secretID = Secret()
