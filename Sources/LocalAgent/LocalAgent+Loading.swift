@@ -73,6 +73,7 @@ extension LocalAgent {
       }
     }
     try result.get()
+    syncAll()
   }
 
   private func replaceAll(with plan: LoadPlan) throws(LocalAgentError) {

@@ -72,7 +72,24 @@ import Testing
     #expect(test.agent.syncCounters.denials == 1)
     test.catalog.fail(with: nil)
     try await test.register(#"{"Name": "other"}"#)
-    await test.catalog.until { view, _ in view.services.map(\.id) == ["other"] }
+    await test.catalog.until { view, _ in view.services.contains { $0.id == "other" } }
+    test.agent.stop()
+  }
+
+  @Test("a reload sends the services of files that were denied before")
+  func reloadAfterDenial() async throws {
+    let test = TestAgent()
+    test.agent.start()
+    await test.catalog.until { view, _ in view.node != nil }
+    let services = [try ServiceDefinition(definition: #"{"Name": "web", "Token": "created-later"}"#)]
+    test.catalog.fail(with: .tokenNotFound)
+    try await test.register(#"{"Name": "web"}"#, token: "created-later")
+    await TestAgent.settled()
+    #expect(test.agent.syncCounters.denials > 0)
+    test.catalog.fail(with: nil)
+    try test.agent.load(services: services, checks: [])
+    await TestAgent.settled()
+    #expect(test.catalog.catalog.services.map(\.id) == ["web"])
     test.agent.stop()
   }
 

@@ -27,6 +27,29 @@ import Testing
     #expect(clock.step(.finished(success: true)) == [.wake(at: 151 * Self.second)])
   }
 
+  @Test("what was denied is tried again soon, then ever less often, and soon again once all went well")
+  func denials() {
+    var clock = Clock()
+    _ = clock.step(.started)
+    for halfSeconds: UInt64 in [3, 6, 12, 24, 48, 96, 120, 120] {
+      #expect(clock.step(.denied) == [])
+      let due = clock.now + halfSeconds * Self.second / 2
+      #expect(clock.step(.finished(success: true)) == [.wake(at: due)])
+      clock.now = due
+      #expect(clock.step(.timer) == [.compareAll(periodic: halfSeconds == 120)])
+    }
+    #expect(clock.step(.finished(success: true)) == [.wake(at: clock.now + 60 * Self.second)])
+    #expect(clock.step(.denied) == [.wake(at: clock.now + 3 * Self.second / 2)])
+  }
+
+  @Test("a first full sync that may not read the catalog yet is repeated soon")
+  func deniedRead() {
+    var clock = Clock()
+    _ = clock.step(.started)
+    _ = clock.step(.denied)
+    #expect(clock.step(.finished(success: false)) == [.wake(at: 3 * Self.second / 2)])
+  }
+
   @Test("the interval is configurable, within the range of the clock")
   func configured() {
     var clock = Clock(schedule: SyncSchedule(interval: .seconds(10)))

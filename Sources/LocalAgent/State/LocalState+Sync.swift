@@ -273,7 +273,7 @@ extension NodeService {
   private var comparable: NodeService {
     var copy = self
     copy.forgetVirtualAddresses()
-    copy.weights = weights ?? Weights()
+    copy.weights = weights?.orDefault ?? Weights()
     copy.locallyRegisteredAsSidecar = false
     copy.peerName = ""
     copy.createIndex = 0

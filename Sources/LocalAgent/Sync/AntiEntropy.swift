@@ -79,7 +79,7 @@ final class AntiEntropy: Sendable {
       }
     }
     switch event {
-    case .changed, .started: break
+    case .changed, .started, .reloaded, .denied: break
     case .stopped: answerAll()
     case .serversAvailable: serversAnswered()
     case .timer, .paused, .resumed, .finished, .refused: serveWaiting()
@@ -109,6 +109,7 @@ final class AntiEntropy: Sendable {
       case .failure(let error):
         logger.error("failed to sync remote state", metadata: ["error": "\(error)"])
         state.withLock { $0.counters.failures += 1 }
+        if error.isDenial { signal(.denied) }
         signal(.finished(success: false))
       }
     }
@@ -271,6 +272,7 @@ final class AntiEntropy: Sendable {
     MetricsRegistry.shared.counter("acl.blocked.\(metric)").increment()
     logger.warning("\(write) blocked by ACLs", metadata: subject.merging(["reason": "\(reason)"]) { $1 })
     state.withLock { $0.counters.denials += 1 }
+    signal(.denied)
   }
 }
 

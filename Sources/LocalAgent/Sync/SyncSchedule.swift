@@ -4,14 +4,18 @@ import Model
 /// Schedules full syncs and the sync of single changes. A value: time is passed in as monotonic nanoseconds, randomness as a
 /// function.
 ///
-///     started, servers up, timer ──▶ full sync ──ok─────────────▶ next one after the interval
+///     started, reloaded,
+///     servers up, timer ───────────▶ full sync ──ok─────────────▶ next one after the interval
 ///                                         │ failed ─────────▶ retry after the retry interval
 ///                                         │ node rejected ──▶ retry soon, backing off up to the retry interval
+///     denied by ACLs ──────────────▶ full sync soon, backing off up to the interval
 ///     something changed ───────────▶ sync changes only (after the first full sync)
 struct SyncSchedule: Sendable {
   static let retryInterval: UInt64 = 15_000_000_000
   /// After the catalog first rejected the node: the servers may not have noticed yet that its predecessor is gone.
   static let refusalInterval: UInt64 = 1_000_000_000
+  /// After the first denial: tokens are often created just after the agent that uses them has started.
+  static let denialInterval: UInt64 = 1_000_000_000
   /// The time over which agents spread their full syncs after the servers become available.
   static let serversUpSpread: UInt64 = 3_000_000_000
   /// Beyond this cluster size, intervals grow by one step with every doubling.
@@ -21,7 +25,11 @@ struct SyncSchedule: Sendable {
     case started
     /// A leader was elected.
     case serversAvailable
+    /// The definitions were loaded again: an operator expects the catalog to follow, whatever it denied before.
+    case reloaded
     case changed
+    /// ACLs have blocked a read or a write.
+    case denied
     case timer
     /// Pauses nest.
     case paused, resumed
@@ -52,6 +60,12 @@ struct SyncSchedule: Sendable {
   private var lastFailed = false
   /// Consecutive rejections of the node.
   private var refusals = 0
+  /// Whether something was denied since the last full sync began.
+  private var wasDenied = false
+  /// Consecutive full syncs that ended with a denial.
+  private var denials = 0
+  /// Whether `due` was brought forward because of a denial.
+  private var isRetryOfDenial = false
   private var wantsComparison = false
   private var comparisonIsPeriodic = false
   private var wantsSending = false
@@ -77,12 +91,16 @@ struct SyncSchedule: Sendable {
       isStarted = true
       wantsComparison = true
     case .serversAvailable: serversAvailable(now: now, scale: scale, random: random)
+    case .reloaded: wantsComparison = true
     case .changed: wantsSending = true
+    case .denied:
+      wasDenied = true
+      if activity != .comparing { retryDenied(now: now, scale: scale, random: random) }
     case .timer:
       if let due, due <= now {
         self.due = nil
         wantsComparison = true
-        comparisonIsPeriodic = !lastFailed
+        comparisonIsPeriodic = !lastFailed && !isRetryOfDenial
       }
     case .paused: pauses += 1
     case .resumed: pauses = max(0, pauses - 1)
@@ -118,6 +136,17 @@ struct SyncSchedule: Sendable {
       due = now &+ interval &+ (hasCompared ? 0 : random(interval))
       hasCompared = true
     }
+    guard wasComparison else { return }
+    if wasDenied { retryDenied(now: now, scale: scale, random: random) }
+    denials = wasDenied ? denials + 1 : 0
+  }
+
+  private mutating func retryDenied(now: UInt64, scale: UInt64, random: (UInt64) -> UInt64) {
+    let delay = (Self.denialInterval << UInt64(min(denials, 16))) &* scale
+    let again = now &+ delay &+ random(delay)
+    guard again < due ?? .max else { return }
+    due = again
+    isRetryOfDenial = true
   }
 
   private mutating func refused(now: UInt64, random: (UInt64) -> UInt64) {
@@ -136,6 +165,8 @@ struct SyncSchedule: Sendable {
       let periodic = comparisonIsPeriodic
       activity = .comparing
       (wantsComparison, comparisonIsPeriodic, wantsSending) = (false, false, false)
+      wasDenied = false
+      isRetryOfDenial = false
       due = nil
       return [.compareAll(periodic: periodic)]
     }

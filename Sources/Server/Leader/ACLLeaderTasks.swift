@@ -20,20 +20,22 @@ final class ACLLeaderTasks: Sendable {
   private let settings: AccessControlSettings?
   private let store: StateStore
   private let loop: any EventLoop
-  private let propose: @Sendable (Command) -> Void
+  private let creation: PersistentDuty
+  private let deletion: PersistentDuty
   /// Nil in the primary datacenter.
   private let replicator: Replicator?
   private let expiry = Mutex(Expiry())
 
   init(
     _ settings: AccessControlSettings?, replicator: Replicator? = nil, store: StateStore, loop: any EventLoop,
-    propose: @escaping @Sendable (Command) -> Void
+    proposals: LeaderProposals
   ) {
     self.replicator = replicator
     self.settings = settings
     self.store = store
     self.loop = loop
-    self.propose = propose
+    creation = PersistentDuty(proposals: proposals, loop: loop)
+    deletion = PersistentDuty(proposals: proposals, loop: loop)
   }
 
   func startLeading() {
@@ -41,7 +43,7 @@ final class ACLLeaderTasks: Sendable {
     if let replicator {
       replicator.startLeading()
     } else {
-      for command in Self.initialCommands(settings, store.current, now: WallClock.now()) { propose(command) }
+      creation.perform { [store] in Self.initialCommands(settings, store.current, now: WallClock.now()) }
     }
     schedule()
   }
@@ -51,6 +53,8 @@ final class ACLLeaderTasks: Sendable {
 
   func stopLeading() {
     replicator?.stopLeading()
+    creation.stop()
+    deletion.stop()
     expiry.withLock {
       $0.task?.cancel()
       $0 = Expiry()
@@ -126,9 +130,14 @@ final class ACLLeaderTasks: Sendable {
       return was
     }
     guard isLeading else { return }
+    deletion.perform { [weak self] in self?.deletions() ?? [] }
+  }
+
+  private func deletions() -> [Command] {
     let expired = store.current.expiredTokens(at: WallClock.now(), limit: Self.batchSize)
     // The deletion changes tokens and so triggers the next check.
-    if expired.isEmpty { return schedule() }
-    propose(.accessControl(.deleteTokens(ACLTokenBatchDeleteRequest(expired))))
+    if !expired.isEmpty { return [.accessControl(.deleteTokens(ACLTokenBatchDeleteRequest(expired)))] }
+    schedule()
+    return []
   }
 }

@@ -12,7 +12,7 @@ final class LeaderProposals: Sendable {
 
   private struct State {
     var log: Log?
-    var waiting: [(command: Command, completion: Completion?)] = []
+    var waiting: [(command: Command, completion: ProposalCompletion)] = []
     var resume: (@Sendable () -> Void)?
     /// The features of commands that were deferred because of outdated servers.
     var deferred: Set<[LogFeature]> = []
@@ -30,28 +30,40 @@ final class LeaderProposals: Sendable {
 
   /// - Parameter resume: restarts deferred tasks. Called when all servers support what they require.
   func start(_ log: @escaping Log, resume: (@Sendable () -> Void)? = nil) {
-    let waiting = state.withLock { state in
-      state.log = log
-      state.resume = resume
-      defer { state.waiting = [] }
-      return state.waiting
-    }
-    for (command, completion) in waiting {
-      if let completion { propose(command, completion) } else { propose(command) }
+    state.withLock { $0.resume = resume }
+    // Later commands queue up until the earlier ones are proposed: a token must not overtake its policy.
+    while true {
+      let waiting = state.withLock { state in
+        if state.waiting.isEmpty { state.log = log }
+        defer { state.waiting = [] }
+        return state.waiting
+      }
+      if waiting.isEmpty { return }
+      for (command, completion) in waiting { log(command, completion) }
     }
   }
 
-  /// Failures are only logged: the task compares the states again and retries.
-  func propose(_ command: Command) {
+  private func submit(_ command: Command, _ completion: @escaping ProposalCompletion) {
     let log = state.withLock {
-      if $0.log == nil { $0.waiting.append((command, nil)) }
+      if $0.log == nil { $0.waiting.append((command, completion)) }
       return $0.log
     }
-    log?(command) { [self] result in
+    log?(command, completion)
+  }
+
+  /// Failures are only logged: the task compares the states again and retries.
+  func propose(_ command: Command) { propose(command, ifLost: {}) }
+
+  /// - Parameter ifLost: called if the command may not be in the log although another attempt could succeed.
+  func propose(_ command: Command, ifLost: @escaping @Sendable () -> Void) {
+    submit(command) { [self] result in
       switch result {
       case .failure(.shutDown): break
       case .failure(.entryTooNew(let reason)): deferProposal(command, reason)
-      case .failure(let error): logger.warning("a leader's command failed", metadata: ["error": "\(error)"])
+      case .failure(let error):
+        logger.warning("a leader's command failed", metadata: ["error": "\(error)"])
+        if case .unusableEntry = error { return }
+        ifLost()
       case .success(let outcome):
         guard case .failed(let reason) = outcome.result as? CommandResult else { return }
         logger.warning("a leader's command was rejected", metadata: ["error": "\(reason)"])
@@ -61,11 +73,7 @@ final class LeaderProposals: Sendable {
 
   /// The same with a completion.
   func propose(_ command: Command, _ completion: @escaping Completion) {
-    let log = state.withLock {
-      if $0.log == nil { $0.waiting.append((command, completion)) }
-      return $0.log
-    }
-    log?(command) { result in
+    submit(command) { result in
       completion(result.map { $0.result as? CommandResult ?? .done }.mapError { ServerError($0) })
     }
   }
@@ -87,9 +95,7 @@ final class LeaderProposals: Sendable {
   /// The same for one of several changes. A command that has to wait for outdated servers does not block the others: it counts
   /// as done until `resume` is called.
   func proposeOrDefer(_ command: Command, _ completion: @escaping Completion) {
-    let log = state.withLock { $0.log }
-    guard let log else { return propose(command, completion) }
-    log(command) { [self] result in
+    submit(command) { [self] result in
       if case .failure(.entryTooNew(let reason)) = result {
         deferProposal(command, reason)
         return completion(.success(.done))

@@ -28,6 +28,7 @@ final class LeaderTasks: Sendable {
   private let federation: FederationTasks?
   let accessControl: ACLLeaderTasks
   private let gateways: GatewayController
+  private let initialRecords: PersistentDuty
   /// Nil in the primary datacenter.
   private let entries: ConfigEntryReplicator?
   private let settings: ServerNode.Settings
@@ -63,8 +64,8 @@ final class LeaderTasks: Sendable {
       }
     }
     accessControl = ACLLeaderTasks(
-      settings.accessControl, replicator: replicator, store: store, loop: loop
-    ) { [proposals] in proposals.propose($0) }
+      settings.accessControl, replicator: replicator, store: store, loop: loop, proposals: proposals)
+    initialRecords = PersistentDuty(proposals: proposals, loop: loop)
     entries = secondary.map {
       ConfigEntryReplicator(
         $0, datacenter: settings.datacenter, needsToken: settings.accessControl?.fallback == .deny, store: store,
@@ -112,6 +113,7 @@ final class LeaderTasks: Sendable {
     sessions.stopLeading()
     coordinates.clear()
     accessControl.stopLeading()
+    initialRecords.stop()
     authority?.stopLeading()
     secondaryAuthority?.stopLeading()
     federation?.stopLeading()
@@ -135,23 +137,20 @@ final class LeaderTasks: Sendable {
   /// Restarts tasks that were waiting for outdated servers.
   func resume() {
     loop.execute { [self] in
-      if state.withLock({ $0.isLeading }) { writeMissing(store.current) }
+      if state.withLock({ $0.isLeading }) { writeMissing() }
     }
   }
 
   private func start(_ snapshot: StateSnapshot) {
-    writeMissing(snapshot)
+    writeMissing()
     sessions.startLeading(snapshot.sessions().value)
     recordDeletion(index: snapshot.tombstoneIndex)
   }
 
   /// Writes everything that a cluster must have and this one lacks.
-  private func writeMissing(_ snapshot: StateSnapshot) {
+  private func writeMissing() {
     accessControl.startLeading()
-    if snapshot.autopilotConfiguration == nil {
-      proposals.propose(AutopilotSetConfiguration(settings.autopilot).command(in: settings.datacenter))
-    }
-    writeInitialConfigEntries(snapshot)
+    writeInitialRecords()
     // The CA needs several commands, each waiting for the previous one.
     if let authority, proposals.canPropose(.certificateAuthority(CARequest(.incrementSerial))) {
       authority.startLeading()
@@ -170,16 +169,24 @@ final class LeaderTasks: Sendable {
         state.initialConfigEntries = newValue
         return state.isLeading
       }
-      if isLeading { writeInitialConfigEntries(store.current) }
+      if isLeading { writeInitialRecords() }
     }
   }
 
-  private func writeInitialConfigEntries(_ snapshot: StateSnapshot) {
+  private func writeInitialRecords() { initialRecords.perform { [weak self] in self?.missingRecords() ?? [] } }
+
+  private func missingRecords() -> [Command] {
+    let snapshot = store.current
+    var commands: [Command] = []
+    if snapshot.autopilotConfiguration == nil {
+      commands.append(AutopilotSetConfiguration(settings.autopilot).command(in: settings.datacenter))
+    }
     for entry in initialConfigEntries where snapshot.configEntry(entry.kind, entry.name).value == nil {
       var request = ConfigEntryRequest(.upsertIfUnchanged, entry)
       request.datacenter = settings.datacenter
-      proposals.propose(.configEntry(request))
+      commands.append(.configEntry(request))
     }
+    return commands
   }
 
   /// Called after each batch, on the thread that applies it.
