@@ -132,11 +132,13 @@ public final class LeafCertificates: Sendable {
   /// The root that signs; nil before the first certificate.
   fileprivate var activeRootID: String? { state.withLock { $0.roots?.activeID } }
 
+  fileprivate typealias Issued = @Sendable (Result<(IssuedCertificate, rootID: String), ServerError>) -> Void
+
   /// Creates a key and requests a certificate for it.
-  fileprivate func issue(
-    _ wanted: Key, _ completion: @escaping @Sendable (Result<(IssuedCertificate, rootID: String), ServerError>) -> Void
-  ) {
-    roots { [self] result in
+  ///
+  /// - Parameter asksForRoots: whether the known roots are in doubt.
+  fileprivate func issue(_ wanted: Key, asksForRoots: Bool = false, _ completion: @escaping Issued) {
+    roots(asksServers: asksForRoots) { [self] result in
       let roots: CARoots
       do throws(ServerError) {
         roots = try result.get()
@@ -156,7 +158,11 @@ public final class LeafCertificates: Sendable {
         return completion(.failure(.rejected("\(error)")))
       }
       backend.write(ConnectCASign(signingRequest: request.pem), datacenter: "", token: wanted.token, on: loop) {
-        result in
+        [self] result in
+        // A restore has brought another authority, and this agent has not heard of it yet.
+        if !asksForRoots, case .failure(let error) = result, error.description.contains("different trust domain") {
+          return issue(wanted, asksForRoots: true, completion)
+        }
         completion(
           result.map { issued in
             var issued = issued
@@ -170,8 +176,8 @@ public final class LeafCertificates: Sendable {
   // MARK: Roots
 
   /// The current roots, requested from the servers on first use. `completion` runs on this object's loop.
-  private func roots(_ completion: @escaping @Sendable (Result<CARoots, ServerError>) -> Void) {
-    if let known = state.withLock({ $0.roots }) { return completion(.success(known)) }
+  private func roots(asksServers: Bool, _ completion: @escaping @Sendable (Result<CARoots, ServerError>) -> Void) {
+    if !asksServers, let known = state.withLock({ $0.roots }) { return completion(.success(known)) }
     backend.query(ConnectCARoots(), QueryOptions(), on: loop) { [self] result in
       completion(
         result.flatMap { answer in

@@ -168,7 +168,7 @@ public final class RemoteTokenResolver: AuthorizerResolver {
   }
 
   private func store(_ found: TokenRead.Found?, _ secret: Secret) {
-    let policies = found.map { $0.policies.map { "\($0.id)@\($0.modifyIndex)" } } ?? []
+    let policies = found.map { $0.policies.map(\.version) } ?? []
     let before = cache.withLock { $0.known[secret] }
     var authorizer: PolicyAuthorizer?
     if let found {

@@ -19,7 +19,7 @@ public final class TokenResolver: AuthorizerResolver {
   private struct Cache {
     var version: AccessVersion?
     var tokens: [Secret: CachedToken] = [:]
-    /// By the ids and modify indexes of the policies, in order.
+    /// By the versions of the policies, in order.
     var rules: [[String]: CompiledRules] = [:]
   }
 
@@ -113,7 +113,7 @@ public final class TokenResolver: AuthorizerResolver {
   }
 
   private func rules(of policies: [ACLPolicy]) -> CompiledRules {
-    let key = policies.map { "\($0.id)@\($0.modifyIndex)" }
+    let key = policies.map(\.version)
     if let known = cache.withLock({ $0.rules[key] }) { return known }
     let compiled = CompiledRules.compile(policies, fallback: settings.fallback)
     return cache.withLock { cache in

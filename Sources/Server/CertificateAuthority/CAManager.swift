@@ -25,6 +25,8 @@ final class CAManager: CertificateSigner {
     var task: Scheduled<Void>?
     var signing: SigningMaterial?
     var limit: SigningLimit?
+    /// The generation of the state when the current change of the roots began.
+    var generation: UInt64 = 0
   }
 
   let settings: AuthoritySettings
@@ -54,7 +56,7 @@ final class CAManager: CertificateSigner {
   func startLeading() {
     state.withLock { $0.isLeading = true }
     guard settings.isPrimary else { return }
-    changes.async { self.ensureRoot() }
+    change { self.ensureRoot() }
   }
 
   func stopLeading() {
@@ -67,13 +69,21 @@ final class CAManager: CertificateSigner {
 
   private var isLeading: Bool { state.withLock { $0.isLeading } }
 
+  /// Runs a change of the roots after the earlier ones.
+  private func change(_ body: @escaping @Sendable () -> Void) {
+    changes.async { [self] in
+      state.withLock { $0.generation = store.current.generation }
+      body()
+    }
+  }
+
   private func schedule(in delay: TimeAmount) {
     state.withLock { state in
       guard state.isLeading else { return }
       state.task?.cancel()
       state.task = loop.scheduleTask(in: delay) { [weak self] in
         guard let self else { return }
-        changes.async { self.ensureRoot() }
+        change { self.ensureRoot() }
       }
     }
   }
@@ -109,7 +119,7 @@ final class CAManager: CertificateSigner {
   func configure(
     _ new: CAConfiguration, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
   ) {
-    changes.async {
+    change {
       do throws(ServerError) {
         try self.configureNow(new)
         completion(.success(()))
@@ -213,6 +223,10 @@ final class CAManager: CertificateSigner {
 
   /// Commits a CA command and waits for it. Only for the queue of root changes.
   private func commit(_ request: CARequest) throws(ServerError) -> CommandResult {
+    // The rest of a change would overwrite the configuration or the key of a restored authority.
+    guard state.withLock({ $0.generation }) == store.current.generation else {
+      throw .rejected("the state was restored from a snapshot in the meantime")
+    }
     let outcome = Mutex<Result<CommandResult, ServerError>>(.failure(.shuttingDown))
     let done = DispatchSemaphore(value: 0)
     propose(.certificateAuthority(request)) { result in
@@ -233,8 +247,8 @@ final class CAManager: CertificateSigner {
     guard let root = current.activeCARoot, let configuration = current.caConfiguration else {
       throw .rejected("CA is not initialized yet")
     }
-    let indexes = [current.caRoots.index, configuration.modifyIndex]
-    if let known = state.withLock({ $0.signing }), known.indexes == indexes { return known }
+    let version = [current.generation, current.caRoots.index, configuration.modifyIndex]
+    if let known = state.withLock({ $0.signing }), known.version == version { return known }
     let options = try ProviderOptions(configuration.config)
     let stored: StoredAuthority?
     do throws(CertificatesError) {
@@ -244,7 +258,7 @@ final class CAManager: CertificateSigner {
     }
     guard let stored else { throw .rejected("the certificate authority's key is not known") }
     let material = SigningMaterial(
-      indexes: indexes, authority: stored.authority, options: options,
+      version: version, authority: stored.authority, options: options,
       trustDomain: "\(configuration.clusterID).consul", chain: stored.chain(under: root),
       end: stored.isIntermediate ? stored.authority.certificate.notAfter : nil)
     state.withLock { state in
@@ -316,7 +330,7 @@ final class CAManager: CertificateSigner {
   func certify(
     _ request: IntermediateSigningRequest, _ completion: @escaping @Sendable (Result<String, ServerError>) -> Void
   ) {
-    changes.async {
+    change {
       completion(Result { () throws(ServerError) in try self.certifyNow(request) })
     }
   }
@@ -368,8 +382,9 @@ final class CAManager: CertificateSigner {
 
 /// The key and settings for signing.
 private struct SigningMaterial: Sendable {
-  /// The indexes of the roots and of the configuration.
-  var indexes: [UInt64]
+  /// The generation of the state and the indexes of the roots and of the configuration. The indexes alone do not tell two
+  /// authorities apart: new clusters make theirs at the same ones.
+  var version: [UInt64]
   var authority: CertificateAuthority
   var options: ProviderOptions
   var trustDomain: String

@@ -55,6 +55,19 @@ import Testing
     (try? resolver.authorizer(for: secret))?.allows(permission)
   }
 
+  @Test func otherRulesWithTheSameIndexAfterARestoreAreInForce() throws {
+    var empty = SnapshotDecoder()
+    try store.current.write { try empty.consume($0) }
+    let beginning = try empty.finish()
+    for level in ["write", "read"] {
+      store.replace(with: beginning)
+      index.withLock { $0 = 0 }
+      policy("p", "node \"n\" { policy = \"\(level)\" }")
+      token("t") { $0.policies = [ACLLink(id: "p", name: "")] }
+      #expect(allows("t", .nodeWrite("n")) == (level == "write"))
+    }
+  }
+
   @Test func beforeTheFirstTokenIsMadeClientsAreToldWhatIsMissing() {
     #expect(throws: AccessControlError.notBootstrapped) { try resolver.authorizer(for: "t") }
     var anonymous = ACLToken()

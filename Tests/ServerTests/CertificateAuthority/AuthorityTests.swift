@@ -57,6 +57,20 @@ import TransportSecurity
     await server.stop()
   }
 
+  @Test func leavesComeFromTheRestoredAuthorityAtOnce() async throws {
+    let saved = try await Self.server("127.85.40.31")
+    let fresh = try await Self.server("127.85.40.32")
+    let leaves = LeafCertificates(backend: fresh.backend, on: fresh.loop)
+    _ = try await leaves.certificate(for: "before", on: fresh.loop)
+    try await fresh.restore(saved.archive())
+    let leaf = try await leaves.certificate(for: "after", on: fresh.loop)
+    let root = try #require(saved.node.store.current.activeCARoot)
+    #expect(try SignedCertificate(pem: leaf.value.certPEM).isSigned(by: SignedCertificate(pem: root.rootCert)))
+    leaves.shutdown()
+    await saved.stop()
+    await fresh.stop()
+  }
+
   @Test func anotherRootRenewsWhatTheOldOneSigned() async throws {
     let server = try await Self.server("127.85.40.4")
     var settings = LeafCertificates.Settings()
