@@ -53,6 +53,8 @@ public protocol ReadQuery: Sendable {
   static var needsMesh: Bool { get }
   /// Whether it is refused where there can be no tokens of one datacenter alone.
   static var needsLocalTokens: Bool { get }
+  /// Whether secondary datacenters store the answer, so that none of its fields may be lost.
+  static var isReplicated: Bool { get }
   /// In a secondary datacenter, what to ask the primary instead of this one; nil for what is answered here.
   func forPrimary(_ here: ForwardingContext) -> Self?
   /// Leaves only the elements that match, where an answer has elements.
@@ -67,6 +69,7 @@ extension ReadQuery {
   public static func isLong(_ reply: Reply) -> Bool { false }
   public static var needsMesh: Bool { false }
   public static var needsLocalTokens: Bool { false }
+  public static var isReplicated: Bool { false }
   public func forPrimary(_ here: ForwardingContext) -> Self? { nil }
   public func count(_ answer: Reply) {}
   public static func reply(error: String) -> Reply? { nil }

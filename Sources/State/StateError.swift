@@ -26,6 +26,9 @@ public enum StateError: Error, Equatable, CustomStringConvertible {
   case missingPolicy(id: String)
   case missingRole(id: String)
   case missingAuthMethod(name: String)
+  /// Another "policy" or "role" has the name.
+  case nameTaken(kind: String, name: String)
+  case secretTaken
   /// A federation state without a datacenter.
   case missingDatacenter
   case missingMetadataKey
@@ -37,6 +40,7 @@ public enum StateError: Error, Equatable, CustomStringConvertible {
   case unknownCommand(type: UInt8)
   /// An unknown kind of config entry.
   case unknownKind(String)
+  case unknownField(UnknownField)
   case emptyCommand
   case malformedCommand(type: UInt8, MessagePackError)
   /// An invalid protobuf command.
@@ -78,6 +82,8 @@ public enum StateError: Error, Equatable, CustomStringConvertible {
     case .missingPolicy(let id): "No such ACL policy with ID \"\(id)\""
     case .missingRole(let id): "No such ACL role with ID \"\(id)\""
     case .missingAuthMethod(let name): "No such ACL auth method with Name \"\(name)\""
+    case .nameTaken(let kind, let name): "A \(kind) with name \(name.goQuoted) already exists"
+    case .secretTaken: "Invalid Token: SecretID is already in use"
     case .missingDatacenter: "Missing datacenter of the federation state"
     case .missingMetadataKey: "Missing key of the system metadata"
     case .template(let reason): "failed compiling template: \(reason)"
@@ -85,6 +91,7 @@ public enum StateError: Error, Equatable, CustomStringConvertible {
     case .unknownOperation(let kind, let operation): "Invalid \(kind) operation '\(operation)'"
     case .unknownCommand(let type): "unknown command type \(type)"
     case .unknownKind(let kind): "unknown kind of config entry \(kind.goQuoted)"
+    case .unknownField(let field): field.description
     case .emptyCommand: "empty command"
     case .malformedCommand(let type, let error): "command of type \(type) does not decode: \(error)"
     case .malformedMessage(let type, let error): "command of type \(type) does not decode: \(error)"
@@ -98,7 +105,7 @@ public enum StateError: Error, Equatable, CustomStringConvertible {
   /// Whether the command may be valid for another release.
   public var isOfAnotherRelease: Bool {
     switch self {
-    case .unknownCommand, .unknownKind: true
+    case .unknownCommand, .unknownKind, .unknownField: true
     default: false
     }
   }
@@ -126,6 +133,7 @@ public enum SnapshotError: Error, Equatable, CustomStringConvertible {
   case truncated(offset: Int)
   case unknownRecord(type: UInt8)
   case enterpriseRecord(type: UInt8)
+  case unknownField(UnknownField)
   /// An object refers to a missing one.
   case inconsistent(String)
 
@@ -136,6 +144,9 @@ public enum SnapshotError: Error, Equatable, CustomStringConvertible {
     case .unknownRecord(let type): "Unrecognized msg type \(type)"
     case .enterpriseRecord(let type):
       "msg type <\(type)> is a Consul Enterprise log entry. Consul OSS cannot restore it"
+    case .unknownField(let field):
+      "\(field): the snapshot is of another release, and would mean something else without it. "
+        + "Remove what uses the field there, and take another snapshot"
     case .inconsistent(let reason): reason
     }
   }

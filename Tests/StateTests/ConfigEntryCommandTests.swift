@@ -174,7 +174,7 @@ import Testing
     }
   }
 
-  @Test func membersThatThisReleaseDoesNotKnowAreSkipped() throws {
+  @Test func membersThatThisReleaseDoesNotKnowAreRefused() throws {
     let bytes = Self.wrapped {
       $0.string("service-defaults")
       $0.mapHeader(3)
@@ -185,7 +185,8 @@ import Testing
       $0.string("Op")
       $0.string("upsert")
     }
-    #expect(try Command(decoding: bytes) == .configEntry(ConfigEntryRequest(.upsert, defaults("web", "http"))))
+    let field = UnknownField("Later", of: "structs.ConfigEntryRequest")
+    #expect(throws: StateError.unknownField(field)) { try Command(decoding: bytes) }
   }
 
   // MARK: Damage
@@ -260,6 +261,8 @@ import Testing
         #expect(state.tables.configEntries.count == 1, "seed \(seed)")
       } catch SnapshotError.malformed(let offset, _) {
         #expect(offset == 1, "seed \(seed)")
+      } catch SnapshotError.unknownField {
+        // The damage has hit the name of a field.
       } catch {
         Issue.record("seed \(seed): \(error)")
       }

@@ -48,8 +48,11 @@ import Testing
   }
 
   @Test func onlyEntriesThatSayHowAServiceIsReachedGiveItAnAddress() throws {
-    let reaching: Set<ConfigEntryKind> = [.serviceDefaults, .serviceResolver, .serviceSplitter, .serviceRouter]
-    for entry in try SampleEntries.all() {
+    let reaching: Set<ConfigEntryKind> = [
+      .serviceDefaults, .serviceResolver, .serviceSplitter, .serviceRouter, .serviceIntentions,
+    ]
+    // Gateways give addresses to the services behind them (`AddressRuleTests`).
+    for entry in try SampleEntries.all() where entry.kind != .terminatingGateway {
       let before = catalog.state.tables.virtualIPs.count
       let isNew = catalog.state.virtualAddress(of: entry.name).value == nil
       catalog.write(entry)

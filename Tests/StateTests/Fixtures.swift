@@ -6,6 +6,7 @@ import Model
 final class Catalog {
   let store: StateStore
   private(set) var index: UInt64 = 0
+  var origin = CommandOrigin.current
 
   init(now: @escaping @Sendable () -> UInt64 = { 0 }) { store = StateStore(now: now) }
 
@@ -14,7 +15,7 @@ final class Catalog {
   @discardableResult
   func apply(_ command: Command) -> CommandResult {
     index += 1
-    return store.apply(index: index, command)
+    return store.write { $0.apply(command, index: index, origin: origin) }
   }
 
   @discardableResult
@@ -59,12 +60,14 @@ final class Catalog {
 
   @discardableResult
   func session(
-    _ id: String, node: String = "n", checks: [String] = [], behavior: String = "", lockDelay: GoDuration = .zero
+    _ id: String, node: String = "n", name: String = "", checks: [String] = [], behavior: String = "",
+    lockDelay: GoDuration = .zero
   ) -> CommandResult {
     var request = SessionRequest()
     request.op = "create"
     request.session.id = id
     request.session.node = node
+    request.session.name = name
     request.session.nodeChecks = checks
     request.session.behavior = behavior
     request.session.lockDelay = lockDelay

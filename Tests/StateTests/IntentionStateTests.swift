@@ -56,7 +56,7 @@ import Testing
 
   @Test func theLastIntentionTakesItsEntryWithIt() {
     catalog.intention(.upsert, "web", "db", value: intentionSource("web"))
-    #expect(catalog.raised { catalog.intention(.delete, "web", "db") } == ["config-entries"])
+    #expect(catalog.raised { catalog.intention(.delete, "web", "db") } == ["config-entries", "service-virtual-ips"])
     #expect(catalog.entries.isEmpty)
     #expect(catalog.raised { catalog.intention(.delete, "web", "db") } == [])
     #expect(catalog.state.intentions().value.isEmpty)

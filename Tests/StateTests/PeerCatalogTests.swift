@@ -176,7 +176,7 @@ extension Catalog {
 
   init() { catalog.registerEverywhere(peers) }
 
-  @Test func importedRowsAreNeitherCountedNorNamedNorGivenAddresses() {
+  @Test func importedRowsAreNeitherCountedNorNamedAndHaveTheirOwnAddresses() {
     let alone = Catalog()
     alone.registerEverywhere([""])
     #expect(catalog.state.usage() == alone.state.usage())
@@ -185,7 +185,7 @@ extension Catalog {
       let (found, expected) = (catalog.state.serviceNames(kind: kind), alone.state.serviceNames(kind: kind))
       #expect(found.value == expected.value && found.index == expected.index, "\(kind)")
     }
-    #expect(catalog.state.tables.virtualIPs.count == 1 && catalog.indexes["service-virtual-ips"] == 2)
+    #expect(catalog.state.tables.virtualIPs.count == peers.count)
     catalog.deregister("n", peer: "east")
     #expect(catalog.state.virtualAddress(of: "web").value != nil)
     catalog.deregister("n")

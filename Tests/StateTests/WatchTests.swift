@@ -131,7 +131,7 @@ private final class Wakes: Sendable {
 
   @Test func whoLookedBeforeARestoreHasToLookAgain() {
     let seen = catalog.state
-    catalog.store.replace(with: RestoredState(tables: seen.tables, lastIndex: seen.appliedIndex))
+    catalog.store.replace(with: RestoredState(tables: seen.tables, lastIndex: seen.appliedIndex, unknownField: nil))
     for query in Self.queries {
       #expect(catalog.store.register(query.points(seen), seen: seen) { _ in } == nil, "\(query.name)")
     }

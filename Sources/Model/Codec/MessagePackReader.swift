@@ -10,6 +10,8 @@ public enum MessagePackError: Error, Equatable, CustomStringConvertible {
   case impossibleCount(Int, offset: Int)
   /// A config entry of a kind that this release does not have.
   case unknownKind(String)
+  /// Only where the reader was asked to refuse such fields.
+  case unknownField(UnknownField)
 
   public var description: String {
     switch self {
@@ -19,6 +21,7 @@ public enum MessagePackError: Error, Equatable, CustomStringConvertible {
     case .outOfRange(let offset): "the integer at byte \(offset) is out of range"
     case .tooDeep(let limit): "lists and maps nest deeper than \(limit) levels"
     case .unknownKind(let kind): "no config entry has kind \(kind.goQuoted)"
+    case .unknownField(let field): "\(field): this release cannot take over what another one means by it"
     case .impossibleCount(let count, let offset): "no room for \(count) elements at byte \(offset)"
     }
   }
@@ -32,6 +35,8 @@ public struct MessagePackReader {
   private let depthLimit: Int
   public private(set) var offset = 0
   private var depth = 0
+  /// The first field that was passed over although it may have mattered.
+  public private(set) var unknownField: UnknownField?
 
   public init(_ bytes: UnsafeRawBufferPointer, depthLimit: Int = Nesting.readable) {
     self.bytes = bytes
@@ -163,6 +168,7 @@ public struct MessagePackReader {
     var inner = MessagePackReader(try rawString(), depthLimit: depthLimit)
     inner.depth = depth
     do throws(MessagePackError) {
+      defer { unknownField = unknownField ?? inner.unknownField }
       return try read(&inner)
     } catch {
       switch error {
@@ -325,4 +331,53 @@ public struct MessagePackReader {
     let key = try dynamic()
     return key.string ?? key.json
   }
+}
+
+// MARK: Fields that a record does not have
+
+extension MessagePackReader {
+  /// Reads a value that will be stored or passed on.
+  ///
+  /// - Throws: also `unknownField`, if a part of the value would be lost.
+  public mutating func whole<Value>(
+    _ read: (inout MessagePackReader) throws(MessagePackError) -> Value
+  ) throws(MessagePackError) -> Value {
+    let earlier = unknownField.take()
+    defer { unknownField = earlier }
+    let value = try read(&self)
+    if let unknownField { throw .unknownField(unknownField) }
+    return value
+  }
+
+  /// Passes over the value of a field that `record` does not have, and notes the field unless nothing is lost.
+  mutating func skipField(_ key: UnsafeRawBufferPointer, of record: String) throws(MessagePackError) {
+    var value = self
+    try skip()
+    guard unknownField == nil else { return }
+    let field = UnknownField(String(decoding: key.prefix(UnknownField.nameBytesMax), as: UTF8.self), of: record)
+    if field.isDispensable(value) { return }
+    if (try? value.readsZero()) != true { unknownField = field }
+  }
+
+  /// Whether the next value is what Go writes for a field that nobody has set. Reads all of it only if it is.
+  private mutating func readsZero() throws(MessagePackError) -> Bool {
+    switch try peek() {
+    case 0x80...0x8F, 0xDE, 0xDF:
+      // A struct has all its fields, set or not.
+      let count = try mapHeader() ?? 0
+      for _ in 0..<count {
+        try skip()
+        guard try readsZero() else { return false }
+      }
+      return true
+    case 0x90...0x9F, 0xDC, 0xDD: return try arrayHeader() == 0
+    case 0xA0...0xBF, 0xC4...0xC6, 0xD9...0xDB:
+      let text = try rawString()
+      return text.isEmpty || text.elementsEqual(Self.unsetTime)
+    case 0xC2, 0xC3: return try !bool()
+    default: return try double() == 0
+    }
+  }
+
+  private static let unsetTime: [UInt8] = [1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF]
 }

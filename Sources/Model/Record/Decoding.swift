@@ -162,7 +162,7 @@ extension FieldTable {
         for _ in 0..<count {
           let key = try reader.rawString()
           guard let found = place(of: key, in: fields, from: next) else {
-            try reader.skip()
+            try reader.skipField(key, of: name)
             continue
           }
           next = found + 1

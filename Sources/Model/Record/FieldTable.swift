@@ -1,6 +1,8 @@
 /// The fields of a record with what encoders and decoders need of them. It does not know the type of the record, so that the
 /// compiler makes this code once and not anew for each.
 struct FieldTable: Sendable {
+  /// That of the schema.
+  let name: String
   let fields: [Field]
   /// Indexes into `fields`: those that MessagePack carries, in ascending byte order of their names.
   let wireOrder: [Int]
@@ -11,7 +13,8 @@ struct FieldTable: Sendable {
   /// The same with underscores removed, for configuration files (`service_id` is `ServiceID`).
   private let byPlainName: [String: Int]
 
-  init(_ fields: [Field]) {
+  init(_ fields: [Field], name: String) {
+    self.name = name
     self.fields = fields
     wireOrder = fields.indices
       .filter { !fields[$0].options.contains(.notOnWire) }

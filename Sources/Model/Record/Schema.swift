@@ -163,7 +163,7 @@ public struct Schema<Root: Record>: Sendable {
     build(&builder)
     self.name = name
     message = builder.message
-    table = FieldTable(builder.fields)
+    table = FieldTable(builder.fields, name: name)
     var writer = JSONWriter()
     withUnsafePointer(to: Root()) { [table] in table.jsonPlan.encodeJSON($0, &writer) }
     defaultJSON = writer.finish()

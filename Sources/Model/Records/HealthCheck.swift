@@ -21,6 +21,11 @@ public struct HealthCheck: Record {
 
   public init() {}
 
+  /// The type of checks that pass while the session that their definition names lives.
+  public static let sessionType = "session"
+
+  public var followsSession: Bool { type == Self.sessionType }
+
   public static let schema = Schema<HealthCheck>("structs.HealthCheck") {
     $0.field("Node", \.node)
     $0.field("CheckID", \.checkID)
@@ -75,7 +80,7 @@ public struct HealthCheckDefinition: Record {
   /// The type of check that this describes, as `HealthCheck.type` names it; "" for none.
   public var kind: String {
     if let kind = Self.kinds.first(where: names) { return kind.rawValue }
-    if !sessionName.isEmpty { return "session" }
+    if !sessionName.isEmpty { return HealthCheck.sessionType }
     return names(.ttl) ? CheckKind.ttl.rawValue : ""
   }
 

@@ -70,6 +70,11 @@ public struct Weights: Record, Hashable {
     self.warning = warning
   }
 
+  /// These weights, or the default ones if they are out of range. DNS has 16 bits for a weight.
+  public var orDefault: Weights {
+    (1...65535).contains(passing) && (0...65535).contains(warning) ? self : Weights()
+  }
+
   public static let schema = Schema<Weights>("structs.Weights") {
     $0.field("Passing", \.passing)
     $0.field("Warning", \.warning)

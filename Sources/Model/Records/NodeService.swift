@@ -60,7 +60,7 @@ public struct NodeService: Record {
 
   /// The weight in effect for a status.
   public func weight(for status: CheckStatus) -> Int {
-    let weights = weights ?? Weights()
+    let weights = weights?.orDefault ?? Weights()
     return switch status {
     case .passing: weights.passing
     case .warning: weights.warning

@@ -2,7 +2,7 @@
 public enum Release {
   /// The program's own name and version.
   public static let product = "Proconsul"
-  public static let productVersion = "0.1.0"
+  public static let productVersion = "0.2.0"
   /// The release of Consul whose interfaces the program speaks. Clients look at it to choose what they send.
   public static let version = "1.21.4"
   /// Where Consul shows the commit it was built from.

@@ -85,7 +85,9 @@ final class InboundRaftConnection: ChannelInboundHandler, @unchecked Sendable {
     }
     guard let receiver = connections.receiver else { return channel.close(promise: nil) }
     let loop = channel.eventLoop
-    receiver.receive(request, from: from, content: content) { [self, own = connections.own, content] response in
+    let stored = connections.settings.compatibility?.toStore(request, content, from: from.id) ?? (request, content)
+    receiver.receive(stored.request, from: from, content: stored.content) {
+      [self, own = connections.own, content] response in
       content?.stop()
       let bytes = response.encoded(from: own)
       loop.execute { self.answer(number, bytes) }

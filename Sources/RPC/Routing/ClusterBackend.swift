@@ -229,7 +229,7 @@ extension ClusterBackend: Backend {
     case .failure(let error): return .failure(error)
     case .success(let body):
       do throws(MessagePackError) {
-        let response = try Query.Response(decoding: body)
+        let response = try Query.Response(decoding: body, whole: Query.isReplicated)
         var answer = Answer(value: Query.reply(response), index: 1)
         if let meta = Query.meta(of: response) {
           answer.index = max(meta.index, 1)
@@ -298,11 +298,14 @@ extension ClusterBackend: Backend {
 
 extension FieldValue {
   /// Decodes one MessagePack value.
-  init(decoding body: ByteBuffer) throws(MessagePackError) {
+  ///
+  /// - Parameter whole: whether a field that would be lost is an error.
+  init(decoding body: ByteBuffer, whole: Bool = false) throws(MessagePackError) {
     let result = body.withUnsafeReadableBytes { bytes in
       Result { () throws(MessagePackError) in
         var reader = MessagePackReader(bytes)
-        return try Self(from: &reader)
+        guard whole else { return try Self(from: &reader) }
+        return try reader.whole { (reader) throws(MessagePackError) in try Self(from: &reader) }
       }
     }
     self = try result.get()

@@ -1,3 +1,4 @@
+import Model
 import Requests
 import Wire
 
@@ -31,6 +32,8 @@ struct RPCFailure: Error, Equatable {
   }
 
   static func undecodable(_ error: any Error) -> RPCFailure {
-    RPCFailure("codec.decoder: \(error)", endsSession: true)
+    // The request was well-formed: the other calls of the session are not affected.
+    if case MessagePackError.unknownField = error { return RPCFailure("\(error)") }
+    return RPCFailure("codec.decoder: \(error)", endsSession: true)
   }
 }

@@ -170,7 +170,7 @@ struct RPCMethodTable {
     register(name) { [backend, server] body, loop, completion in
       var request: Arguments
       do throws(MessagePackError) {
-        request = try Arguments(decoding: body)
+        request = try Arguments(decoding: body, whole: true)
       } catch {
         completion(.failure(.undecodable(error)))
         return nil

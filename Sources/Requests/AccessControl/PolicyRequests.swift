@@ -54,6 +54,7 @@ public enum PolicyStubsContent: IndexedContent {
 /// Policies with their rules, by their ids.
 public struct PolicyBatchRead: DescribedQuery, SingleRightQuery {
   public static let method = "ACL.PolicyBatchRead"
+  public static var isReplicated: Bool { true }
   public var ids: [String] = []
 
   public init() {}

@@ -57,6 +57,7 @@ public enum RoleListContent: IndexedContent {
 /// Roles, by their ids.
 public struct RoleBatchRead: DescribedQuery, SingleRightQuery {
   public static let method = "ACL.RoleBatchRead"
+  public static var isReplicated: Bool { true }
   public var ids: [String] = []
 
   public init() {}

@@ -214,6 +214,7 @@ public enum TokensContent: IndexedContent {
 /// Tokens with their secrets, by their accessors: what a datacenter needs to keep them too.
 public struct TokenBatchRead: DescribedQuery {
   public static let method = "ACL.TokenBatchRead"
+  public static var isReplicated: Bool { true }
   public var accessors: [String] = []
 
   public struct Found: RPCReply {

@@ -78,7 +78,7 @@ public struct IndexedConfigEntries: WrappedReply, GuardedReply {
   private mutating func readEntries(_ reader: inout MessagePackReader) throws(MessagePackError) {
     guard let count = try reader.arrayHeader(), count > 0 else { return }
     guard let kind = ConfigEntryKind(rawValue: kind) else { throw .mismatch(expected: "kind", found: 0, offset: 0) }
-    for _ in 0..<count { entries.append(try ConfigEntry(kind, from: &reader)) }
+    for _ in 0..<count { entries.append(try ConfigEntry.read(kind, &reader)) }
   }
 
   public static let schema = Schema<IndexedConfigEntries>("structs.IndexedConfigEntries") { $0.embed(\.meta) }

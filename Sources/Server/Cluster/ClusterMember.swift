@@ -68,6 +68,9 @@ public struct ServerMember: Sendable, Equatable {
   /// Product and version, for people.
   public var release: String { software.description }
 
+  /// Whether it runs Consul and has not left.
+  var isActiveConsul: Bool { software.own == nil && status != .left }
+
   /// Nil for a member that is not a server or has invalid tags.
   public init?(_ member: ClusterMember) {
     let tags = member.tags

@@ -34,7 +34,7 @@ public final class CompatibilityFilter: Sendable {
   private func logOnce(_ reason: String, _ server: ServerMember) {
     guard logged.withLock({ $0.insert(reason).inserted }) else { return }
     logger.error(
-      "a server stays behind, because the next entries would crash it",
+      "a server stays behind, because the next entries would crash it or change their meaning there",
       metadata: ["server": "\(server.name)", "reason": "\(reason)"])
   }
 
@@ -52,6 +52,18 @@ public final class CompatibilityFilter: Sendable {
   }
 
   // MARK: Snapshots
+
+  /// A request of another server as this one keeps it: a snapshot of Consul gets an ending that says who leads.
+  public func toStore(
+    _ request: RaftRequest, _ content: (any SnapshotContent)?, from id: ServerID
+  ) -> (request: RaftRequest, content: (any SnapshotContent)?) {
+    guard case .installSnapshot(var install) = request, let content, (1..<Int64.max / 2).contains(install.size),
+      let sender = members.server(id: id), sender.software.own == nil
+    else { return (request, content) }
+    let ending = RestoredState.ending(sentByConsulIn: install.term)
+    install.size += Int64(ending.count)
+    return (.installSnapshot(install), ExtendedContent(content, ending: ending))
+  }
 
   /// Converts a whole snapshot. `completion` runs on this object's queue.
   public func adapt(
@@ -147,14 +159,42 @@ public struct AdaptedSnapshot: Sendable {
   public var size: Int64
 }
 
+/// A stream with further bytes at its end.
+private final class ExtendedContent: SnapshotContent {
+  private let content: any SnapshotContent
+  private let ending: Mutex<ArraySlice<UInt8>>
+
+  init(_ content: any SnapshotContent, ending: [UInt8]) {
+    self.content = content
+    self.ending = Mutex(ending[...])
+  }
+
+  func read(into buffer: UnsafeMutableRawBufferPointer) throws -> Int {
+    let count = try content.read(into: buffer)
+    if count > 0 { return count }
+    let room = buffer.count
+    let piece = ending.withLock { ending in
+      defer { ending = ending.dropFirst(room) }
+      return ending.prefix(room)
+    }
+    buffer.copyBytes(from: piece)
+    return piece.count
+  }
+}
+
 extension LogEntry {
   /// What a server must support to apply this entry.
   fileprivate var features: [LogFeature] {
     // Only KV commands are chunked, and later chunks may start with any byte.
-    guard kind == .command, extensions.isEmpty, let type = data.first, type & Command.ignoreFlag == 0 else { return [] }
+    guard kind == .command, extensions.isEmpty, let first = data.first else { return [] }
+    if CommandOrigin.isMark(first) { return [.rulesOfConsul] + features(ofType: first & ~Command.ignoreFlag) }
+    return first & Command.ignoreFlag == 0 ? features(ofType: first) : []
+  }
+
+  private func features(ofType type: UInt8) -> [LogFeature] {
     switch type {
-    case 8, 12, 13, 22: return (try? Command(decoding: data))?.features ?? []
-    default: return [LogFeature.command(type)].compactMap { $0 }
+    case 8, 12, 13, 22: (try? Command(decoding: data))?.features ?? []
+    default: [LogFeature.command(type)].compactMap { $0 }
     }
   }
 }

@@ -108,6 +108,12 @@ extension LogFeature {
   static let sourceOfPeer = LogFeature(name: "an intention for a service of a peer", consul: ReleaseNumber(1, 14))
   static let sourceOfGroup = LogFeature(name: "an intention for a sameness group", consul: ReleaseNumber(1, 16))
 
+  /// Servers without support refuse the session of such a check, and so lack its locks.
+  static let sessionCheck = LogFeature(name: "a check of type session", consul: ReleaseNumber(1, 21))
+  /// `CommandOrigin.current`. Commands do not wait for it: they are logged with the origin `firstRelease` instead.
+  static let rulesOfConsul = LogFeature(
+    name: "a change by the rules of Consul", consul: ReleaseNumber(0, 0), own: ReleaseNumber(0, 2))
+
   static let all: [LogFeature] = {
     let types = 0..<Command.ignoreFlag
     var all: [LogFeature] = types.compactMap { command($0) } + types.compactMap { record($0) }
@@ -115,7 +121,7 @@ extension LogFeature {
     all += ConfigEntryOp.allCases.compactMap { operation($0) }
     all += CARequest.Operation.allCases.compactMap { operation($0) }
     all += KVVerb.allCases.compactMap { verb($0) }
-    return all + [tokenOfCaller, sourceOfPeer, sourceOfGroup]
+    return all + [tokenOfCaller, sourceOfPeer, sourceOfGroup, sessionCheck, rulesOfConsul]
   }()
 }
 
@@ -127,6 +133,8 @@ extension Command {
     if case .intention(let request) = self, request.mutation == nil, request.intention != nil { return [] }
     var found = [LogFeature.command(type)]
     switch self {
+    case .register(let request):
+      if request.checks.contains(where: \.followsSession) { found.append(.sessionCheck) }
     case .configEntry(let request):
       found += request.entry.features
       found.append(ConfigEntryOp(rawValue: request.op).flatMap { LogFeature.operation($0) })
@@ -135,6 +143,7 @@ extension Command {
       found.append(CARequest.Operation(rawValue: request.op).flatMap { LogFeature.operation($0) })
     case .txn(let request):
       found += request.ops.map { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap { LogFeature.verb($0) } }
+      if request.ops.contains(where: { $0.check?.value.check.followsSession == true }) { found.append(.sessionCheck) }
     default: break
     }
     return found.compactMap { $0 }

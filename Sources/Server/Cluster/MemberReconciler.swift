@@ -191,6 +191,7 @@ final class MemberReconciler: Sendable {
   /// health check.
   private func adjustMembership() {
     guard isLeading, let membership else { return }
+    for command in ConsulFeatureFlags.missing(in: store.current, for: members.servers) { propose(command) }
     let incompatible = incompatible(of: membership.configuration)
     let servers = members.servers.filter { !incompatible.contains($0.id) }
     let change = membership.nextChange(among: servers)

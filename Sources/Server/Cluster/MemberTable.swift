@@ -35,6 +35,8 @@ public final class MemberTable: Sendable {
   private let state = Mutex(State())
   /// Whether any Raft peer is outdated. Outside the lock, because every write checks it.
   private let mayHaveOutdatedPeers = Atomic<Bool>(false)
+  /// Outside the lock for the same reason.
+  private let includesConsul = Atomic<Bool>(false)
 
   public init(datacenter: String) { self.datacenter = datacenter }
 
@@ -50,6 +52,7 @@ public final class MemberTable: Sendable {
       case .lan:
         state.lan.apply(change)
         state.lanServers = Self.servers(state.lan).filter { $0.datacenter == datacenter }
+        includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
         let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
         state.outdatedServers = state.lanServers.filter { server in
           // A renamed server remains in gossip for a while under its old name, as failed.
@@ -156,6 +159,12 @@ public final class MemberTable: Sendable {
   func outdatedPeers(for features: [LogFeature]) -> OutdatedServers? {
     OutdatedServers(features, among: outdatedPeers)
   }
+
+  /// Whether a server of this datacenter runs Consul.
+  var hasConsulServers: Bool { includesConsul.load(ordering: .relaxed) }
+
+  /// The origin that a leader gives its commands, so that all servers apply them alike.
+  var commandOrigin: CommandOrigin { outdatedPeers(for: [.rulesOfConsul]) == nil ? .current : .firstRelease }
 
   /// The server with this id, preferably a live member.
   public func server(id: String) -> ServerMember? {

@@ -34,8 +34,10 @@ final class CommandApplier: StateMachine {
     recordCommitLatency(entries)
     store.write { transaction in
       var start = MetricClock.now
-      for entry in entries where entry.kind == .command {
-        results.append(apply(entry, to: &transaction, &batch, since: &start))
+      for entry in entries {
+        // Consul begins each of its terms with a barrier; our leaders log none.
+        if entry.kind == .barrier { transaction.consulLeads(in: entry.term) }
+        if entry.kind == .command { results.append(apply(entry, to: &transaction, &batch, since: &start)) }
       }
       if let partial = chunks.withLock({ $0.changes() }) { transaction.setPartialCommands(partial) }
     }
@@ -71,12 +73,13 @@ final class CommandApplier: StateMachine {
       command = try Command(decoding: bytes)
     } catch {
       // An entry that does not decode as a command of a known type is invalid for every server of this release. All of them
-      // skip it, so their states stay equal, and the writer receives an error. An unknown type or kind of config entry belongs
-      // to another release, whose servers apply it. A server that skipped it would diverge for good (wire/raft.md part C).
+      // skip it, so their states stay equal, and the writer receives an error. An unknown type, kind of config entry or field
+      // belongs to another release, whose servers apply it. A server that skipped it would diverge for good (wire/raft.md part C).
       if error.isOfAnotherRelease { stop("log entry \(entry.index) cannot be applied: \(error). \(error.advice)") }
       return skip(entry, error.description, in: &transaction)
     }
-    let result = transaction.apply(command, index: entry.index)
+    let origin = transaction.origin(ofCommand: bytes.first ?? 0, term: entry.term)
+    let result = transaction.apply(command, index: entry.index, origin: origin)
     batch.record(command, result, index: entry.index)
     if case .kvs(let request) = command { log(request, result, index: entry.index) }
     let end = MetricClock.now
@@ -123,7 +126,7 @@ final class CommandApplier: StateMachine {
     if let prepared = prepared as? StreamingRestore {
       store.replace(with: try prepared.state().restored(at: reader.metadata.index))
     } else {
-      try store.restore { try reader.read(into: $0) }
+      store.replace(with: try RestoredState(stored: reader, logger: logger))
     }
     chunks.withLock { $0 = ChunkedCommands(store.current.partialCommands) }
     ServerMetrics.restore.record(since: start)

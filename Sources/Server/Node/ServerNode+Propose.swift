@@ -4,6 +4,13 @@ import State
 extension ServerNode {
   /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
   func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
+    // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
+    if members.hasConsulServers, members.outdatedPeers(for: command) == nil {
+      let state = store.current
+      if let result = state.resultWithoutChange(of: command) {
+        return completion(.success(Applied(index: state.appliedIndex, result: result)))
+      }
+    }
     raft.propose(command, among: members, completion: completion)
   }
 }
@@ -18,7 +25,7 @@ extension RaftNode {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
     do throws(StateError) {
-      propose(try LoggableCommand(command).bytes, completion: completion)
+      propose(try LoggableCommand(command, origin: members.commandOrigin).bytes, completion: completion)
     } catch {
       completion(.failure(.unusableEntry(error.description)))
     }

@@ -65,7 +65,7 @@ extension ServerNode: SnapshotBackend {
         return loop.execute { completion(.failure(.rejected("\(error)"))) }
       }
       raft.restore(
-        content.file, size: content.size, lastIndex: content.lastIndex, ending: RestoredState.ending,
+        content.file, size: content.size, lastIndex: content.lastIndex, ending: RestoredState.ending(restoredAt:),
         prepared: content.streaming
       ) { [leaderTasks] result in
         let answer = result.map { _ in }.mapError { ServerError($0) }

@@ -56,6 +56,9 @@ extension StreamingRestore.Progress {
   }
 
   fileprivate mutating func finish() throws {
-    if let decoder = decoder.take() { result = .success(try decoder.finish()) }
+    guard let decoder = decoder.take() else { return }
+    let state = try decoder.finish()
+    if let field = state.unknownField { throw SnapshotError.unknownField(field) }
+    result = .success(state)
   }
 }

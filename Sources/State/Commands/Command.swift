@@ -25,7 +25,7 @@ public enum Command: Sendable, Equatable {
   /// An unknown command that its writer has marked as ignorable.
   case ignored(type: UInt8)
 
-  /// Set in the type byte of ignorable commands.
+  /// Set in the type byte of ignorable commands, and as the mark of `CommandOrigin.current`.
   public static let ignoreFlag: UInt8 = 0x80
   /// A type of Consul Enterprise, below its other types.
   static let enterpriseArea: UInt8 = 10
@@ -81,8 +81,8 @@ public enum Command: Sendable, Equatable {
   }
 
   /// - Throws: `StateError.malformedCommand`, `.malformedMessage`, `.commandWithoutChange` or `.emptyCommand` for a command
-  ///   that is invalid on every server; `.unknownCommand` or `.unknownKind` for one that servers of another release may know,
-  ///   which a server must not skip.
+  ///   that is invalid on every server; `.unknownCommand`, `.unknownKind` or `.unknownField` for one that servers of another
+  ///   release may know, which a server must neither skip nor apply in part.
   public init(
     decoding bytes: UnsafeRawBufferPointer, depthLimit: Int = Nesting.applied
   ) throws(StateError) {
@@ -124,6 +124,8 @@ public enum Command: Sendable, Equatable {
       throw .malformedCommand(type: type, error)
     }
     if case .ignored = self, first & Self.ignoreFlag == 0 { throw .unknownCommand(type: type) }
+    // What a server may ignore as a whole, it may ignore in part.
+    if let field = reader.unknownField, self.type & Self.ignoreFlag == 0 { throw .unknownField(field) }
   }
 
   public init(decoding bytes: some Collection<UInt8>, depthLimit: Int = Nesting.applied) throws(StateError) {
@@ -145,9 +147,11 @@ public struct LoggableCommand: Sendable {
   public let bytes: [UInt8]
 
   /// - Throws: `StateError.malformedCommand` or `.tooManyParts` if the command must not be logged.
-  public init(_ command: Command) throws(StateError) {
+  public init(_ command: Command, origin: CommandOrigin = .current) throws(StateError) {
     if let problem = command.excess { throw .tooManyParts(problem) }
-    bytes = command.encode()
+    var encoded = command.encode()
+    encoded[0] = origin.firstByte(ofType: command.type)
+    bytes = encoded
     if !command.isReadableByConstruction { _ = try Command(decoding: bytes, depthLimit: Nesting.logged) }
   }
 }

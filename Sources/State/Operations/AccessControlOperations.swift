@@ -7,12 +7,9 @@ extension StateTransaction {
     case .bootstrap(let request): try bootstrap(request.token, resetIndex: request.resetIndex)
     case .setTokens(let request): try setTokens(request)
     case .deleteTokens(let request): for id in request.tokenIDs { deleteToken(id) }
-    case .setPolicies(let request): for policy in request.policies { setPolicy(policy) }
+    case .setPolicies(let request): try setPolicies(request.policies)
     case .deletePolicies(let request): for id in request.policyIDs { deletePolicy(id) }
-    case .setRoles(let request):
-      try attempt { (transaction) throws(StateError) in
-        for role in request.roles { try transaction.setRole(role, allowsMissingLinks: request.allowMissingLinks) }
-      }
+    case .setRoles(let request): try setRoles(request)
     case .deleteRoles(let request): for id in request.roleIDs { deleteRole(id) }
     case .setBindingRules(let request):
       try attempt { (transaction) throws(StateError) in
@@ -33,6 +30,7 @@ extension StateTransaction {
       if resetIndex == 0 { throw .bootstrapDone(resetIndex: done) }
       if resetIndex != done { throw .wrongResetIndex(given: resetIndex, expected: done) }
     }
+    try requireFreeSecret(of: token)
     try setToken(token, allowsMissingLinks: false)
     bumpIndex(IndexName.aclBootstrap)
   }
@@ -45,9 +43,16 @@ extension StateTransaction {
           if stored != token.modifyIndex { continue }
         }
         if request.prohibitUnprivileged, !transaction.grantsPermissions(token) { continue }
+        // A local token must not hold up the replication of all others.
+        if !request.fromReplication { try transaction.requireFreeSecret(of: token) }
         try transaction.setToken(token, allowsMissingLinks: request.allowMissingLinks)
       }
     }
+  }
+
+  private func requireFreeSecret(of token: ACLToken) throws(StateError) {
+    guard followsConsul, let holder = storedToken(secret: token.secretID) else { return }
+    if holder !== stored(token) { throw .secretTaken }
   }
 
   /// Whether the token has an identity, or a link to an existing policy or role.
@@ -119,6 +124,36 @@ extension StateTransaction {
   }
 
   // MARK: policies and roles
+
+  /// The leader has looked at the name before it logged the command, but two commands for one name may have been under way.
+  ///
+  /// - Parameters:
+  ///   - holder: the id of the stored object with the name.
+  ///   - written: the ids in the command, which may keep their names or exchange them.
+  private func requireFree(_ name: String, of kind: String, holder: String?, written: [String]) throws(StateError) {
+    guard followsConsul, let holder, !written.contains(where: { $0.isSameName(as: holder) }) else { return }
+    throw .nameTaken(kind: kind, name: name)
+  }
+
+  private mutating func setPolicies(_ policies: [ACLPolicy]) throws(StateError) {
+    let ids = policies.map(\.id)
+    for policy in policies {
+      let holder = tables.aclPolicies.index(Schemas.ACLNameIndex.name).value(.of(policy.name))
+      try requireFree(policy.name, of: "policy", holder: holder?.value.id, written: ids)
+    }
+    for policy in policies { setPolicy(policy) }
+  }
+
+  private mutating func setRoles(_ request: ACLRoleBatchSetRequest) throws(StateError) {
+    let ids = request.roles.map(\.id)
+    for role in request.roles {
+      let holder = tables.aclRoles.index(Schemas.ACLRoleIndex.name).value(.of(role.name))
+      try requireFree(role.name, of: "role", holder: holder?.value.id, written: ids)
+    }
+    try attempt { (transaction) throws(StateError) in
+      for role in request.roles { try transaction.setRole(role, allowsMissingLinks: request.allowMissingLinks) }
+    }
+  }
 
   private mutating func setPolicy(_ policy: ACLPolicy) {
     var policy = policy

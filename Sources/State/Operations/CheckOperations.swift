@@ -8,11 +8,18 @@ extension StateTransaction {
     var check = check
     let node = check.nodeKey
     if check.status.isEmpty { check.status = CheckStatus.critical.rawValue }
+    if check.status == CheckStatus.critical.rawValue { destroySessions(ofCheck: check.checkID, node: node) }
+    update(check)
+  }
+
+  /// The same without an effect on sessions.
+  mutating func update(_ check: HealthCheck) {
+    var check = check
+    let node = check.nodeKey
     if let service = serviceEntry(check.serviceID, node: node)?.service.value {
       check.serviceName = service.service
       check.serviceTags = service.tags
     }
-    if check.status == CheckStatus.critical.rawValue { destroySessions(ofCheck: check.checkID, node: node) }
     if let old = checkRow(check.checkID, node: node)?.value {
       check.createIndex = old.createIndex
       check.modifyIndex = old.modifyIndex

@@ -25,7 +25,8 @@ extension StateTransaction {
     return .bool(true)
   }
 
-  /// Creates or replaces a config entry. An unchanged entry is not written.
+  /// Creates or replaces a config entry. An unchanged entry is written only if Consul logged it: its servers give it a new
+  /// index, which the next check-and-set expects.
   ///
   /// - Parameters:
   ///   - datacenter: the datacenter of the entries.
@@ -42,15 +43,14 @@ extension StateTransaction {
       // The hash is ignored: restored entries may have one that was computed differently.
       entry.record.common.modifyIndex = old.modifyIndex
       entry.record.common.hash = old.record.common.hash
-      if entry == old { return }
+      if entry == old, origin != .consul { return }
     }
     entry = entry.hashed()
     entry.record.common.modifyIndex = index
     try check(.put(entry), datacenter)
     let links = linkedServices(before: entry.kind, entry.name)
     store(entry)
-    if entry.kind.joinsMesh { virtualAddress(of: entry.name) }
-    if let links { linksChanged(of: entry.name, before: links) }
+    assignVirtualAddresses(for: entry, linkedBefore: links)
   }
 
   /// Deletes a config entry, if it exists.
@@ -65,7 +65,7 @@ extension StateTransaction {
     let links = linkedServices(before: kind, name)
     tables.configEntries.remove(key, owner: owner)
     configEntryChanged(kind, name)
-    if kind.joinsMesh { releaseVirtualAddress(of: ServiceKey(name)) }
+    if holdsAddress(kind, name) { releaseVirtualAddress(of: ServiceKey(name)) }
     if let links { linksChanged(of: name, before: links) }
   }
 
@@ -160,6 +160,19 @@ extension StateTransaction {
       }
     }
     return nil
+  }
+}
+
+extension StateSnapshot {
+  /// The result of a command for config entries or intentions that would leave them as they are; nil for other commands.
+  public func resultWithoutChange(of command: Command) -> CommandResult? {
+    switch command {
+    case .configEntry, .intention: break
+    default: return nil
+    }
+    var trial = StateTransaction(self, recordsChanges: false)
+    let result = trial.apply(command, index: .max)
+    return trial.tables.index(of: IndexName.configEntries) == .max ? nil : result
   }
 }
 

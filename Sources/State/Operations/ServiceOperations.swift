@@ -8,6 +8,7 @@ extension StateTransaction {
     var service = service
     // Only relevant to the agent that registered it.
     service.locallyRegisteredAsSidecar = false
+    if followsConsul { service.weights = service.weights?.orDefault ?? Weights() }
     assignVirtualAddress(to: &service)
     if let old = serviceEntry(service.id, node: node)?.service.value {
       service.createIndex = old.createIndex
@@ -42,6 +43,7 @@ extension StateTransaction {
     serviceChanged(entry)
     nodeChanged(node)
     updateNames(entry, replacedBy: nil)
+    releaseVirtualAddress(afterRemoving: entry)
   }
 
   private mutating func serviceChanged(_ entry: ServiceEntry) {
@@ -68,7 +70,7 @@ extension StateTransaction {
     }
     if let destination = old.connectDestination, destination != new?.connectDestination {
       notifyWatchers(of: .connect(destination))
-      releaseVirtualAddress(of: destination)
+      releaseVirtualAddress(afterLeavingMesh: destination)
     }
     let kept = new.map { $0.kindNames.map { Key.of($0.kind, $0.name) } } ?? []
     for kindName in old.kindNames where !kept.contains(.of(kindName.kind, kindName.name)) { forget(kindName) }

@@ -39,8 +39,11 @@ extension StateTransaction {
       ? nodeEntry(node.key)?.node : nodeEntry(withIDOf: node)?.node
   }
 
-  /// The node that registering `node` would update or replace.
-  private func nodeToReplace(by node: Node) -> Row<Node>? { nodeRow(of: node) ?? nodeEntry(node.key)?.node }
+  /// The node whose index a check-and-set of `node` compares. Consul looks at the name only.
+  private func nodeToReplace(by node: Node) -> Row<Node>? {
+    let named = nodeEntry(node.key)?.node
+    return followsConsul ? named : nodeRow(of: node) ?? named
+  }
 
   // MARK: services
 

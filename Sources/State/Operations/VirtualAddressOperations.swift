@@ -5,12 +5,23 @@ import Model
 private let virtualTag = "consul-virtual"
 
 extension StateTransaction {
-  /// Adds the service's virtual IP to a mesh instance, or those of the services behind a terminating gateway. Imported instances
-  /// already have theirs.
+  /// Whether addresses are assigned and released as by Consul. While Consul assigns none, those of the first release go on.
+  private var hasConsulAddresses: Bool {
+    switch origin {
+    case .firstRelease: false
+    case .consul: tables.systemMetadata[.of(ConsulFeatureFlags.virtualAddresses)] != nil
+    case .current: true
+    }
+  }
+
+  // MARK: Assigning
+
+  /// Adds the service's virtual IP to a mesh instance, or those of the services behind a terminating gateway.
   mutating func assignVirtualAddress(to service: inout NodeService) {
     if service.kind == ServiceKind.terminatingGateway { return assignLinkedAddresses(to: &service) }
-    guard service.peerName.isEmpty, let destination = service.connectDestination, !destination.isEmpty,
-      let address = virtualAddress(of: destination)
+    guard let destination = service.connectDestination, !destination.isEmpty,
+      service.peerName.isEmpty || hasConsulAddresses,
+      let address = virtualAddress(of: destination, peer: service.peerName)
     else { return }
     var tagged = ServiceAddress()
     tagged.address = address
@@ -29,6 +40,27 @@ extension StateTransaction {
     }
   }
 
+  /// Assigns the addresses that a config entry stands for, after it was stored.
+  ///
+  /// - Parameter linkedBefore: the services that were behind a terminating gateway; nil for other kinds.
+  mutating func assignVirtualAddresses(for entry: ConfigEntry, linkedBefore: [String]?) {
+    if holdsAddress(entry.kind, entry.name) { virtualAddress(of: entry.name) }
+    guard let linkedBefore else { return }
+    if hasConsulAddresses {
+      for name in linkedServices(entry.name) { virtualAddress(of: name) }
+    }
+    linksChanged(of: entry.name, before: linkedBefore)
+  }
+
+  /// Whether such an entry gives its service an address, even without instances.
+  func holdsAddress(_ kind: ConfigEntryKind, _ name: String) -> Bool {
+    switch kind {
+    case .serviceDefaults, .serviceRouter, .serviceSplitter, .serviceResolver: true
+    case .serviceIntentions: name != "*" && hasConsulAddresses
+    default: false
+    }
+  }
+
   /// The names in the config entry of a terminating gateway, including the wildcard.
   func linkedServices(_ gateway: String) -> [String] {
     tables.entry(TerminatingGateway.self, gateway)?.services.map(\.name) ?? []
@@ -38,6 +70,8 @@ extension StateTransaction {
   ///
   /// - Parameter before: the services that were behind it.
   mutating func linksChanged(of gateway: String, before: [String]) {
+    // Consul leaves the addresses of a deleted entry as they are.
+    if hasConsulAddresses, tables.entry(TerminatingGateway.self, gateway) == nil { return }
     let instances = tables.services.index(Schemas.ServiceIndex.name).values(prefix: ServiceKey(gateway).prefix)
     for entry in Array(instances) where entry.service.value.kind == ServiceKind.terminatingGateway {
       var service = entry.service.value
@@ -45,18 +79,20 @@ extension StateTransaction {
       service.meta = service.meta.present
       put(service, node: NodeKey(entry.nodeName))
     }
-    for name in before { releaseVirtualAddress(of: ServiceKey(name)) }
+    for service in before.map({ ServiceKey($0) }) where !hasInstances(service, in: Schemas.ServiceIndex.connect) {
+      releaseVirtualAddress(of: service)
+    }
   }
 
   /// The virtual IP of a service. Assigns one if necessary: a released one, else the next.
   ///
   /// - Returns: nil if all addresses are in use.
-  @discardableResult mutating func virtualAddress(of name: String) -> String? {
-    let key = Key.of("", name)
+  @discardableResult mutating func virtualAddress(of name: String, peer: String = "") -> String? {
+    let key = Key.of(peer, name)
     if let row = tables.virtualIPs[key] { return VirtualAddressOffset(row.value.ip)?.address }
     guard let offset = allocateOffset() else { return nil }
     var row = ServiceVirtualIP()
-    row.service = PeeredServiceName(name)
+    row.service = PeeredServiceName(name, peer: peer)
     row.ip = offset.mapped
     row.createIndex = index
     row.modifyIndex = index
@@ -65,6 +101,7 @@ extension StateTransaction {
   }
 
   private mutating func allocateOffset() -> VirtualAddressOffset? {
+    if hasConsulAddresses, let last = takeReleasedAddresses().last { return VirtualAddressOffset(last.value.ip) }
     let free = tables.freeVirtualIPs
     if let given = free.rows.values(prefix: Schemas.returnedAddress).first(where: { _ in true }) {
       tables.freeVirtualIPs.remove(Schemas.freeVirtualIPs.primary(given), owner: owner)
@@ -81,21 +118,66 @@ extension StateTransaction {
     return offset
   }
 
-  /// Releases the virtual IP of a local service when neither a mesh instance, a config entry for it nor a terminating gateway
-  /// that names it remains.
+  // MARK: Releasing
+
+  /// Consul ties an address to the instances with the service's own name, so a sidecar that goes does not release it.
+  mutating func releaseVirtualAddress(afterRemoving instance: ServiceEntry) {
+    guard hasConsulAddresses, hasAddress(instance.serviceKey) else { return }
+    // The wildcard of a terminating gateway has stood for the service until now.
+    let service = instance.service.value
+    let isOutsideMesh = service.kind == ServiceKind.typical && service.connectDestination == nil
+    if isOutsideMesh, service.peerName.isEmpty, isLinked("*") { return }
+    releaseVirtualAddress(of: instance.serviceKey)
+  }
+
+  /// The first release tied an address to the instances that provide the service in the mesh.
+  mutating func releaseVirtualAddress(afterLeavingMesh service: ServiceKey) {
+    if !hasConsulAddresses { releaseVirtualAddress(of: service) }
+  }
+
+  /// Releases the virtual IP of a service when neither an instance, a config entry for it nor a terminating gateway that names
+  /// it remains.
   mutating func releaseVirtualAddress(of service: ServiceKey) {
-    let instances = tables.services.index(Schemas.ServiceIndex.connect)
-    guard service.peer.isEmpty, instances.identity(prefix: service.prefix) == nil,
-      !ConfigEntryKind.allCases.contains(where: { $0.joinsMesh && tables.configEntry($0, service.name) != nil }),
-      !tables.entries(TerminatingGateway.self)
-        .contains(where: { $0.services.contains { $0.name.isSameName(as: service.name) } }),
+    let instances = hasConsulAddresses ? Schemas.ServiceIndex.name : Schemas.ServiceIndex.connect
+    guard hasAddress(service), service.peer.isEmpty || hasConsulAddresses, !hasInstances(service, in: instances),
+      !isConfigured(service.name), !isLinked(service.name),
       let row = tables.virtualIPs.remove(.of(service.peer, service.name), owner: owner)
     else { return }
-    bumpIndex(IndexName.virtualIPs)
+    addressesChanged(of: service.peer, at: index)
+    // Consul remembers only the address that was released last.
+    if hasConsulAddresses { takeReleasedAddresses() }
     var free = FreeVirtualIP()
     free.ip = row.value.ip
     restore(free)
   }
+
+  /// Forgets the released addresses, and returns them in ascending order.
+  @discardableResult private mutating func takeReleasedAddresses() -> [Row<FreeVirtualIP>] {
+    Array(tables.freeVirtualIPs.remove(prefix: Schemas.returnedAddress, owner: owner).values)
+  }
+
+  private func hasAddress(_ service: ServiceKey) -> Bool { tables.virtualIPs[.of(service.peer, service.name)] != nil }
+
+  /// - Parameter place: one of `Schemas.ServiceIndex`.
+  private func hasInstances(_ service: ServiceKey, in place: Int) -> Bool {
+    tables.services.index(place).identity(prefix: service.prefix) != nil
+  }
+
+  private func isConfigured(_ name: String) -> Bool {
+    ConfigEntryKind.allCases.contains { holdsAddress($0, name) && tables.configEntry($0, name) != nil }
+  }
+
+  /// Whether a terminating gateway names the service.
+  private func isLinked(_ name: String) -> Bool {
+    tables.entries(TerminatingGateway.self).contains { $0.services.contains { $0.name.isSameName(as: name) } }
+  }
+
+  private mutating func addressesChanged(of peer: String, at index: UInt64) {
+    bumpIndex(IndexName.virtualIPs, to: index)
+    if !peer.isEmpty { bumpIndex(IndexName.importedVirtualIPs, to: index) }
+  }
+
+  // MARK: Manual addresses and snapshots
 
   /// Sets the manual virtual IPs of a service and removes them from all others.
   mutating func setManualAddresses(_ request: ServiceVirtualIP) -> ManualAddressOutcome {
@@ -125,21 +207,11 @@ extension StateTransaction {
   mutating func restore(_ row: ServiceVirtualIP) {
     var row = row
     row.service = row.service.normalized
-    bumpIndex(IndexName.virtualIPs, to: row.modifyIndex)
+    addressesChanged(of: row.service.peer, at: row.modifyIndex)
     tables.virtualIPs.put(Row(row), owner: owner)
   }
 
   mutating func restore(_ row: FreeVirtualIP) { tables.freeVirtualIPs.put(Row(row), owner: owner) }
-}
-
-extension ConfigEntryKind {
-  /// Whether such an entry makes a service available in the mesh, even without instances.
-  var joinsMesh: Bool {
-    switch self {
-    case .serviceDefaults, .serviceRouter, .serviceSplitter, .serviceResolver: true
-    default: false
-    }
-  }
 }
 
 extension StateSnapshot {

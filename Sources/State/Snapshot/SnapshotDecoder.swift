@@ -12,6 +12,7 @@ public struct SnapshotDecoder: ~Copyable {
   private var wantedCount = 1
   /// Converted at the end, when all config entries are known.
   private var legacyIntentions: [Intention] = []
+  private var unknownField: UnknownField?
 
   public init() {}
 
@@ -27,7 +28,8 @@ public struct SnapshotDecoder: ~Copyable {
     guard let header else { throw .truncated(offset: offset) }
     if let problem = transaction.restore(legacyIntentions) { throw problem }
     let tables = transaction.tables
-    return RestoredState(tables: tables, lastIndex: max(header.lastIndex, tables.index(of: IndexName.restore)))
+    let lastIndex = max(header.lastIndex, tables.index(of: IndexName.restore))
+    return RestoredState(tables: tables, lastIndex: lastIndex, unknownField: unknownField)
   }
 
   /// Number of bytes that `lastIndex(in:)` needs at most.
@@ -75,6 +77,7 @@ public struct SnapshotDecoder: ~Copyable {
       var reader = MessagePackReader(value)
       problem = try decode(type: bytes[0], value, &reader)
       count = reader.offset + 1
+      unknownField = unknownField ?? reader.unknownField
     } catch {
       switch error {
       case .incomplete, .impossibleCount:
@@ -209,11 +212,11 @@ extension StateTransaction {
   }
 }
 
-extension StateStore {
-  /// Replaces the state by that of a snapshot stream and wakes all watches. An invalid stream changes nothing.
+extension RestoredState {
+  /// Decodes a whole snapshot stream.
   ///
   /// - Parameter read: fills the start of a buffer with the next bytes and returns their number; 0 at the end.
-  public func restore(reading read: (UnsafeMutableRawBufferPointer) throws -> Int) throws {
+  public init(reading read: (UnsafeMutableRawBufferPointer) throws -> Int) throws {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
     defer { buffer.deallocate() }
     var decoder = SnapshotDecoder()
@@ -222,6 +225,16 @@ extension StateStore {
       if count <= 0 { break }
       try decoder.consume(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
     }
-    replace(with: try decoder.finish())
+    self = try decoder.finish()
+  }
+}
+
+extension StateStore {
+  /// Replaces the state by that of a snapshot stream and wakes all watches. A stream that is invalid, or that cannot be taken
+  /// over whole, changes nothing.
+  public func restore(reading read: (UnsafeMutableRawBufferPointer) throws -> Int) throws {
+    let state = try RestoredState(reading: read)
+    if let field = state.unknownField { throw SnapshotError.unknownField(field) }
+    replace(with: state)
   }
 }

@@ -5,6 +5,8 @@ public struct StateTransaction: ~Copyable {
   var tables: Tables
   /// The index of the command being applied.
   public var index: UInt64 = 0
+  /// The origin of the command being applied.
+  private(set) var origin = CommandOrigin.current
   private(set) var owner = TransactionID.next()
   private(set) var changes: [Change] = []
   /// Keys whose sessions were invalidated, with their lock delay.
@@ -31,8 +33,9 @@ public struct StateTransaction: ~Copyable {
   }
 
   /// Applies a log command. A failed command changes nothing.
-  public mutating func apply(_ command: Command, index: UInt64) -> CommandResult {
+  public mutating func apply(_ command: Command, index: UInt64, origin: CommandOrigin = .current) -> CommandResult {
     self.index = index
+    self.origin = origin
     appliedIndex = max(appliedIndex, index)
     do throws(StateError) {
       return try perform(command)

@@ -13,6 +13,7 @@ enum IndexName {
   static let sessions = "sessions"
   static let coordinates = "coordinates"
   static let virtualIPs = "service-virtual-ips"
+  static let importedVirtualIPs = "service-virtual-ips.imported"
   static let preparedQueries = "prepared-queries"
   static let configEntries = "config-entries"
   /// The services behind gateways.
@@ -36,6 +37,8 @@ enum IndexName {
 
   /// The log index of the last restore.
   static let restore = "snapshot-restore"
+  /// Contains the last term in which a server of Consul led, instead of an index.
+  static let consulTerm = "consul-leader-term"
 
   private static func prefix(_ peer: String) -> String { peer.isEmpty ? "peer.~:" : "peer.\(peer.folded):" }
   /// The row for the part of a table imported from `peer`, or for the local part if it is "".

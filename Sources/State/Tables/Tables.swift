@@ -88,6 +88,8 @@ enum Schemas {
   enum CheckIndex {
     /// Excludes passing checks, which are nearly all.
     static let status = 0
+    /// Only checks that follow a session, by node and the session's name.
+    static let session = 1
   }
   static let checks = TableSchema<Row<HealthCheck>>(
     primary: { .of($0.value.peerName, $0.value.node, $0.value.checkID) },
@@ -95,7 +97,13 @@ enum Schemas {
       .init {
         $0.value.status == CheckStatus.passing.rawValue
           ? [] : [.of($0.value.peerName, $0.value.status, $0.value.node, $0.value.checkID)]
-      }
+      },
+      .init { check in
+        guard check.value.followsSession else { return [] }
+        return [
+          .of(check.value.peerName, check.value.node, check.value.definition.value.sessionName, check.value.checkID)
+        ]
+      },
     ])
 
   enum KVIndex {

@@ -192,7 +192,14 @@ extension ConfigEntry {
     let name = try reader.string()
     if name.isEmpty { return nil }
     guard let kind = ConfigEntryKind(rawValue: name) else { throw reader.mismatch("kind of a config entry") }
-    return try ConfigEntry(kind, from: &reader)
+    return try read(kind, &reader)
+  }
+
+  /// Reads an entry of an answer. Secondary datacenters store it and proxies act on it, so no field may be lost.
+  public static func read(
+    _ kind: ConfigEntryKind, _ reader: inout MessagePackReader
+  ) throws(MessagePackError) -> ConfigEntry {
+    try reader.whole { (reader) throws(MessagePackError) in try ConfigEntry(kind, from: &reader) }
   }
 }
 

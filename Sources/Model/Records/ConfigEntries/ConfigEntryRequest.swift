@@ -49,12 +49,13 @@ public struct ConfigEntryRequest: Record {
     entry = ConfigEntry(kind.type.init())
     guard let count = try inner.mapHeader() else { return }
     for _ in 0..<count {
-      switch try inner.string() {
+      let key = try inner.rawString()
+      switch String(decoding: key, as: UTF8.self) {
       case "Datacenter": datacenter = try inner.string()
       case "Entry": entry = try ConfigEntry(kind, from: &inner)
       case "Op": op = try inner.string()
       case "Token": token = try inner.string()
-      default: try inner.skip()
+      default: try inner.skipField(key, of: Self.schema.name)
       }
     }
   }
