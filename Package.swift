@@ -128,7 +128,7 @@ let package = Package(
       "Proxy",
       [
         "Model", "Mesh", "ProxyConfiguration", "Authentication", "TransportSecurity", "Descriptors", "Telemetry",
-        logging, crypto, ssl,
+        "Requests", logging, crypto, ssl,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "NIOHPACK", package: "swift-nio-http2"),
       ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),

@@ -60,6 +60,7 @@ public final class ControlPlane: Sendable {
   let logger: Logger
   private let loop: any EventLoop
   private let streams = Mutex<[ObjectIdentifier: ProxyStream]>([:])
+  private let reports = Mutex(ProxyReports())
   let share = ServerShare()
   private let timer = Mutex<RepeatedTask?>(nil)
 
@@ -96,6 +97,8 @@ public final class ControlPlane: Sendable {
     let task = loop.scheduleRepeatedTask(initialDelay: Self.checkInterval, delay: Self.checkInterval) { [weak self] _ in
       guard let self else { return }
       for stream in openStreams { stream.check() }
+      reports.withLock { $0.expire(now: .now()) }
+      countClosed()
       balance()
     }
     timer.withLock { $0 = task }
@@ -126,8 +129,17 @@ public final class ControlPlane: Sendable {
 
   /// The connected proxies, sorted by node and id.
   public var proxies: [ConnectedProxy] {
-    openStreams.map(\.status).filter { !$0.id.isEmpty }.sorted { ($0.node, $0.id) < ($1.node, $1.id) }
+    statuses.filter { !$0.id.isEmpty }.sorted { ($0.node, $0.id) < ($1.node, $1.id) }
   }
+
+  /// Takes what a built-in proxy says of itself. The caller has made sure that it may act for its service.
+  public func note(_ status: ConnectedProxy) {
+    if reports.withLock({ $0.take(status, now: .now()) }) { countClosed() }
+  }
+
+  private var statuses: [ConnectedProxy] { openStreams.map(\.status) + reports.withLock { $0.proxies } }
+
+  func countClosed() { ControlPlaneMetrics.closed.set(statuses.count { !$0.closed.isEmpty }) }
 
   private var openStreams: [ProxyStream] { streams.withLock { Array($0.values) } }
 

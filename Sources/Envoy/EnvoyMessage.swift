@@ -11,6 +11,8 @@ public struct EnvoyMessage: Sendable, Equatable {
   public var upstream: String
   /// Whether it is for connections to the service of the proxy or for those that it makes.
   public var direction: TrafficDirection
+  /// The part of the snapshot that it stands for: the id of a listener, the name of a cluster or a route table; nil for none.
+  var origin: String?
 
   public init(
     _ type: EnvoyResourceType, _ name: String, _ message: Dynamic, upstream: String = "", direction: TrafficDirection

@@ -34,4 +34,6 @@ public enum EnvoyResourceType: String, Sendable, CaseIterable {
   case listener = "type.googleapis.com/envoy.config.listener.v3.Listener"
   case routes = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
   case secret = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"
+  /// The settings of a filter, which change under open connections, too.
+  case filter = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig"
 }

@@ -12,8 +12,10 @@ struct Translation {
   private(set) var tracing: [String: Dynamic] = [:]
 
   private(set) var messages: [EnvoyMessage] = []
-  /// What could not be made, and why.
+  /// What is left out, and why.
   private(set) var problems: [String] = []
+  /// What users wrote in place of a listener or a cluster, and nobody can read.
+  private(set) var closures = Closures()
 
   init(_ snapshot: ProxySnapshot) {
     self.snapshot = snapshot
@@ -41,17 +43,16 @@ struct Translation {
   private static let tracingType =
     "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager.Tracing"
 
-  // Where nobody can read what a user wrote, the proxy gets what it was to replace.
-
   private mutating func translateClusters() {
     for cluster in snapshot.clusters {
       var message = message(cluster)
       if !cluster.envoyJSON.isEmpty {
-        do { message = try custom(cluster) } catch { problems.append("cluster \(cluster.name): \(error)") }
+        do { message = try custom(cluster) } catch { closures.clusters[cluster.name] = "\(error)" }
       }
       let isLocal = cluster.role == .local
       add(
-        .cluster, message, upstream: isLocal ? "" : cluster.service, direction: isLocal ? .inbound : .outbound)
+        .cluster, message, for: cluster.name, upstream: isLocal ? "" : cluster.service,
+        direction: isLocal ? .inbound : .outbound)
     }
     if let traceCollector { add(.cluster, traceCollector, direction: .unspecified) }
     for message in snapshot.tokenProviders.compactMap(\.keyCluster) { add(.cluster, message, direction: .unspecified) }
@@ -78,25 +79,23 @@ struct Translation {
       }
       var message = message(listener)
       if !listener.envoyJSON.isEmpty {
-        do { message = try custom(listener) } catch { problems.append("listener \(listener.name): \(error)") }
+        do { message = try custom(listener) } catch { closures.listeners[listener.id] = "\(error)" }
       }
-      add(.listener, message, upstream: upstream(clusters), direction: listener.direction)
+      add(.listener, message, for: listener.id, upstream: upstream(clusters), direction: listener.direction)
     }
     for table in snapshot.routeTables {
       add(
-        .routes, table.message, upstream: upstream(table.clusters),
+        .routes, table.message, for: table.name, upstream: upstream(table.clusters),
         direction: directions[table.name] ?? .unspecified)
     }
   }
 
   private mutating func add(
-    _ type: EnvoyResourceType, _ message: Dynamic, upstream: String = "", direction: TrafficDirection
+    _ type: EnvoyResourceType, _ message: Dynamic, for origin: String? = nil, upstream: String = "",
+    direction: TrafficDirection
   ) {
-    messages.append(
-      EnvoyMessage(type, message["name"]?.string ?? "", message, upstream: upstream, direction: direction))
+    var added = EnvoyMessage(type, message["name"]?.string ?? "", message, upstream: upstream, direction: direction)
+    added.origin = origin
+    messages.append(added)
   }
-}
-
-extension RouteTable {
-  fileprivate var clusters: [String] { hosts.flatMap(\.routes).flatMap(\.clusters).map(\.name) }
 }

@@ -58,6 +58,9 @@ public protocol AgentControl: Sendable {
 
   /// The proxies that get their configuration from this agent, sorted by node and id.
   var proxies: [ConnectedProxy] { get }
+
+  /// Takes what a built-in proxy says of itself.
+  func note(_ proxy: ConnectedProxy)
   /// What a proxy of this agent has to do, as soon as its hash differs from the given one, or when the time has passed; nil
   /// where nothing is known in time. `completion` runs on `loop`.
   ///

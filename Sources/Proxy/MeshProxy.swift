@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import ProxyConfiguration
+import Requests
 import Synchronization
 
 /// # Proxy
@@ -31,8 +32,8 @@ public final class MeshProxy: Sendable {
 
   private struct State {
     var configuration: Configuration?
+    var report = ProxyReport()
     var sockets: [Place: (descriptor: CInt, channel: any Channel)] = [:]
-    var problems: Set<String> = []
   }
 
   private let settings: Settings
@@ -41,6 +42,7 @@ public final class MeshProxy: Sendable {
   private let group: MultiThreadedEventLoopGroup
   private let workers: [Worker]
   private let keys = ProviderKeys()
+  private let observers = Observers()
   private let state = Mutex(State())
   private let replacement = AsyncStream.makeStream(of: Never.self)
 
@@ -49,8 +51,10 @@ public final class MeshProxy: Sendable {
     (self.settings, self.transport, self.logger) = (settings, transport, logger)
     DescriptorBudget.shared.open(logger: logger)
     group = MultiThreadedEventLoopGroup(numberOfThreads: settings.workers)
-    let (observers, drainTime) = (Observers(), min(TimeAmount(settings.drainTime), .unlimited))
-    workers = group.makeIterator().map { [keys] in Worker(on: $0, observers, keys, drainTime: drainTime, logger) }
+    let drainTime = min(TimeAmount(settings.drainTime), .unlimited)
+    workers = group.makeIterator().map { [keys, observers] in
+      Worker(on: $0, observers, keys, drainTime: drainTime, logger)
+    }
     observers.workers.withLock { [workers] in $0 = workers }
     for worker in workers {
       worker.loop.scheduleRepeatedTask(initialDelay: Worker.tickInterval, delay: Worker.tickInterval) { _ in
@@ -60,7 +64,7 @@ public final class MeshProxy: Sendable {
   }
 
   /// Puts a snapshot into effect without dropping a connection. Applying the same one again reads its files anew, and tries
-  /// ports that were taken. Calls must not overlap.
+  /// ports that were taken. What cannot be enforced is closed, and `report` names it. Calls must not overlap.
   ///
   /// - Throws: for a snapshot that must not be used: the former one stays. The first also fails for a port that cannot be had.
   public func apply(_ snapshot: ProxySnapshot) async throws {
@@ -70,6 +74,9 @@ public final class MeshProxy: Sendable {
     keys.follow(snapshot.tokenProviders, through: transport, logger)
     if snapshot.tokenProviders != former?.snapshot.tokenProviders { await keys.settle() }
     var problems = Set(new.problems)
+    var closed = Set(new.closed)
+    // `/ready` must not be green for a moment in between.
+    if !closed.isEmpty { observers.closedParts.store(closed.count, ordering: .relaxed) }
     for worker in workers { problems.formUnion(try await worker.loop.submit { worker.apply(new) }.get()) }
 
     let handover = former == nil ? settings.handover.map(Handover.init) : nil
@@ -83,7 +90,7 @@ public final class MeshProxy: Sendable {
         try await listen(on: legacy.sockets.removeValue(forKey: place.description) ?? place.bind(mode: mode), at: place)
       } catch {
         if former == nil { throw ProxyError("cannot listen on \(error)") }
-        problems.insert("cannot listen on \(error)")
+        closed.insert("cannot listen on \(error)")
       }
     }
     do {
@@ -93,14 +100,23 @@ public final class MeshProxy: Sendable {
     }
     legacy.confirm()
 
-    let known = state.withLock { [problems] state in
+    observers.closedParts.store(closed.count, ordering: .relaxed)
+    let known = report
+    state.withLock { [problems, closed] state in
       state.configuration = new
-      return exchange(&state.problems, with: problems)
+      state.report.problems = problems.sorted()
+      state.report.closed = closed.sorted()
     }
-    for problem in problems.subtracting(known).sorted() {
+    for problem in problems.subtracting(known.problems).sorted() {
       logger.warning("part of the configuration has no effect", metadata: ["reason": "\(problem)"])
     }
+    for part in closed.subtracting(known.closed).sorted() {
+      logger.error("a part of the proxy is closed, because it cannot be enforced", metadata: ["reason": "\(part)"])
+    }
   }
+
+  /// What is not in effect of the last snapshot.
+  public var report: ProxyReport { state.withLock { $0.report } }
 
   /// Returns when a successor has taken the listeners, or the task is cancelled.
   public func waitUntilReplaced() async { for await _ in replacement.stream {} }

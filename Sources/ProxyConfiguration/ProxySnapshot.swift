@@ -40,6 +40,10 @@ public struct ProxySnapshot: Record {
   public var fetchTimeout = GoDuration.zero
   /// Changes to what Envoy is sent, for this proxy, in the order in which they apply.
   public var extensions: [ProxyExtension] = []
+  /// How paths are normalized in a public listener that a user wrote, whatever protocol the service is said to speak.
+  public var normalization = RequestNormalization()
+  /// Parts that take no traffic because they cannot be enforced, with the reason, for people.
+  public var closed: [String] = []
   /// Parts that are left out, with the reason, for people.
   public var problems: [String] = []
   /// Whether services that the proxy calls are among them. What leads there goes on working if the proxy keeps what it has.
@@ -65,6 +69,8 @@ public struct ProxySnapshot: Record {
     $0.field("Tracing", \.tracing, .omitEmpty)
     $0.field("FetchTimeout", \.fetchTimeout, [.omitEmpty, .durationText])
     $0.field("Extensions", \.extensions, .omitEmpty)
+    $0.field("Normalization", \.normalization, .omitEmpty)
+    $0.field("Closed", \.closed, .omitEmpty)
     $0.field("Problems", \.problems, .omitEmpty)
     $0.field("Incomplete", \.isIncomplete, .omitEmpty)
   }

@@ -49,6 +49,15 @@ struct ExaminationTests {
       for place in 0...2 { $0.patients[place].vitals?.rootExpiry = Timestamp(unixSeconds: day) }
     },
     "critical descriptors s1 uses 95 of 100": { $0.patients[0].vitals?.descriptors = 95 },
+    "critical proxies Parts of web-proxy are closed": {
+      $0.proxies = [ConnectedProxy()]
+      $0.proxies[0].id = "web-proxy"
+      $0.proxies[0].closed = ["listener public_listener: no"]
+    },
+    "warning proxies Parts of the configuration are not in effect": {
+      $0.proxies = [ConnectedProxy()]
+      $0.proxies[0].waitsFor = ["roots"]
+    },
     "warning load s1 refused 3": { $0.patients[0].vitals?.refusedRequests = 3 },
   ]
 

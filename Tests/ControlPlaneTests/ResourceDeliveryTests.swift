@@ -240,4 +240,14 @@ import Testing
     #expect(request.initialVersions["local_app"] == "v1")
     #expect(request.error?.code == 13 && request.error?.message == "bad")
   }
+
+  @Test func rulesAreWithdrawnFromConnectionsOfAListenerThatIsGone() {
+    var dialogue = Dialogue()
+    #expect(dialogue.want([.filter: ["rules": "1"]]) == [])
+    #expect(dialogue.ask(.filter, subscribe: ["rules"]) == ["filters +rules"])
+    #expect(dialogue.accept(.filter) == [])
+    #expect(dialogue.want([:]) == ["filters -rules"])
+    #expect(dialogue.accept(.filter) == [])
+    #expect(dialogue.want([.filter: ["rules": "1"]]) == ["filters +rules"])
+  }
 }

@@ -19,7 +19,9 @@ import Testing
     snapshot.listeners = [
       try .public(21000, chain, callers: CallerPolicy(allowsByDefault: true, intentions))
     ]
-    try expectRecorded(step, snapshot, sourceLocation: sourceLocation)
+    // Where the default allows, Consul has no rules that ask for tokens.
+    try expectRecorded(
+      step, snapshot, except: providers.isEmpty ? [] : [".rules.policies:"], sourceLocation: sourceLocation)
   }
 
   /// The policies of the filter for requests, or for connections.
@@ -193,6 +195,28 @@ import Testing
       ])
     // No connection can show one.
     #expect(try policies(allowsByDefault: false, intentions, readsRequests: false, providers: [provider]) == nil)
+  }
+
+  @Test func whoNeedsATokenIsDeniedWithoutItWhereTheDefaultAllows() throws {
+    let intentions = [#"{"SourceName": "web", "Action": "allow", "JWT": {"Providers": [{"Name": "okta"}]}}"#]
+    let requests = try policies(allowsByDefault: true, intentions)?["consul-intentions-layer4"]?["principals"]
+    let conditions = try #require(requests?.array?.first?["andIds"]?["ids"]?.array)
+    #expect(conditions.first == caller("web"))
+    #expect(conditions.last?["notId"]?.json.contains("jwt_payload_okta") == true)
+    let connections = try policies(allowsByDefault: true, intentions, readsRequests: false)
+    #expect(connections?["consul-intentions-layer4"]?["principals"] == [caller("web")])
+  }
+
+  @Test func aWiderPermissionDoesNotCoverWhatNeedsAToken() throws {
+    let intention = """
+      {"SourceName": "web", "Permissions": [
+        {"Action": "allow", "HTTP": {"PathPrefix": "/admin"}, "JWT": {"Providers": [{"Name": "okta"}]}},
+        {"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}
+      """
+    let rules = try policies(allowsByDefault: false, [intention])?["consul-intentions-layer7-0"]?["permissions"]
+    let all: Dynamic = ["urlPath": ["path": ["prefix": "/"]]]
+    let admin: Dynamic = ["urlPath": ["path": ["prefix": "/admin"]]]
+    #expect(rules?.array?.last == ["andRules": ["rules": [all, ["notRule": admin]]]])
   }
 
   // MARK: Headers

@@ -137,9 +137,9 @@ import Testing
     local.envoyJSON = #"{"name": "mylocal", "conectTimeout": "15s"}"#
     snapshot.clusters = [local, api]
     let configuration = EnvoyConfiguration(snapshot)
-    #expect(configuration.resources.map(\.name) == ["mylocal", "custom-api"])
-    #expect(configuration.problems.count == 1)
-    #expect(configuration.problems.first?.hasPrefix("cluster mylocal: ") == true)
+    #expect(configuration.resources.map(\.name) == ["custom-api", "mylocal"])
+    #expect(configuration.closed.count == 1)
+    #expect(configuration.closed.first?.hasPrefix("cluster mylocal: ") == true)
   }
 
   @Test func idleConnectionsAreProbed() throws {

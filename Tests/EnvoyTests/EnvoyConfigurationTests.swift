@@ -39,19 +39,60 @@ import Testing
     #expect(EnvoyConfiguration(try snapshot()).resources == plain.resources)
   }
 
-  @Test func aProxyGetsWhatAUserWantedToReplaceWhereNobodyCanReadWhatTheyWrote() throws {
+  /// With a public listener for requests, and one for connections to `api`.
+  private func listening(_ extensions: String...) throws -> ProxySnapshot {
     var snapshot = try self.snapshot()
-    let plain = EnvoyConfiguration(snapshot)
-    snapshot.clusters[0].envoyJSON = "{"
-    let changed = EnvoyConfiguration(snapshot)
-    #expect(changed.resources == plain.resources)
-    #expect(changed.problems.count == plain.problems.count + 1)
+    snapshot.extensions = try extensions.flatMap { try self.snapshot($0).extensions }
+    let requests = #"{"HTTP": {"Protocol": "http", "Routes": \#(routes("public_listener", to: "local_app"))}}"#
+    let api = #"{"Name": "api", "Direction": "outbound", "Chains": [{"Cluster": "\#(snapshot.clusters[0].name)"}]}"#
+    snapshot.listeners = [try .public(21000, requests), try ProxyListener(json: api.utf8)]
+    return snapshot
   }
 
-  @Test func aProxyKeepsWhatItHasWhileARequiredExtensionFails() throws {
-    let optional = EnvoyConfiguration(try snapshot(#"{"Name": "builtin/unknown"}"#))
-    #expect(!optional.isRefused && optional.resources.count == 1 && optional.problems.count == 2)
-    let required = EnvoyConfiguration(try snapshot(#"{"Name": "builtin/unknown", "Required": true}"#))
-    #expect(required.isRefused && required.resources.isEmpty && required.problems.count == 2)
+  private func names(_ type: EnvoyResourceType, _ configuration: EnvoyConfiguration) -> [String] {
+    configuration.resources.filter { $0.type == type }.map { String($0.name.prefix { $0 != ":" }) }
+  }
+
+  @Test func aListenerThatNobodyCanReadIsClosed() throws {
+    var snapshot = try listening()
+    #expect(names(.filter, EnvoyConfiguration(snapshot)) == ["consul.intentions.public_listener"])
+    snapshot.listeners[0].envoyJSON = #"{"name": "own", "unknown_field": 1}"#
+    let configuration = EnvoyConfiguration(snapshot)
+    #expect(names(.listener, configuration) == ["api"] && names(.filter, configuration) == [])
+    #expect(configuration.closed.count == 1 && configuration.closed[0].contains("unknown_field"))
+  }
+
+  @Test func aClusterThatNobodyCanReadClosesTheListenerThatLeadsThere() throws {
+    var snapshot = try listening()
+    snapshot.clusters[0].envoyJSON = "{"
+    let configuration = EnvoyConfiguration(snapshot)
+    #expect(names(.listener, configuration) == ["public_listener"])
+    #expect(configuration.followedClusters.isEmpty && names(.cluster, configuration).count == 1)
+  }
+
+  @Test(arguments: [true, false])
+  func authorizationThatFailsClosesItsListenerAlone(isRequired: Bool) throws {
+    let configuration = EnvoyConfiguration(
+      try listening(
+        """
+        {"Name": "builtin/ext-authz", "Required": \(isRequired),
+          "Arguments": {"Config": {"GrpcService": {"Target": {"Service": {"Name": "nobody"}}}}}}
+        """))
+    #expect(names(.listener, configuration) == ["api"] && configuration.closed.count == 1)
+  }
+
+  @Test(arguments: [true, false])
+  func aScriptThatEnvoyRefusesIsLeftOutUnlessItIsRequired(isRequired: Bool) throws {
+    let snapshot = try listening(
+      #"{"Name": "builtin/lua", "Required": \#(isRequired), "Arguments": {"Listener": "inbound", "Script": "?"}}"#)
+    let refused = try #require(EnvoyConfiguration(snapshot).resources.first { $0.name.hasPrefix("public_listener") })
+    let configuration = EnvoyConfiguration(snapshot, without: [refused.version: "no Lua"])
+    if isRequired {
+      #expect(names(.listener, configuration) == ["api"])
+      #expect(configuration.closed == ["listener public_listener:0.0.0.0:21000: no Lua"])
+    } else {
+      #expect(configuration.resources == EnvoyConfiguration(try listening()).resources)
+      #expect(configuration.closed == [] && configuration.problems.last?.hasSuffix("no Lua") == true)
+    }
   }
 }

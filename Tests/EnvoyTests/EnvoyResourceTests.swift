@@ -4,6 +4,6 @@ import Testing
 
 @Suite struct EnvoyResourceTests {
   @Test func whatIsReferredToComesFirst() {
-    #expect(EnvoyResourceType.allCases == [.cluster, .endpoints, .listener, .routes, .secret])
+    #expect(EnvoyResourceType.allCases == [.cluster, .endpoints, .listener, .routes, .secret, .filter])
   }
 }

@@ -138,7 +138,8 @@ import Testing
     snapshot.accessLogs.jsonFormat = "{"
     let configuration = EnvoyConfiguration(snapshot)
     #expect(configuration.problems.map { $0.prefix { $0 != ":" } } == ["access logs", "tracing"])
-    #expect(configuration.resources.map(\.name) == ["public_listener:0.0.0.0:21000"])
+    #expect(
+      configuration.resources.map(\.name) == ["public_listener:0.0.0.0:21000", "consul.intentions.public_listener"])
   }
 
   @Test func aListenerThatAUserWroteIsGuardedAllTheSame() throws {
@@ -160,7 +161,8 @@ import Testing
       callers: CallerPolicy(
         allowsByDefault: true,
         [#"{"SourceName": "web", "Permissions": [{"Action": "deny", "HTTP": {"PathPrefix": "/admin"}}]}"#]))
-    custom.chains[0].http?.normalization = nil
+    custom.chains[0].http = nil
+    snapshot.normalization.mergeSlashes = true
     custom.envoyJSON = """
       {"name": "own", "defaultFilterChain": {"filters": [{"name": "http", "typedConfig": {
         "@type": "type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
@@ -170,8 +172,11 @@ import Testing
     let chain = try #require(Translation(snapshot).messages.first?.message["defaultFilterChain"])
     let manager = try #require(chain["filters"]?.array?.first?["typedConfig"])
     #expect(
-      manager["httpFilters"]?.array?.map { $0["name"] } == ["envoy.filters.http.rbac", "envoy.filters.http.router"])
-    #expect(manager["normalizePath"] == true)
+      manager["httpFilters"]?.array?.map { $0["name"] } == [
+        "consul.dot_segments", "envoy.filters.http.rbac", "consul.intentions.public_listener",
+        "envoy.filters.http.router",
+      ])
+    #expect(manager["normalizePath"] == true && manager["mergeSlashes"] == true)
     #expect(chain["transportSocket"]?["typedConfig"]?["requireClientCertificate"] == true)
   }
 

@@ -33,8 +33,10 @@ extension ProxySnapshot {
 }
 
 /// Expects that everything that Envoy is sent for a snapshot is as Consul made it in one step of a scenario.
+///
+/// - Parameter except: parts of the places where we differ on purpose in this step.
 func expectRecorded(
-  _ step: String, _ snapshot: ProxySnapshot, sourceLocation: SourceLocation = #_sourceLocation
+  _ step: String, _ snapshot: ProxySnapshot, except: [String] = [], sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
   let recorded = try recordings.get()
   let translation = Translation(snapshot)
@@ -42,7 +44,9 @@ func expectRecorded(
   for message in translation.messages {
     let place = "\(step) \(kinds[message.type] ?? "") \(message.name)"
     let expected = try #require(recorded[place], "\(place)", sourceLocation: sourceLocation)
-    #expect(differences(message.message, expected) == [], "\(place)", sourceLocation: sourceLocation)
+    let found = differences(message.message.withoutOwnFilters, expected.amended)
+    #expect(
+      found.filter { line in !except.contains { line.contains($0) } } == [], "\(place)", sourceLocation: sourceLocation)
   }
   #expect(EnvoyConfiguration(snapshot).problems == [], sourceLocation: sourceLocation)
 }
@@ -54,6 +58,28 @@ func expectRecorded(_ step: String, _ resource: EnvoyResource, sourceLocation: S
   let expected = try #require(recordings.get()[place], "\(place)", sourceLocation: sourceLocation)
   let message = try EnvoyMessages.decode(resource.bytes, as: resource.type.rawValue)
   #expect(differences(message, expected) == [], "\(place)", sourceLocation: sourceLocation)
+}
+
+/// The differences on purpose that concern many steps; `Tests/amendments.py` has the reasons.
+extension Dynamic {
+  fileprivate var withoutOwnFilters: Dynamic {
+    changing("httpFilters") { filters in
+      .array((filters.array ?? []).filter { $0["name"]?.string?.hasPrefix("consul.") != true })
+    }
+  }
+
+  fileprivate var amended: Dynamic { changing("forwardClientCertDetails") { _ in "SANITIZE_SET" } }
+
+  private func changing(_ field: String, _ change: (Dynamic) -> Dynamic) -> Dynamic {
+    switch self {
+    case .array(let elements): .array(elements.map { $0.changing(field, change) })
+    case .object(let members):
+      .object(
+        DynamicObject(
+          members.map { (key: $0.key, value: $0.key == field ? change($0.value) : $0.value.changing(field, change)) }))
+    default: self
+    }
+  }
 }
 
 /// Where two values differ, so that nobody has to search long messages.

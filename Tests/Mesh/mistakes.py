@@ -1,5 +1,6 @@
 """What is absent or wrong harms nothing else, and the agent names it."""
 import json
+import socket
 
 from agent import eventually
 from mesh import Mesh, seconds, who
@@ -16,8 +17,20 @@ def absence(binary):
         assert who(f"{mesh.ip}:9191") == 503
 
 
+def taken_port(binary):
+    """A listener that was closed for a passing reason opens by itself."""
+    with Mesh(binary, "127.78.5.3") as mesh:
+        mesh.speak("nobody")
+        mesh.service("web", 8080, upstreams={"nobody": 9191})
+        with socket.create_server((mesh.ip, 9191)):
+            mesh.sidecars("web")
+            eventually("the agent says so", lambda: "! closed listener nobody" in mesh.consul("connect", "proxies"))
+        eventually("the listener is open", lambda: who(f"{mesh.ip}:9191") == 503, 40)
+        eventually("nothing is wrong any more", lambda: "!" not in mesh.consul("connect", "proxies"))
+
+
 def refusals(binary):
-    """A proxy keeps what works when it cannot get something new."""
+    """A mistake that restricts the way to an upstream closes it until it is corrected; others leave it open."""
     with Mesh(binary, "127.78.5.2") as mesh:
         mesh.speak("api")
         mesh.service("api", 9090)
@@ -38,14 +51,14 @@ def refusals(binary):
             return {"UpstreamConfig": {"Overrides": [{"Name": "api", "EnvoyListenerJSON": json.dumps(written)}]}}
 
         authorization = {"GrpcService": {"Target": {"Service": {"Name": "nobody"}}}}
-        for reason, mistake in (
-                ("nobody is no upstream", extension("ext-authz", required=True, Config=authorization)),
-                ("script load error", extension("lua", Listener="outbound", Script="this is no Lua")),
-                ("listener api: ", listener(stat_prefix="own", clutser="api")),
-                ("listener own: ", listener(stat_prefix="own"))):
+        for reason, answer, mistake in (
+                ("nobody is no upstream", "api", extension("ext-authz", required=True, Config=authorization)),
+                ("script load error", "api", extension("lua", Listener="outbound", Script="this is no Lua")),
+                ("clutser", 0, listener(stat_prefix="own", clutser="api")),
+                ("closed listener api", 0, listener(stat_prefix="own"))):
             mesh.configure({"Kind": "service-defaults", "Name": "web", **mistake})
             seconds(f"the agent says '{reason}'", lambda text=reason: text in mesh.consul("connect", "proxies"), 2)
-            seconds("web reaches api all the same", lambda: who(api) == "api", 1)
+            seconds(f"web gets {answer}", lambda answer=answer: who(api) == answer, 1)
             mesh.configure({"Kind": "service-defaults", "Name": "web"})
             seconds("nothing is wrong any more", lambda: "!" not in mesh.consul("connect", "proxies"), 2)
-            assert who(api) == "api", reason
+            seconds("web reaches api", lambda: who(api) == "api", 2)

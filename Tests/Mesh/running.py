@@ -157,3 +157,9 @@ def permissions(binary):
         assert who(f"{mesh.ip}:9191") == 0
         mesh.consul("intention", "create", f"-token={root}", "web", "api")
         seconds("web reaches api", lambda: who(f"{mesh.ip}:9191") == "api", 10)
+        reader = json.loads(mesh.consul("acl", "token", "create", f"-token={root}", "-format=json", "-service-identity=api"))
+        output = pathlib.Path(mesh.folder, f"{len(mesh.processes)}.log")
+        tap = mesh.start([binary, "connect", "tap", f"-http-addr={mesh.url}", f"-token={reader['SecretID']}", "api"])
+        eventually("the tap is open", lambda: "Tapping" in output.read_text())
+        mesh.consul("acl", "token", "delete", f"-token={root}", f"-accessor-id={reader['AccessorID']}")
+        assert tap.wait(20) == 1 and "may no longer" in output.read_text(), output.read_text()

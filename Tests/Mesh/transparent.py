@@ -5,7 +5,7 @@ import socket
 import subprocess
 import sys
 
-from agent import Skipped, program
+from agent import Skipped, eventually, program
 from mesh import Mesh, ask, seconds, who
 
 PROXY_USER = 1500
@@ -60,6 +60,42 @@ def inside(binary):
         address = socket.gethostbyname("api.virtual.consul")
         mesh.consul("connect", "redirect-traffic", "-remove")
         assert ask(f"{address}:80", timeout=1)[0] == 0, "the way is still open"
+
+
+def version6(binary):
+    """IPv6 does not pass the proxy by, in either direction."""
+    program("nft", "Debian: nftables")
+    apart(binary, "transparent", "beside_neighbour")
+
+
+def beside_neighbour(binary):
+    user = [program("setpriv", "Debian: util-linux"), f"--reuid={PROXY_USER}", "--clear-groups",
+            "--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
+    with Mesh(binary, "127.78.4.2") as mesh, socket.create_server(("::", 8080), family=socket.AF_INET6):
+        # Another host, at the other end of the cable.
+        listen = "import signal, socket; held = socket.create_server(('::', 8080), family=socket.AF_INET6); signal.pause()"
+        neighbour = mesh.start(["unshare", "--net", sys.executable, "-c", listen]).pid
+        eventually("its namespace", lambda: os.readlink(f"/proc/{neighbour}/ns/net") != os.readlink("/proc/self/ns/net"))
+        there = ["nsenter", f"--net=/proc/{neighbour}/ns/net"]
+        subprocess.run(["sh", "-ec", f"ip link set eth1 netns {neighbour}; ip address add fd78::2/64 dev eth0 nodad"], check=True)
+        subprocess.run([*there, "sh", "-ec", "ip link set eth1 up; ip address add fd78::1/64 dev eth1 nodad"], check=True)
+
+        def connects(address, before=()):
+            script = f"import socket; socket.create_connection(('{address}', 8080), 2)"
+            return subprocess.run([*before, sys.executable, "-c", script], capture_output=True, check=False).returncode == 0
+
+        def ways():
+            """Whether connections come in and go out."""
+            return connects("fd78::2", there), connects("fd78::1")
+
+        mesh.service("web", 8081, proxy={"Mode": "transparent"})
+        eventually("the proxy is ready", mesh.begin_proxy("-sidecar-for", "web", before=user).is_ready)
+        eventually("both ways are open without rules", lambda: ways() == (True, True))
+        redirect = ["connect", "redirect-traffic", f"-proxy-uid={PROXY_USER}", "-proxy-id=web-sidecar-proxy"]
+        mesh.consul(*redirect)
+        assert ways() == (False, False)
+        mesh.consul(*redirect, "-exclude-inbound-port=8080", "-exclude-outbound-cidr=fd78::/64")
+        assert ways() == (True, True)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,8 @@ import Testing
       ("/a/b.c", "/a/b.c"), ("/a/../b", "/b"), ("/../../b", "/b"), ("/a/%2e%2E/b", "/b"), ("/a/.", "/a/"),
       ("/a/..", "/"),
       (#"/a\..\b"#, "/b"), ("/%61dmin", "/admin"), ("/a%2Fb", "/a%2Fb"), ("/a//b", "/a//b"), ("/%%32%65", "/%252e"),
-      ("/.well-known", "/.well-known"), ("/a%00", nil),
+      ("/.well-known", "/.well-known"), ("/a%00", nil), ("/x/..;/admin", "/admin"), ("/x/%2e%2e;a=b/admin", "/admin"),
+      ("/.;/admin", "/admin"), ("/a;b/...;/c", "/a;b/...;/c"),
     ] as [(String, String?)])
   func pathsAreNormalized(written: String, judged: String?) {
     let request = Head("GET", written, authority: "a")
@@ -32,6 +33,37 @@ import Testing
     let request = Head("GET", "//a%2f..%2fb", authority: "a", ["x_y": "1"])
     #expect(try RequestNormalization(json: settings.utf8).apply(to: request) == outcome)
     #expect(request.path == path)
+  }
+
+  @Test(arguments: [
+    ("/a/..%2fb", "", false), ("/a%2F..", "", false), ("/a/%2e%2e%5Cb", "", false), ("/a/..%3b/b", "", false),
+    ("/a%2f./b", "", false), ("/a%2Fb", "", true), ("/a..%2f..b", "", true), ("/a/..%2fb", "KEEP_UNCHANGED", true),
+    ("/a/..%3b/b", "KEEP_UNCHANGED", false), ("/a/..%2fb", "UNESCAPE_AND_FORWARD", true),
+  ])
+  func hiddenDotSegmentsAreRefusedWherePathsDecide(path: String, action: String, passes: Bool) {
+    var normalization = RequestNormalization()
+    normalization.pathWithEscapedSlashesAction = action
+    #expect((normalization.apply(to: Head("GET", path, authority: "a"), goesByPaths: true) == .passes) == passes)
+    #expect(normalization.apply(to: Head("GET", path, authority: "a")) == .passes)
+  }
+
+  @Test(arguments: [
+    ("allow", true, false, false), ("allow", false, false, false), ("allow", true, true, true),
+    ("allow", false, true, true), ("deny", true, true, false), ("deny", true, false, true),
+    ("deny", false, false, false),
+  ])
+  func aWiderPermissionDoesNotCoverWhatNeedsAToken(action: String, byDefault: Bool, hasToken: Bool, isAllowed: Bool)
+    throws
+  {
+    let intention = """
+      {"SourceName": "web", "Permissions": [
+        {"Action": "\(action)", "HTTP": {"PathPrefix": "/admin"}, "JWT": {"Providers": [{"Name": "staff"}]}},
+        {"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}
+      """
+    let grant = try grant(intention, byDefault: byDefault)
+    let claims: [String: Dynamic] = hasToken ? ["staff": [:]] : [:]
+    #expect(grant.allows(Head("GET", "/admin", authority: "a"), claims: claims) == isAllowed)
+    #expect(grant.allows(Head("GET", "/other", authority: "a"), claims: claims))
   }
 
   private func grant(_ intentions: String, byDefault: Bool, domain: String = "own.consul") throws -> Grant {

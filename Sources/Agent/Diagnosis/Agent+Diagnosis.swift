@@ -26,8 +26,9 @@ extension Agent {
         Vitals(server, security, dataDirectory: configuration.dataDirectory, members)
       }
       patients.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
-      return Examination(patients: patients.sorted { $0.name < $1.name }, members: members.members(), now: own.time)
-        .diagnosis
+      return Examination(
+        patients: patients.sorted { $0.name < $1.name }, members: members.members(), now: own.time, proxies: proxies
+      ).diagnosis
     }
   }
 

@@ -22,9 +22,11 @@ struct Examination {
   /// The LAN pool.
   var members: [ClusterMember] = []
   var now = Timestamp()
+  /// Those of the examining agent.
+  var proxies: [ConnectedProxy] = []
 
   var diagnosis: Diagnosis {
-    Diagnosis(consensus + deadMembers + versions + disks + clocks + certificates + descriptors + load)
+    Diagnosis(consensus + deadMembers + versions + disks + clocks + certificates + descriptors + load + proxyFindings)
   }
 
   /// `problems`, or one passing finding if there are none.

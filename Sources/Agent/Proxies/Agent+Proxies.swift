@@ -58,6 +58,8 @@ extension Agent {
   }
 
   public var proxies: [ConnectedProxy] { state.withLock { $0.proxies }?.plane.proxies ?? [] }
+
+  public func note(_ proxy: ConnectedProxy) { state.withLock { $0.proxies }?.plane.note(proxy) }
 }
 
 /// The control plane of proxies and its sockets.

@@ -27,6 +27,8 @@ struct ResourceDelivery: Sendable {
   private var listeners = TypeProgress()
   private var routes = TypeProgress()
   private var secrets = TypeProgress()
+  /// Connections of a listener that is gone still ask for its rules, and must not be served by the last ones.
+  private var filters = TypeProgress(isWithdrawn: true)
   private var nonces: UInt64 = 0
   /// Whether it is known what the proxy is to have.
   private(set) var isReady = false
@@ -43,6 +45,7 @@ struct ResourceDelivery: Sendable {
       case .listener: listeners
       case .routes: routes
       case .secret: secrets
+      case .filter: filters
       }
     }
     _modify {
@@ -52,6 +55,7 @@ struct ResourceDelivery: Sendable {
       case .listener: yield &listeners
       case .routes: yield &routes
       case .secret: yield &secrets
+      case .filter: yield &filters
       }
     }
   }
@@ -113,6 +117,8 @@ struct ResourceDelivery: Sendable {
   mutating func responses() -> [Response] {
     guard isReady else { return [] }
     var responses: [Response] = []
+    // A denial waits for nothing.
+    send(.filter, removesLeftovers: true, &responses)
     send(.secret, &responses)
     send(.cluster, removesLeftovers: canRemoveClusters, &responses)
     send(.endpoints, &responses)

@@ -17,6 +17,8 @@ struct TypeProgress: Sendable {
   /// Envoy refused several resources together, and may have taken some of them.
   private static let uncertain = "?"
 
+  /// Whether Envoy has to be told to give up even what it asks for by name.
+  private let isWithdrawn: Bool
   private(set) var isAsked = false
   private var isWildcard = false
   /// Whether Envoy has got a response: it waits for the first one, even where there is nothing to tell.
@@ -30,6 +32,8 @@ struct TypeProgress: Sendable {
   /// The resources of a refused response: each is sent alone, to find the one that is meant.
   private var suspects: Set<String> = []
   private(set) var flight: Flight?
+
+  init(isWithdrawn: Bool = false) { self.isWithdrawn = isWithdrawn }
 
   private func covers(_ name: String) -> Bool { isWildcard || names.contains(name) }
 
@@ -56,7 +60,8 @@ struct TypeProgress: Sendable {
 
   /// What Envoy has and is not to have any more. Of what it asks for by name, it gives up itself what it does not need.
   var leftovers: [String] {
-    isWildcard ? known.filter { $0.value != Self.absent && wanted[$0.key] == nil }.map(\.key).sorted() : []
+    guard isWildcard || isWithdrawn else { return [] }
+    return known.filter { $0.value != Self.absent && wanted[$0.key] == nil }.map(\.key).sorted()
   }
 
   /// What Envoy waits for in vain.

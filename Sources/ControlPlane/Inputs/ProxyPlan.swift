@@ -14,17 +14,17 @@ struct ProxyPlan: Sendable {
   var service = ""
   /// Parts that could not be made, with the reason.
   var problems: [String] = []
-  /// Whether the proxy has to keep what it has.
-  var isRefused = false
+  /// Parts that take no traffic because they cannot be enforced, with the reason.
+  var closed: [String] = []
   /// Whether the proxy has to keep what it has beside `resources`.
   var isIncomplete = false
 
-  init(_ snapshot: ProxySnapshot) {
+  init(_ snapshot: ProxySnapshot, without refusals: Refusals) {
     kind = snapshot.kind
     service = snapshot.service
-    let configuration = EnvoyConfiguration(snapshot)
+    let configuration = EnvoyConfiguration(snapshot, without: refusals)
     problems = configuration.problems
-    isRefused = configuration.isRefused
+    closed = configuration.closed
     isIncomplete = configuration.isIncomplete
     for resource in configuration.resources {
       resources[resource.type, default: [:]][resource.name] = EncodedResource(resource)
@@ -33,33 +33,6 @@ struct ProxyPlan: Sendable {
       endpoints[cluster.name] = cluster.source
     }
   }
-}
-
-/// The versions of resources that an Envoy refuses, with its reasons.
-typealias Refusals = [String: String]
-
-extension ProxyPlan {
-  /// Where Envoy refuses what a user wrote, the proxy gets what that was to replace: it may be gone already.
-  init(_ snapshot: ProxySnapshot, without refusals: Refusals) {
-    self.init(snapshot)
-    if refusals.isEmpty { return }
-    var accepted = snapshot
-    for (index, cluster) in snapshot.clusters.enumerated() where !cluster.envoyJSON.isEmpty {
-      guard let reason = refusals[version(.cluster, cluster.name)] else { continue }
-      accepted.clusters[index].envoyJSON = ""
-      accepted.problems.append("cluster \(cluster.name): \(reason)")
-    }
-    for (index, listener) in snapshot.listeners.enumerated() {
-      guard let name = envoyName(in: listener.envoyJSON), let reason = refusals[version(.listener, name)] else {
-        continue
-      }
-      accepted.listeners[index].envoyJSON = ""
-      accepted.problems.append("listener \(name): \(reason)")
-    }
-    if accepted != snapshot { self.init(accepted) }
-  }
-
-  private func version(_ type: EnvoyResourceType, _ name: String) -> String { resources[type]?[name]?.version ?? "" }
 }
 
 /// What came of making the configuration of a proxy.
@@ -89,6 +62,9 @@ extension PlanResult {
     }
     guard permission == allowed else { return .needs(permission) }
     let snapshot = ProxySnapshot.make(for: registration, from: &inputs)
-    return inputs.missing.isEmpty ? .made(ProxyPlan(snapshot, without: refusals)) : .waiting(for: inputs.missing)
+    guard inputs.missing.isEmpty else { return .waiting(for: inputs.missing) }
+    // The token has just lost its right, and the stream is about to end.
+    if snapshot.identity.certificate.isEmpty { return .waiting(for: ["the certificate of \(snapshot.service)"]) }
+    return .made(ProxyPlan(snapshot, without: refusals))
   }
 }

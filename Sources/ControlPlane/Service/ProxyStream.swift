@@ -24,7 +24,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     var registration: ProxyRegistration?
     /// The right that the caller is known to have.
     var allowed: Permission?
-    /// What this Envoy has refused of clusters and listeners.
+    /// What this Envoy has refused since it was last sent everything.
     var refusals: Refusals = [:]
   }
 
@@ -51,6 +51,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private var waitsSince: NIODeadline?
   /// When Envoy refused something last, until that is sent once more.
   private var refusedAt: NIODeadline?
+  private var retryTime = ProxyStream.retryTimeMin
+  /// Whether Envoy is being sent once more what it refused. What is wrong is shown until it has answered.
+  private var isRetrying = false
+  private var retried: (problems: [String], closed: [String])?
 
   init(_ plane: ControlPlane, _ call: GRPCServerCall, token: String) {
     self.plane = plane
@@ -151,15 +155,16 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
 
   private func take(_ plan: ProxyPlan) {
     if !delivery.isReady { ControlPlaneMetrics.streamStart.record(Self.milliseconds(since: openedAt)) }
-    let isNew = shared.withLock { shared in
-      defer { shared.status.problems = plan.problems }
-      (shared.status.kind, shared.status.service, shared.status.waitsFor) = (plan.kind, plan.service, [])
-      return shared.status.problems != plan.problems
+    shared.withLock { shared in
+      shared.status.kind = plan.kind
+      shared.status.service = plan.service
+      shared.status.waitsFor = []
     }
-    if isNew {
-      for problem in plan.problems { log(.warning, "a part of the proxy's configuration is missing", problem) }
+    if isRetrying {
+      retried = (plan.problems, plan.closed)
+    } else {
+      show(problems: plan.problems, closed: plan.closed)
     }
-    if plan.isRefused { return }
     next = plan
     let before = endpoints
     endpoints = [:]
@@ -178,6 +183,21 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     want()
     // Nobody may want any more what was refused, and then there is nothing to send either.
     for type in refused { update(type) { _ in } }
+  }
+
+  private func show(problems: [String], closed: [String]) {
+    let before = status
+    shared.withLock { shared in
+      shared.status.problems = problems
+      shared.status.closed = closed
+    }
+    for problem in problems where !before.problems.contains(problem) {
+      log(.warning, "a part of the proxy's configuration is missing", problem)
+    }
+    for part in closed where !before.closed.contains(part) {
+      log(.error, "a part of the proxy is closed, because it cannot be enforced", part)
+    }
+    if closed.isEmpty != before.closed.isEmpty { plane.countClosed() }
   }
 
   func endpointsChanged(_ key: SharedEndpoints.Key, _ changed: EncodedResource) {
@@ -224,6 +244,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       waitsSince = .now()
     }
     if delivery.isSettled { (resources, waitsSince) = (nil, nil) }
+    if next == nil, !delivery.awaitsAnswer, let (problems, closed) = retried.take() {
+      isRetrying = false
+      retryTime = Self.retryTimeMin
+      show(problems: problems, closed: closed)
+    }
   }
 
   private func note(_ verdict: ResourceDelivery.Verdict) {
@@ -232,9 +257,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     case .accepted(let type): update(type) { $0.acceptedAt = WallClock.now() }
     case .refused(let type, let names, let reason):
       refusedAt = .now()
+      isRetrying = false
+      retried = nil
       log(.warning, "Envoy refused its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
       update(type) { ($0.refusedAt, $0.refusal) = (WallClock.now(), reason) }
-      guard type == .cluster || type == .listener else { return }
+      guard [.cluster, .listener, .routes].contains(type) else { return }
       let versions = delivery[type].refused.values
       shared.withLock { for version in versions { $0.refusals[version] = $0.refusals[version] ?? reason } }
       computation?.run()
@@ -262,8 +289,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private static let patience = TimeAmount.seconds(5)
   /// How long Envoy may take to answer.
   private static let answerTime = TimeAmount.seconds(60)
-  /// After what time something is sent once more that Envoy refused.
-  private static let retryTime = TimeAmount.seconds(60)
+  /// After what time something is sent once more that Envoy refused: twice as long each time.
+  private static let retryTimeMin = TimeAmount.seconds(4)
+  private static let retryTimeMax = TimeAmount.seconds(60)
 
   /// Looks after the stream. Called every few seconds.
   func check() {
@@ -272,9 +300,13 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
         if let refusal = $0 { call.finish(refusal) }
       }
-      if let refusedAt, NIODeadline.now() - refusedAt > Self.retryTime {
+      if let refusedAt, NIODeadline.now() - refusedAt > retryTime {
         self.refusedAt = nil
+        retryTime = min(retryTime * 2, Self.retryTimeMax)
+        isRetrying = true
+        shared.withLock { $0.refusals = [:] }
         delivery.retry()
+        computation?.run()
         deliver()
       }
       guard let waitsSince else { return }
@@ -312,6 +344,7 @@ extension EnvoyResourceType {
     case .listener: "listeners"
     case .routes: "routes"
     case .secret: "secrets"
+    case .filter: "filters"
     }
   }
 }

@@ -18,6 +18,7 @@ struct ExtensionRun {
   var remarks: [String] = []
 
   private static let builtIn: [String: @Sendable (inout ExtensionRun) throws(ExtensionError) -> Void] = [
+    "builtin/aws/lambda": { (run) throws(ExtensionError) in try run.callLambda() },
     "builtin/ext-authz": { (run) throws(ExtensionError) in try run.askForAuthorization() },
     "builtin/lua": { (run) throws(ExtensionError) in try run.runScript() },
     "builtin/otel-access-logging": { (run) throws(ExtensionError) in try run.sendAccessLogs() },
@@ -33,14 +34,8 @@ struct ExtensionRun {
     upstream = item.upstream
     self.proxyKind = proxyKind
     self.messages = messages
-    if item.settings.name == "builtin/aws/lambda" {
-      // The only one that is about those who call the service.
-      if !upstream.isEmpty { try callLambda() }
-      return
-    }
     guard let change = Self.builtIn[item.settings.name] else { throw ExtensionError("there is no such extension") }
-    let kind = arguments["ProxyType"]
-    if upstream.isEmpty, proxyKind == (kind.isEmpty ? ServiceKind.connectProxy : kind) { try change(&self) }
+    try change(&self)
   }
 
   // MARK: Listeners

@@ -16,9 +16,33 @@ extension Translation {
   /// The filters that decide about requests: first tokens are read, if any intention asks for some.
   func requestRules(_ callers: CallerPolicy) -> [Dynamic] {
     let access: Dynamic = .part(
-      "envoy.filters.http.rbac", "filters.http.rbac.v3.RBAC", ["rules": rules(callers, readsRequests: true)])
+      "envoy.filters.http.rbac", Self.requestRulesType, ["rules": rules(callers, readsRequests: true)])
     return [tokenFilter(callers), access].compactMap(\.self)
   }
+
+  // A connection keeps the filters of the listener that accepted it. So its requests also pass the rules as they are now, which
+  // Envoy gets as a resource of their own; once that is withdrawn, it answers them with an error. The rules in the listener
+  // stay: their change is what makes Envoy end the streams that are under way.
+
+  /// The resource with the current rules of a chain; nil where callers are not judged.
+  func currentRules(of chain: ListenerChain) -> Dynamic? {
+    chain.callers.map { callers in
+      .part(
+        chain.currentRulesName, Self.requestRulesType,
+        ["rules": rules(callers, readsRequests: true), "rulesStatPrefix": "current_"])
+    }
+  }
+
+  /// The filter that applies `currentRules`.
+  func currentRulesReference(of chain: ListenerChain) -> Dynamic {
+    let type = "type.googleapis.com/envoy.extensions.\(Self.requestRulesType)"
+    return [
+      "name": .string(chain.currentRulesName),
+      "configDiscovery": ["configSource": fromControlPlane, "typeUrls": [.string(type)]],
+    ]
+  }
+
+  private static let requestRulesType = "filters.http.rbac.v3.RBAC"
 
   private func rules(_ callers: CallerPolicy, readsRequests: Bool) -> Dynamic {
     let exception = callers.allowsByDefault ? Intention.deny : Intention.allow
@@ -39,15 +63,22 @@ extension Translation {
       decided.insert(caller)
       earlier.append((caller, identity))
 
-      if exception == Intention.allow, let tokens = self.tokens(intention.jwt, Conditions.onCallers) {
+      if let tokens = self.tokens(intention.jwt, Conditions.onCallers) {
         // A connection shows no token.
-        guard readsRequests else { continue }
-        principal = Conditions.onCallers.all([principal, tokens])
+        guard readsRequests else {
+          if exception == Intention.deny { connections.append(principal) }
+          continue
+        }
+        if exception == Intention.allow {
+          principal = Conditions.onCallers.all([principal, tokens])
+        } else {
+          connections.append(Conditions.onCallers.all([principal, Conditions.onCallers.not(tokens)]))
+        }
       }
       if intention.permissions.isEmpty {
         if intention.action == exception { connections.append(principal) }
       } else if readsRequests {
-        let permissions = self.permissions(intention.permissions, exception)
+        let permissions = self.permissions(callers.permissions(of: intention), exception)
         if !permissions.isEmpty {
           policies.append(
             "consul-intentions-layer7-\(policies.count + connections.count)",
@@ -94,6 +125,10 @@ extension Translation {
     }
     return rules
   }
+}
+
+extension ListenerChain {
+  var currentRulesName: String { "consul.intentions.\(label)" }
 }
 
 /// Whom an intention is about.

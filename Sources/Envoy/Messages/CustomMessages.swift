@@ -34,16 +34,15 @@ extension Translation {
     let manager = FilterChain(filters: filters).manager
     if let callers = rules.callers {
       if let manager, let settings = filters[manager]["typedConfig"] {
-        let normalizes = (rules.http ?? HTTPHandling()).normalizesPaths(for: callers)
+        let normalization = rules.http?.normalization ?? snapshot.normalization
+        let requestFilters = guards(of: rules, normalization) + (settings["httpFilters"]?.array ?? [])
         filters[manager] = filters[manager].replacing(
-          "typedConfig",
-          settings
-            .replacing("httpFilters", .array(requestRules(callers) + (settings["httpFilters"]?.array ?? [])))
-            .replacing("normalizePath", normalizes ? true : nil))
+          "typedConfig", settings.replacing("httpFilters", .array(requestFilters)).normalizing(normalization))
       } else {
         filters.insert(connectionRules(callers), at: 0)
       }
     }
+    if let limit = rules.connectionLimit { filters.insert(limit, at: 0) }
     return
       chain
       .replacing("filters", .list(filters))

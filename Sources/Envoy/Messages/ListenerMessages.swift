@@ -4,7 +4,7 @@ import ProxyConfiguration
 extension Translation {
   func message(_ listener: ProxyListener) -> Dynamic {
     .message([
-      "name": .string(listener.resourceName),
+      "name": .string(listener.id),
       "address": .address(
         listener.address, listener.port, socketPath: listener.socketPath,
         mode: Int(listener.socketMode, radix: 8) ?? 0),
@@ -28,12 +28,7 @@ extension Translation {
   private func filters(of chain: ListenerChain) -> [Dynamic] {
     var filters: [Dynamic] = []
     if chain.http == nil, let callers = chain.callers { filters.append(connectionRules(callers)) }
-    if chain.connectionsMax > 0 {
-      filters.append(
-        .part(
-          "envoy.filters.network.connection_limit", "filters.network.connection_limit.v3.ConnectionLimit",
-          ["statPrefix": "inbound_connection_limit", "maxConnections": .string(String(chain.connectionsMax))]))
-    }
+    if let limit = chain.connectionLimit { filters.append(limit) }
     if chain.goesByServerName {
       filters.append(.part("envoy.filters.network.sni_cluster", "filters.network.sni_cluster.v3.SniCluster"))
     }
@@ -49,10 +44,16 @@ extension Translation {
   }
 }
 
-extension ProxyListener {
-  /// Changing the address makes it another listener, because Envoy cannot move one.
-  fileprivate var resourceName: String { socketPath.isEmpty ? "\(name):\(address):\(port)" : "\(name):\(socketPath)" }
+extension ListenerChain {
+  var connectionLimit: Dynamic? {
+    guard connectionsMax > 0 else { return nil }
+    return .part(
+      "envoy.filters.network.connection_limit", "filters.network.connection_limit.v3.ConnectionLimit",
+      ["statPrefix": "inbound_connection_limit", "maxConnections": .string(String(connectionsMax))])
+  }
+}
 
+extension ProxyListener {
   fileprivate var filters: [Dynamic] {
     var filters: [Dynamic] = []
     if isRedirected {

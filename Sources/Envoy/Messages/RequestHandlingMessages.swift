@@ -4,8 +4,7 @@ import ProxyConfiguration
 extension Translation {
   /// The filter that understands requests, with the filters that they pass.
   func connectionManager(_ requests: HTTPHandling, of chain: ListenerChain) -> Dynamic {
-    let underscores = requests.normalization?.headersWithUnderscoresAction ?? ""
-    return .part(
+    var manager = Dynamic.part(
       "envoy.filters.network.http_connection_manager",
       "filters.network.http_connection_manager.v3.HttpConnectionManager",
       [
@@ -13,23 +12,31 @@ extension Translation {
         "routeConfig": requests.routes?.message,
         "rds": requests.routes == nil
           ? ["configSource": fromControlPlane, "routeConfigName": .string(requests.routeTable)] : nil,
-        "httpFilters": .array(filters(requests, chain.callers)),
+        "httpFilters": .array(filters(requests, of: chain)),
         "tracing": tracing[requests.envoyTracingJSON] ?? defaultTracing,
         "http2ProtocolOptions": isHTTP2(requests.protocol) ? [:] : nil,
         "upgradeConfigs": [["upgradeType": "websocket"]],
         "accessLog": filterLog,
-        "forwardClientCertDetails": requests.tellsCaller ? "APPEND_FORWARD" : nil,
+        // What the caller wrote into that header is dropped: services take it for the word of their proxy.
+        "forwardClientCertDetails": requests.tellsCaller ? "SANITIZE_SET" : nil,
         "setCurrentClientCertDetails": requests.tellsCaller
           ? ["subject": true, "cert": true, "chain": true, "dns": true, "uri": true] : nil,
-        "normalizePath": .flag(requests.normalizesPaths(for: chain.callers)),
-        "mergeSlashes": .flag(requests.normalization?.mergeSlashes ?? false),
-        "pathWithEscapedSlashesAction": .text(requests.normalization?.pathWithEscapedSlashesAction ?? ""),
-        "commonHttpProtocolOptions": underscores.isEmpty
-          ? nil : ["headersWithUnderscoresAction": .string(underscores)],
       ])
+    manager.set("typedConfig", manager["typedConfig"]?.normalizing(chain.normalization))
+    return manager
   }
 
-  private func filters(_ requests: HTTPHandling, _ callers: CallerPolicy?) -> [Dynamic] {
+  /// The filters that refuse requests, in the order in which they are passed.
+  func guards(of chain: ListenerChain, _ normalization: RequestNormalization?) -> [Dynamic] {
+    var filters: [Dynamic] = []
+    if chain.goesByPaths, let normalization, !normalization.insecureDisablePathNormalization {
+      filters.append(normalization.dotSegmentRule)
+    }
+    if let callers = chain.callers { filters += requestRules(callers) + [currentRulesReference(of: chain)] }
+    return filters
+  }
+
+  private func filters(_ requests: HTTPHandling, of chain: ListenerChain) -> [Dynamic] {
     var filters: [Dynamic] = []
     if requests.protocol == "grpc" {
       filters += [
@@ -38,7 +45,7 @@ extension Translation {
         .part("envoy.filters.http.grpc_http1_bridge", "filters.http.grpc_http1_bridge.v3.Config"),
       ]
     }
-    if let callers { filters += requestRules(callers) }
+    filters += guards(of: chain, chain.normalization)
     if requests.tellsCaller, snapshot.kind == ServiceKind.connectProxy { filters.append(Self.callerMetadata) }
     return filters + [.part("envoy.filters.http.router", "filters.http.router.v3.Router")]
   }
@@ -62,11 +69,43 @@ extension Translation {
   }()
 }
 
-extension HTTPHandling {
-  /// Whether `/a/../b` becomes `/b` first. Rules about paths could be passed by otherwise, so they imply it wherever nobody
-  /// decided (CVE-2024-10005).
-  func normalizesPaths(for callers: CallerPolicy?) -> Bool {
-    if let normalization { return !normalization.insecureDisablePathNormalization }
-    return callers?.intentions.contains { !$0.permissions.isEmpty } ?? false
+extension ListenerChain {
+  /// Rules about paths could be passed by without it, so they imply it wherever nobody decided (CVE-2024-10005).
+  fileprivate var normalization: RequestNormalization? {
+    http?.normalization ?? (goesByPaths ? RequestNormalization() : nil)
+  }
+}
+
+extension RequestNormalization {
+  /// Refuses `.` and `..` that normalization has left in the path, and that a service might resolve all the same.
+  fileprivate var dotSegmentRule: Dynamic {
+    let separator = keepsEscapedSlashes ? "/" : "/|%2f|%5c"
+    let pattern = #"(?i).*(\#(separator))\.\.?((\#(separator)|;|%3b).*)?"#
+    let policy: Dynamic = [
+      "permissions": [["urlPath": ["path": ["safeRegex": ["regex": .string(pattern)]]]]],
+      "principals": [["any": true]],
+    ]
+    return .part(
+      "consul.dot_segments", "filters.http.rbac.v3.RBAC",
+      ["rules": ["action": "DENY", "policies": ["dot-segments": policy]], "rulesStatPrefix": "dot_segments_"])
+  }
+}
+
+extension Dynamic {
+  /// The settings of a connection manager with what the mesh entry asks for. What it leaves open stays as it is.
+  func normalizing(_ normalization: RequestNormalization?) -> Dynamic {
+    guard let normalization else { return self }
+    var settings = self
+    if !normalization.insecureDisablePathNormalization { settings.set("normalizePath", true) }
+    if normalization.mergeSlashes { settings.set("mergeSlashes", true) }
+    if !normalization.pathWithEscapedSlashesAction.isEmpty {
+      settings.set("pathWithEscapedSlashesAction", .string(normalization.pathWithEscapedSlashesAction))
+    }
+    if !normalization.headersWithUnderscoresAction.isEmpty {
+      var options = settings["commonHttpProtocolOptions"] ?? [:]
+      options.set("headersWithUnderscoresAction", .string(normalization.headersWithUnderscoresAction))
+      settings.set("commonHttpProtocolOptions", options)
+    }
+    return settings
   }
 }

@@ -32,7 +32,8 @@ extension Translation {
       requirement.providers.map { provider in
         let issuer = snapshot.tokenProviders.first { $0.name == provider.name }?.issuer ?? ""
         let issued = Dynamic.claim(["iss"], of: provider.name, issuer)
-        return conditions.all([issued] + provider.verifyClaims.map { .claim($0.path, of: provider.name, $0.value) })
+        let claims: [Dynamic] = provider.verifyClaims.map { .claim($0.path, of: provider.name, $0.value) }
+        return conditions.all([issued] + (claims.isEmpty ? [["any": true]] : claims))
       })
   }
 }

@@ -74,6 +74,10 @@ enum Agent {
     let permission = Permission.serviceWrite(service.representedService ?? service.service)
     try exchange.rights.require(permission)
     if service.representedService == nil { throw .notFound("service \(id) is no proxy") }
+    if let text = request.query["report"] {
+      guard let report = try? ProxyReport(json: text.utf8) else { throw .badRequest("the report cannot be read") }
+      api.control.note(ConnectedProxy(id: id, of: service, report))
+    }
     let call = api.control.snapshot(
       ofProxy: id, unregistered: unregistered, hash: request.query["hash"] ?? "", token: exchange.token,
       wait: BlockingTime.timeout(request.options.maxTime), on: exchange.loop

@@ -32,6 +32,7 @@ final class Chain {
   /// Nil for bytes.
   let routes: Routes?
   let normalization: RequestNormalization?
+  let goesByPaths: Bool
   let providers: [JWTProvider]
   let rateLimit: TokenBucket?
   let tryTimeout: TimeAmount
@@ -48,6 +49,7 @@ final class Chain {
       Routes(http.routes ?? worker.configuration.routeTables[http.routeTable] ?? RouteTable(), worker)
     }
     normalization = settings.http?.normalization ?? settings.callers.map { _ in RequestNormalization() }
+    goesByPaths = settings.goesByPaths
     let names = settings.callers?.tokenProviderNames ?? []
     providers = snapshot.tokenProviders.filter { names.contains($0.name) }
     rateLimit =
@@ -70,6 +72,14 @@ final class Chain {
       worker.complain("an intention cannot be understood, and denies", ["error": error.reason])
     }
     return grants[caller.uri] ?? Grant(allows: false)
+  }
+
+  /// Whether an intention denies the service to call itself. The default does not count: a tap is no call.
+  func forbidsTap(by caller: Caller, _ worker: Worker) -> Bool {
+    guard var policy = settings.callers else { return true }
+    policy.allowsByDefault = true
+    return (try? policy.grant(for: caller, trustDomain: worker.configuration.snapshot.trustDomain))?.allowsNothing
+      ?? true
   }
 
   /// Whether a connection that began under another chain can go on under this one.

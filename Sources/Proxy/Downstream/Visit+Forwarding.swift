@@ -46,7 +46,7 @@ extension Visit: Origin {
 
   func admit(_ request: Head, _ passage: Passage) -> Admission {
     guard let chain, let routes = chain.routes else { return .refused(.noRoute) }
-    switch chain.normalization?.apply(to: request) {
+    switch chain.normalization?.apply(to: request, goesByPaths: chain.goesByPaths) {
     case .passes, nil: break
     case .isRejected:
       worker.count(.malformedRequest)
@@ -65,6 +65,7 @@ extension Visit: Origin {
         worker.count(.denied)
         return .refused(.denied)
       }
+      passage.judged = (request.authority, claims)
     }
     guard chain.rateLimit?.admits(passage.start) != false else {
       worker.count(.rateLimited)
@@ -100,9 +101,14 @@ extension Visit: Origin {
     return { [worker] parts in Errand([.head(copy, ends: parts.count == 1)] + parts.dropFirst(), by: routes, worker) }
   }
 
-  func upgraded() { carriesBytes = true }
+  func began(_ exchange: Exchange, _ passage: Passage) {
+    if grant != nil { exchanges[ObjectIdentifier(passage)] = (exchange, passage) }
+  }
+
+  func upgraded(_ passage: Passage) { upgrade = passage }
 
   func report(_ passage: Passage) {
+    if !exchanges.isEmpty { exchanges[ObjectIdentifier(passage)] = nil }
     passage.count()
     worker.accessLog?.write(passage, self)
     worker.spans?.add(passage, isInbound: chain?.direction == .inbound)

@@ -17,8 +17,11 @@ final class Visit {
   private(set) var grant: Grant?
   /// For `x-forwarded-client-cert`.
   private(set) var introduction: String?
-  /// Whether no request is looked at any more.
-  var carriesBytes = false
+  /// The requests that intentions have allowed and that are under way, by their passage.
+  var exchanges: [ObjectIdentifier: (exchange: Exchange, passage: Passage)] = [:]
+  /// The request after which the connection carries bytes.
+  var upgrade: Passage?
+  private var isTap = false
   /// The addresses of both ends, which a closed channel no longer knows.
   let ends: (local: SocketAddress?, remote: SocketAddress?)
   private let place: Place
@@ -95,6 +98,9 @@ final class Visit {
     let own = worker.configuration.identity
     if negotiated == Tap.applicationProtocol {
       guard caller.uri == own else { return refuse(.denied, "only the service itself may tap its proxy") }
+      isTap = true
+      judge(by: chain)
+      guard connection.isOpen else { return }
       connection.deadline =
         worker.second + .seconds(Int64(min(certificate.notValidAfter - Int(WallClock.seconds), 1 << 30)))
       return worker.observers.tap.add(connection)
@@ -110,10 +116,9 @@ final class Visit {
   private func serve() {
     guard let chain else { return }
     connection.deadline = .distantFuture
-    carriesBytes = chain.routes == nil
     judge(by: chain)
     guard connection.isOpen else { return }
-    if carriesBytes { return forward(by: chain) }
+    if chain.routes == nil { return forward(by: chain) }
     let accept: (any Stream) -> Void = { [self] in $0.delegate = Exchange($0, from: self, worker) }
     let lobby = Lobby(connection) { [connection] bytes in
       // HTTP/2 begins with a method that HTTP/1 does not have (RFC 9113 section 3.4).
@@ -124,17 +129,36 @@ final class Visit {
     if worker.isDraining { connection.drain() }
   }
 
-  /// Asks the intentions: before anything reaches the service, and again whenever they may have changed.
-  private func judge(by chain: Chain) {
-    grant = chain.grant(for: caller, worker)
-    guard carriesBytes, let grant, self.chain?.routes == nil ? !grant.allowsBytes : grant.allowsNothing else { return }
-    refuse(.denied, "intentions do not allow it")
+  /// Asks the intentions: before anything reaches the service, and again about all that is under way whenever they may have
+  /// changed.
+  ///
+  /// - Parameter chain: nil where the proxy no longer knows the rules, which denies.
+  private func judge(by chain: Chain?) {
+    if isTap {
+      guard let chain, let caller, !chain.forbidsTap(by: caller, worker) else {
+        return refuse(.denied, "an intention denies the service itself, and so its taps")
+      }
+      return
+    }
+    grant = chain.map { $0.grant(for: caller, worker) } ?? Grant(allows: false)
+    guard let grant else { return }
+    let isAllowed = self.chain?.routes == nil ? grant.allowsBytes : upgrade.map(grant.stillAllows) ?? true
+    guard isAllowed else { return refuse(.denied, "intentions do not allow it") }
+    for (exchange, passage) in exchanges.values where !grant.stillAllows(passage) {
+      worker.count(.denied)
+      exchange.deny()
+    }
   }
 
   func reconfigured() {
     guard let former = chain, connection.isOpen else { return }
+    if worker.configuration.closedPlaces.contains(place) { return connection.abort() }
     let next = worker.listeners[place]?.chain(for: arrival)
-    if let next, grant != nil { judge(by: next) }
+    if grant != nil || isTap {
+      // The listener may have moved to another port. Its connections drain under the rules that hold there.
+      let chains = next.map { [$0] } ?? worker.listeners.values.flatMap(\.chains)
+      judge(by: chains.first { $0.settings.label == former.settings.label && $0.settings.callers != nil })
+    }
     if let next, next.continues(former) { return chain = next }
     if connection.onHandshake != nil { return connection.abort() }
     connection.deadline = min(connection.deadline, worker.second + worker.drainTime)
@@ -145,6 +169,17 @@ final class Visit {
     worker.count(refusal)
     worker.complain("refused a connection", ["from": caller?.service ?? ends.remote?.text ?? "", "reason": reason])
     connection.abort()
+  }
+}
+
+extension Grant {
+  /// Whether a request that is under way would be allowed now.
+  fileprivate func stillAllows(_ passage: Passage) -> Bool {
+    guard let request = passage.request, let (authority, claims) = passage.judged else { return false }
+    let asJudged = Head(request.method, request.target, authority: authority, request.headers)
+    asJudged.length = request.length
+    asJudged.isUpgrade = request.isUpgrade
+    return allows(asJudged, claims: claims)
   }
 }
 

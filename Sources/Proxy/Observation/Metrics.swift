@@ -1,4 +1,5 @@
 import NIOCore
+import Synchronization
 
 /// Why input from others was not taken.
 enum Refusal: String, CaseIterable {
@@ -142,7 +143,10 @@ final class Administration: StreamDelegate {
   func received(_ part: Part) {
     guard case .head(let request, _) = part else { return }
     switch request.path {
-    case "/ready": stream.answer(request, worker.isDraining ? 503 : 200, worker.isDraining ? "DRAINING\n" : "LIVE\n")
+    case "/ready" where worker.isDraining: stream.answer(request, 503, "DRAINING\n")
+    case "/ready" where worker.observers.closedParts.load(ordering: .relaxed) > 0:
+      stream.answer(request, 503, "CLOSED\n")
+    case "/ready": stream.answer(request, 200, "LIVE\n")
     case "/metrics", "/stats/prometheus":
       worker.observers.samples(on: worker.loop).assumeIsolated().whenSuccess { [self] in
         if stream.delegate === self { stream.answer(request, 200, $0.text, type: "text/plain; version=0.0.4") }

@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import Telemetry
 
@@ -14,6 +15,8 @@ final class Passage {
   var cluster: Cluster?
   var instance: Instance?
   var trace: TraceContext?
+  /// What intentions saw of a request that they allowed, and what forwarding takes away from it.
+  var judged: (authority: String, claims: [String: Dynamic])?
   /// From the caller, and to them.
   var bytesReceived = 0
   var bytesSent = 0

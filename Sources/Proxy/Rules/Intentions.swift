@@ -57,7 +57,7 @@ extension CallerPolicy {
         && (intention.sourceName == "*" || intention.sourceName.isExactly(caller.service))
     }
     guard let found else { return Grant(allows: allowsByDefault && caller.trustDomain == trustDomain.asciiLowercased) }
-    let permissions = try found.permissions.map { (permission) throws(Pattern.Invalid) in
+    let permissions = try self.permissions(of: found).map { (permission) throws(Pattern.Invalid) in
       let allows = permission.action == Intention.allow
       return Grant.Permission(
         match: try RequestMatch(permission.http, isDenial: !allows), tokens: permission.jwt, allows: allows)

@@ -1,11 +1,14 @@
 import Basics
 import Model
+import ProxyConfiguration
 
 extension RequestNormalization {
   enum Outcome { case passes, isRejected, isRedirected }
 
   /// Makes a request what intentions judge and the service then gets, so that both read the same (CVE-2024-10005).
-  func apply(to request: Head) -> Outcome {
+  ///
+  /// - Parameter goesByPaths: see `ListenerChain.goesByPaths`.
+  func apply(to request: Head, goesByPaths: Bool = false) -> Outcome {
     if ["REJECT_REQUEST", "DROP_HEADER"].contains(headersWithUnderscoresAction) {
       let before = request.headers.fields.count
       request.headers.fields.removeAll { $0.name.contains("_") }
@@ -19,7 +22,10 @@ extension RequestNormalization {
     if isPlain { return .passes }
     guard var (bytes, hadEscapedSlash) = unescaped(Array(request.path.utf8)) else { return .isRejected }
     if hadEscapedSlash, pathWithEscapedSlashesAction == "REJECT_REQUEST" { return .isRejected }
-    if !insecureDisablePathNormalization { bytes = Self.withoutDotSegments(bytes) }
+    if !insecureDisablePathNormalization {
+      bytes = Self.withoutDotSegments(bytes)
+      if goesByPaths, hidesDotSegment(bytes) { return .isRejected }
+    }
     // A location that begins with two slashes would name another host.
     hadEscapedSlash = hadEscapedSlash && pathWithEscapedSlashesAction == "UNESCAPE_AND_REDIRECT"
     if mergeSlashes || hadEscapedSlash {
@@ -60,12 +66,28 @@ extension RequestNormalization {
     return (bytes, hadEscapedSlash)
   }
 
+  /// Whether a service that decodes the path before it resolves it would find `.` or `..` there.
+  private func hidesDotSegment(_ path: [UInt8]) -> Bool {
+    path.split(separator: slash).contains { segment in
+      let decoded = PercentEncoding.lenientBytes(of: segment)
+      let parts = decoded.split { !keepsEscapedSlashes && ($0 == slash || $0 == backslash) }
+      return parts.contains { Self.dots(in: $0) > 0 }
+    }
+  }
+
+  /// 1 for the segment `.`, 2 for `..`, else 0. Servlet containers drop what follows a semicolon before they look.
+  private static func dots(in segment: ArraySlice<UInt8>) -> Int {
+    let name = segment.prefix { $0 != semicolon }
+    return name.count <= 2 && name.allSatisfy { $0 == dot } ? name.count : 0
+  }
+
   /// RFC 3986 section 5.2.4.
   private static func withoutDotSegments(_ path: [UInt8]) -> [UInt8] {
     var (kept, endsInDots) = ([ArraySlice<UInt8>](), false)
     for segment in path.dropFirst().split(separator: slash, omittingEmptySubsequences: false) {
-      endsInDots = segment == [dot] || segment == [dot, dot]
-      if !endsInDots { kept.append(segment) } else if segment.count == 2 { _ = kept.popLast() }
+      let count = dots(in: segment)
+      endsInDots = count > 0
+      if !endsInDots { kept.append(segment) } else if count == 2 { _ = kept.popLast() }
     }
     if endsInDots { kept.append([]) }
     return [slash] + kept.joined(separator: [slash])
@@ -75,4 +97,5 @@ extension RequestNormalization {
 private let slash = UInt8(ascii: "/")
 private let backslash = UInt8(ascii: "\\")
 private let dot = UInt8(ascii: ".")
+private let semicolon = UInt8(ascii: ";")
 private let percent = UInt8(ascii: "%")

@@ -24,6 +24,10 @@ struct Configuration: Sendable {
   private(set) var logFile: LogFile?
   /// What is left out, and why.
   private(set) var problems: [String] = []
+  /// What takes no traffic because it cannot be enforced, and why.
+  private(set) var closed: [String] = []
+  /// Where the listeners among that would be.
+  private(set) var closedPlaces: Set<Place> = []
   /// Whether workers would notice no difference to its predecessor.
   private(set) var isUnchanged = false
   private var contexts: [TLSRecipe: NIOSSLContext] = [:]
@@ -34,10 +38,16 @@ struct Configuration: Sendable {
   init(_ snapshot: ProxySnapshot, after former: Configuration, administration: Set<Place>, _ logger: Logger)
     throws(ProxyError)
   {
-    (self.snapshot, self.administration, inbound, problems) = (
-      snapshot, administration, former.inbound, snapshot.problems
-    )
-    if snapshot.isIncomplete { self.snapshot.keepMissingParts(of: former.snapshot) }
+    self.snapshot = snapshot
+    self.administration = administration
+    inbound = former.inbound
+    if snapshot.keepsFormerParts { self.snapshot.keepMissingParts(of: former.snapshot) }
+    self.snapshot.removeCoveredListeners()
+    let wanted = Set(self.snapshot.listeners.map(\.place))
+    self.snapshot.closeWhatNeedsEnvoy()
+    closedPlaces = wanted.subtracting(self.snapshot.listeners.map(\.place))
+    problems = self.snapshot.problems
+    closed = self.snapshot.closed
     if snapshot.identity.certificate.isEmpty, !former.snapshot.identity.certificate.isEmpty {
       throw ProxyError("the agent has no certificate for \(snapshot.service)")
     }
@@ -55,29 +65,11 @@ struct Configuration: Sendable {
     if let address = WebAddress("http://" + snapshot.metricsAddress) {
       self.administration.insert(.tcp(address.host, address.port))
     }
-    try takeExtensions(former)
+    if let limit = snapshot.extensions.filter({ $0.applies(to: snapshot.kind) }).compactMap(\.rateLimit).last {
+      rateLimit = former.rateLimit?.limit == limit ? former.rateLimit : TokenBucket(limit)
+    }
     makeContexts(former)
     isUnchanged = self.snapshot == former.snapshot && contexts.keys == former.contexts.keys
-  }
-
-  private mutating func takeExtensions(_ former: Configuration) throws(ProxyError) {
-    for item in snapshot.extensions where item.upstream.isEmpty || item.settings.name == "builtin/aws/lambda" {
-      let (name, arguments) = (item.settings.name, ExtensionArguments(item.settings.arguments.members))
-      guard (arguments["ProxyType"].isEmpty ? ServiceKind.connectProxy : arguments["ProxyType"]) == snapshot.kind else {
-        continue
-      }
-      if name == LocalRateLimit.name, case let limit = LocalRateLimit(arguments), limit.complaints.isEmpty {
-        rateLimit = former.rateLimit?.limit == limit ? former.rateLimit : TokenBucket(limit)
-      } else if item.settings.required || name == "builtin/ext-authz" {
-        throw ProxyError("the extension \(name) needs Envoy, and must not be left out")
-      } else {
-        problems.append("the extension \(name) needs Envoy")
-      }
-    }
-    let chains = snapshot.listeners.flatMap(\.allChains)
-    let written =
-      snapshot.listeners.map(\.envoyJSON) + clusters.map(\.envoyJSON) + chains.compactMap(\.http?.envoyTracingJSON)
-    if written.contains(where: { !$0.isEmpty }) { problems.append("options named envoy_…_json need Envoy") }
   }
 
   private mutating func makeContexts(_ former: Configuration) {
@@ -88,7 +80,7 @@ struct Configuration: Sendable {
         contexts[recipe] = try contexts[recipe] ?? former.contexts[recipe] ?? recipe.context()
         return contexts[recipe]
       } catch {
-        problems.append("TLS of \(subject): \(error)")
+        closed.append("TLS of \(subject): \(error)")
         return nil
       }
     }
@@ -102,15 +94,5 @@ struct Configuration: Sendable {
         context(listener.name) { try chain.tls.map { try TLSRecipe($0, of: chain, snapshot) } }
       }
     }
-  }
-}
-
-extension ProxySnapshot {
-  /// What led to a service that cannot be compiled at the moment goes on working.
-  fileprivate mutating func keepMissingParts(of former: ProxySnapshot) {
-    let (places, tables, names) = (Set(listeners.map(\.place)), Set(routeTables.map(\.name)), Set(clusters.map(\.name)))
-    listeners += former.listeners.filter { $0.direction == .outbound && !places.contains($0.place) }
-    routeTables += former.routeTables.filter { !tables.contains($0.name) }
-    clusters += former.clusters.filter { !names.contains($0.name) }
   }
 }

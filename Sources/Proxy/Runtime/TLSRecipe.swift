@@ -19,6 +19,11 @@ struct TLSRecipe: Hashable, Sendable {
     "TLSv1_0": .tlsv1, "TLSv1_1": .tlsv11, "TLSv1_2": .tlsv12, "TLSv1_3": .tlsv13,
   ]
 
+  /// For TLS 1.2, where no config entry names any: those with forward secrecy and authenticated encryption.
+  private static let usualCiphers = ["AES128-GCM-SHA256", "CHACHA20-POLY1305", "AES256-GCM-SHA384"].flatMap {
+    ["ECDHE-ECDSA-\($0)", "ECDHE-RSA-\($0)"]
+  }
+
   /// Mutual TLS within the mesh.
   init(_ identity: ProxyIdentity, _ settings: MeshDirectionalTLSConfig = MeshDirectionalTLSConfig(), isServer: Bool) {
     self.isServer = isServer
@@ -66,7 +71,7 @@ struct TLSRecipe: Hashable, Sendable {
     settings.trustRoots = .certificates(try roots.map { try NIOSSLCertificate.fromPEMBytes(Array($0.utf8)) } ?? [])
     settings.minimumTLSVersion = Self.versions[versions[0]] ?? .tlsv12
     settings.maximumTLSVersion = Self.versions[versions[1]]
-    if !ciphers.isEmpty { settings.cipherSuites = ciphers.joined(separator: ":") }
+    settings.cipherSuites = (ciphers.isEmpty ? Self.usualCiphers : ciphers).joined(separator: ":")
     settings.applicationProtocols = protocols
     let context = try NIOSSLContext(configuration: settings)
     if !isServer { SessionTicket.collect(from: context) }

@@ -132,9 +132,15 @@ final class Worker: @unchecked Sendable {
 final class Observers: Sendable {
   let tap = Tap()
   let workers = Mutex<[Worker]>([])
+  /// How many parts of the configuration cannot be enforced.
+  let closedParts = Atomic(0)
 
   func samples(on loop: any EventLoop) -> EventLoopFuture<Samples> {
-    workers.withLock { $0 }.reduce(loop.makeSucceededFuture(Samples())) { before, worker in
+    var common = Samples()
+    common.add(
+      family: "consul_proxy_closed_parts gauge", "consul_proxy_closed_parts",
+      Double(closedParts.load(ordering: .relaxed)))
+    return workers.withLock { $0 }.reduce(loop.makeSucceededFuture(common)) { before, worker in
       before.hop(to: worker.loop).map { samples in
         var samples = samples
         worker.describe(to: &samples)

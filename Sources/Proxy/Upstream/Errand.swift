@@ -30,7 +30,8 @@ final class Errand: Stream, Origin {
     done(passage)
   }
 
-  func upgraded() {}
+  func began(_ exchange: Exchange, _ passage: Passage) {}
+  func upgraded(_ passage: Passage) {}
   func send(_ part: Part) {}
   func pause(_ isPaused: Bool) {}
   func reset() {}

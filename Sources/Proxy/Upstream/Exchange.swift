@@ -46,7 +46,9 @@ final class Exchange: StreamDelegate {
       switch origin.admit(head, passage) {
       case .refused(let failure): return fail(failure)
       case .answered(let response): return relay(.head(response, ends: true))
-      case .routed(let found): plan = found
+      case .routed(let found):
+        plan = found
+        origin.began(self, passage)
       }
       if !part.ends, head.headers["expect"]?.asciiLowercased == "100-continue" {
         head.headers["expect"] = nil
@@ -122,7 +124,7 @@ final class Exchange: StreamDelegate {
     if head.isUpgrade, let near = caller as? HTTP1Server, let far = attempt?.stream as? HTTP1Client {
       attempt?.end(resetting: false)
       end()
-      origin.upgraded()
+      origin.upgraded(passage)
       Tunnel.join(near.detach(), far.detach(), passage)
     }
   }
@@ -180,6 +182,9 @@ final class Exchange: StreamDelegate {
     if let plan, now > usedAt + plan.route.idleTimeout + Worker.tickInterval { fail(.idle) } else { arm(now) }
   }
 
+  /// Ends a request that is no longer allowed.
+  func deny() { fail(.denied) }
+
   /// The caller's stream has failed.
   func failed(_ failure: Failure) {
     passage.failure = failure
@@ -215,8 +220,10 @@ protocol Origin: AnyObject {
   var arrival: Arrival { get }
   /// Decides about a request, and makes it what the instance is to get.
   func admit(_ request: Head, _ passage: Passage) -> Admission
+  /// An admitted request is under way, until it is reported.
+  func began(_ exchange: Exchange, _ passage: Passage)
   /// The connection carries bytes from now on.
-  func upgraded()
+  func upgraded(_ passage: Passage)
   func report(_ passage: Passage)
 }
 

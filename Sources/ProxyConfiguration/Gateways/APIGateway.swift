@@ -21,19 +21,15 @@ extension ProxySnapshot {
       let shown = port.certificates.compactMap { ProxyCertificate($0, from: &inputs) }
       // What is meant to be secret is not said in the open because a certificate is missing.
       if port.isSecret, shown.isEmpty {
-        problems.append("port \(port.number): none of its certificates is there")
+        closed.append("port \(port.number): none of its certificates is there")
         continue
       }
       let found =
         port.protocol == "http"
         ? requests(to: port, shown.first, of: gateway, from: &inputs) : bytes(to: port, of: gateway, from: &inputs)
-      guard let (name, way) = found else { continue }
-      var listener = gateway.listener(name, port.number, [way])
-      if !shown.isEmpty {
-        listener.chains[0].tls = port.tls(shown)
-        listener.readsServerName = true
-      }
-      listeners.append(listener)
+      guard case (let name, var way)? = found else { continue }
+      if !shown.isEmpty { way.tls = port.tls(shown) }
+      listeners += gateway.listeners(name, port.number, [way], readsServerName: !shown.isEmpty)
       certificates += shown.filter { !certificates.contains($0) }
     }
   }

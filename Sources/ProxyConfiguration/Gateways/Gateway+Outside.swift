@@ -28,10 +28,17 @@ extension ProxySnapshot {
 }
 
 extension Gateway {
-  func listener(_ name: String, _ port: Int, _ chains: [ListenerChain]) -> ProxyListener {
-    var listener = ProxyListener(name, registration.listeningAddress, port, .outbound)
-    listener.chains = chains
-    return listener
+  /// One listener at each address of the gateway. The port is that of the config entry, whichever the address names.
+  func listeners(_ name: String, _ port: Int, _ chains: [ListenerChain], readsServerName: Bool = false)
+    -> [ProxyListener]
+  {
+    var taken: Set<String> = []
+    return places.map(\.address.address).filter { taken.insert($0).inserted }.map { address in
+      var listener = ProxyListener(name, address, port, .outbound)
+      listener.chains = chains
+      listener.readsServerName = readsServerName
+      return listener
+    }
   }
 
   /// Takes bytes to one service; nil where its chain needs requests.
@@ -49,6 +56,7 @@ extension Gateway {
     chain.label = "ingress_upstream_\(label)"
     var http = HTTPHandling(`protocol`)
     http.routeTable = table
+    http.normalization = scope.normalization
     http.envoyTracingJSON = ProxyOptions(opaque: registration.service.proxy.value.config).envoyListenerTracingJSON
     chain.http = http
     return chain
@@ -58,8 +66,24 @@ extension Gateway {
     var table = RouteTable()
     table.name = name
     table.hosts = hosts
+    for index in hosts.indices { table.hosts[index].routes = hosts[index].routes.flatMap(\.withRewriteGuard) }
     if scope.settings.validateClusters { table.validatesClusters = true }
     return table
+  }
+}
+
+extension ProxyRoute {
+  /// The route, behind one that leads nowhere if its rewrite could make a dot segment: with `/public` replaced by `/static/`,
+  /// `/public../admin` would become `/static/../admin`.
+  fileprivate var withRewriteGuard: [ProxyRoute] {
+    var condition = match ?? ServiceRouteHTTPMatch()
+    let prefix = condition.pathPrefix
+    let leadsIntoFolder = handling.prefixRewrite.hasSuffix("/") && handling.prefixRewrite != "/"
+    guard leadsIntoFolder, !prefix.isEmpty, !prefix.hasSuffix("/") else { return [self] }
+    condition.pathPrefix = prefix + ".."
+    var refusal = ProxyRoute()
+    refusal.match = condition
+    return [refusal, self]
   }
 }
 

@@ -32,6 +32,15 @@ extension ProxySnapshot {
     case ServiceKind.meshGateway: snapshot.addMesh(of: gateway, from: &inputs)
     default: break
     }
+    if let complaint = GatewayOptions.complaint(about: GatewayOptions.binding, in: service.proxy.value.config) {
+      var closures = Closures()
+      for listener in snapshot.listeners { closures.listeners[listener.id] = complaint }
+      snapshot.close(closures)
+    }
+    for (name, place) in gateway.options.bindAddresses.inOrder
+    where !place.address.isEmpty && IPAddress(place.address) == nil {
+      snapshot.closed.append("bind address \(name): \(place.address.goQuoted) is no IP address")
+    }
     return snapshot
   }
 }
@@ -56,7 +65,7 @@ extension Gateway {
     }
   }
 
-  private var places: [(name: String, address: ServiceAddress)] {
+  var places: [(name: String, address: ServiceAddress)] {
     let service = registration.service
     var places: [(name: String, address: ServiceAddress)] = []
     if !options.noDefaultBind {
@@ -66,7 +75,10 @@ extension Gateway {
       // The virtual ones belong to services behind the gateway.
       places += service.taggedAddresses.filter { !$0.key.hasPrefix("consul-virtual") }.inOrder
     }
-    places += options.bindAddresses.inOrder
+    for (name, place) in options.bindAddresses.inOrder {
+      let address = place.address.isEmpty ? registration.listeningAddress : place.address
+      places.append((name, ServiceAddress(address: address, port: place.port)))
+    }
     var taken: Set<ServiceAddress> = []
     return places.filter { IPAddress($0.address.address) != nil && taken.insert($0.address).inserted }
   }

@@ -17,6 +17,11 @@ struct GatewayOptions: Record {
   var enableKeepAlive = false
   var keepAlive = TCPKeepAlive()
 
+  /// The settings that say where the gateway listens.
+  static let binding = ["bind_addresses", "no_default_bind", "bind_tagged_addresses"].flatMap {
+    ["envoy_gateway_\($0)", "envoy_mesh_gateway_\($0)"]
+  }
+
   static let schema = Schema<GatewayOptions>("GatewayOptions") {
     $0.field("ConnectTimeoutMs", \.connectTimeoutMs)
     $0.field(

@@ -20,19 +20,20 @@ extension ProxySnapshot {
       }
       guard let first = services.first else { continue }
       if ServiceProtocol.hasRequests(listener.protocol) {
-        listeners.append(requestListener(listener, services, entry, gateway))
+        let added = requestListeners(listener, services, entry, gateway)
+        listeners += added
       } else if var chain = gateway.byteChain(first.parts) {
         chain.tls = entry.tls(of: listener)
-        listeners.append(gateway.listener(first.name, listener.port, [chain]))
+        listeners += gateway.listeners(first.name, listener.port, [chain])
       }
     }
   }
 
   /// Services with a certificate of their own are told apart by the server name that callers ask for, all others by the host of
   /// each request.
-  private mutating func requestListener(
+  private mutating func requestListeners(
     _ settings: IngressListener, _ services: [IngressServiceParts], _ entry: IngressGateway, _ gateway: Gateway
-  ) -> ProxyListener {
+  ) -> [ProxyListener] {
     let tls = entry.tls(of: settings)
     var chains = services.filter(\.hasCertificate).map { service in
       let table = "\(settings.port)_\(service.name)"
@@ -51,9 +52,8 @@ extension ProxySnapshot {
       chain.tls = tls
       chains.append(chain)
     }
-    var listener = gateway.listener(settings.protocol, settings.port, chains)
-    listener.readsServerName = chains.contains { !$0.match.serverNames.isEmpty }
-    return listener
+    let hasNames = chains.contains { !$0.match.serverNames.isEmpty }
+    return gateway.listeners(settings.protocol, settings.port, chains, readsServerName: hasNames)
   }
 }
 

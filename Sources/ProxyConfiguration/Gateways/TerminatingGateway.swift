@@ -82,9 +82,7 @@ private struct LinkedServiceParts {
     var http = HTTPHandling(`protocol`)
     http.routeTable = cluster.name
     http.tellsCaller = scope.tellsCallers(`protocol`)
-    // Whoever is judged by a path must not be able to write it in another way.
-    let judgesRequests = callers.intentions.contains { !$0.permissions.isEmpty }
-    if judgesRequests || scope.settings.http?.incoming != nil { http.normalization = scope.normalization }
+    http.normalization = scope.normalization
     chain.http = http
     return chain
   }

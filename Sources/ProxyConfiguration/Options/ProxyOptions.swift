@@ -53,6 +53,20 @@ extension Record {
       self = whole
     }
   }
+
+  /// Why opaque settings cannot be enforced; nil where all of these have a value that fits, or none.
+  ///
+  /// - Parameter names: of settings that restrict something, so that they must not count as not given.
+  static func complaint(about names: [String], in settings: DynamicMap) -> String? {
+    func folded(_ name: String) -> String { name.lowercased().filter { $0 != "_" } }
+    for member in settings.members where names.contains(where: { folded($0) == folded(member.key) }) {
+      var whole = Self()
+      if (try? whole.assign(DynamicObject([member]), DecodingContext(.configuration))) == nil {
+        return "the value of \(member.key) cannot be read"
+      }
+    }
+    return nil
+  }
 }
 
 extension GoDuration {

@@ -71,6 +71,9 @@ extension ProxySnapshot {
     if plan.hasOwnListener {
       listeners.append(plan.listener(way, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : ""))
     }
+    if !parts.chain.isDefault, !(plan.config.envoyListenerJSON + plan.config.envoyClusterJSON).isEmpty {
+      problems.append("upstream \(plan.id): its router, splitter or resolver goes before options named envoy_…_json")
+    }
     outbound.add(way, to: addresses)
     if sidecar.isTransparent { addInstances(parts, label: way.label, &outbound, from: &inputs) }
   }

@@ -1,6 +1,9 @@
 import Model
 
 extension ProxyListener {
+  /// Unique in a snapshot. Changing the address makes it another listener, because Envoy cannot move one.
+  public var id: String { socketPath.isEmpty ? "\(name):\(address):\(port)" : "\(name):\(socketPath)" }
+
   /// With the default chain last.
   public var allChains: [ListenerChain] { defaultChain.map { chains + [$0] } ?? chains }
 
@@ -22,6 +25,9 @@ extension HTTPHandling {
 }
 
 extension RouteTable {
+  /// The names of those that its routes lead to.
+  public var clusters: [String] { hosts.flatMap(\.routes).flatMap(\.clusters).map(\.name) }
+
   /// A table for all host names.
   init(_ name: String, host: String? = nil, _ routes: [ProxyRoute]) {
     self.init()

@@ -1,3 +1,4 @@
+import Basics
 import Model
 
 /// A proxy that gets its configuration from this agent, and how far it has followed.
@@ -10,11 +11,15 @@ public struct ConnectedProxy: Record {
   /// The service behind a sidecar, a gateway itself.
   public var service = ""
   public var envoyVersion = ""
+  /// Whether it is the built-in proxy instead of an Envoy.
+  public var isBuiltIn = false
   public var connectedAt = Timestamp()
   /// What has not been answered yet and is needed before the proxy gets anything.
   public var waitsFor: [String] = []
   /// Parts of its configuration that could not be made, with the reason.
   public var problems: [String] = []
+  /// Parts that take no traffic because they cannot be enforced, with the reason.
+  public var closed: [String] = []
   public var resources: [DeliveredResources] = []
 
   public init() {}
@@ -25,10 +30,52 @@ public struct ConnectedProxy: Record {
     $0.field("Kind", \.kind)
     $0.field("Service", \.service)
     $0.field("EnvoyVersion", \.envoyVersion)
+    $0.field("BuiltIn", \.isBuiltIn, .omitEmpty)
     $0.field("ConnectedAt", \.connectedAt)
     $0.field("WaitsFor", \.waitsFor, .omitEmpty)
     $0.field("Problems", \.problems, .omitEmpty)
+    $0.field("Closed", \.closed, .omitEmpty)
     $0.field("Resources", \.resources, .neverNil)
+  }
+}
+
+extension ConnectedProxy {
+  /// A built-in proxy that has just reported.
+  public init(id: String, of instance: NodeService, _ report: ProxyReport) {
+    self.init()
+    self.id = String(decoding: id.utf8.prefix(512), as: UTF8.self)
+    kind = instance.kind
+    service = instance.representedService ?? instance.service
+    isBuiltIn = true
+    connectedAt = WallClock.now()
+    problems = report.abridged.problems
+    closed = report.abridged.closed
+  }
+}
+
+/// What the built-in proxy tells its agent when it asks for its snapshot.
+public struct ProxyReport: Record {
+  /// As those of `ConnectedProxy`.
+  public var problems: [String] = []
+  public var closed: [String] = []
+
+  public init() {}
+
+  /// Short enough for a query parameter, and for the agent to keep.
+  public var abridged: ProxyReport {
+    func abridge(_ texts: [String]) -> [String] {
+      let kept = texts.count > 6 ? Array(texts.prefix(5)) + ["and \(texts.count - 5) more"] : texts
+      return kept.map { String(decoding: $0.utf8.prefix(300), as: UTF8.self) }
+    }
+    var report = self
+    report.problems = abridge(problems)
+    report.closed = abridge(closed)
+    return report
+  }
+
+  public static let schema = Schema<ProxyReport>("ProxyReport") {
+    $0.field("Problems", \.problems, .omitEmpty)
+    $0.field("Closed", \.closed, .omitEmpty)
   }
 }
 

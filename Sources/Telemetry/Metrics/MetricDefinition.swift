@@ -192,6 +192,7 @@ struct MetricDefinition: Sendable {
     .gauge("leaf-certs.entries_count", "Leaf certificates that this agent keeps valid."),
     .gauge("mesh.active-root-ca.expiry", "Seconds until the root certificate of the mesh expires."),
     .gauge("mesh.active-signing-ca.expiry", "Seconds until the certificate that signs leaves expires."),
+    .gauge("mesh.proxies.closed", "Proxies of this agent that have closed a part which they cannot enforce."),
     .gauge("xds.server.streams", "Connected Envoys."),
     .gauge("xds.server.streamsUnauthenticated", "Connected Envoys without a token."),
     .gauge("xds.server.idealStreamsMax", "This server's share of the datacenter's Envoys."),

@@ -21,6 +21,8 @@ struct TrafficRulesTests {
       Self.rules.script == """
         table ip consul_redirect_traffic {}
         delete table ip consul_redirect_traffic
+        table ip6 consul_redirect_traffic {}
+        delete table ip6 consul_redirect_traffic
         table ip consul_redirect_traffic {
           chain inbound {
             type nat hook prerouting priority dstnat; policy accept;
@@ -34,6 +36,21 @@ struct TrafficRulesTests {
             tcp dport 53 dnat to 127.0.0.1:8600
             ip daddr 127.0.0.0/8 return
             ip daddr 10.0.0.0/8 return
+            tcp dport { 25 } return
+            meta l4proto tcp redirect to :15001
+          }
+        }
+        table ip6 consul_redirect_traffic {
+          chain inbound {
+            type nat hook prerouting priority dstnat; policy accept;
+            tcp dport { 22, 9102 } return
+            meta l4proto tcp redirect to :20000
+          }
+          chain outbound {
+            type nat hook output priority -100; policy accept;
+            meta skuid { 1234, "nobody" } return
+            ip6 daddr ::1 return
+            ip6 daddr 2001:db8::/32 return
             tcp dport { 25 } return
             meta l4proto tcp redirect to :15001
           }
@@ -76,7 +93,7 @@ struct TrafficRulesTests {
       script=$(cat)
       printf '%s\\n' "$script" | nft -f - || exit 2
       printf '%s\\n' "$script" | nft -f - || exit 3
-      test "$(nft list chains | grep -c 'chain ')" = 2 || exit 4
+      test "$(nft list chains | grep -c 'chain ')" = 4 || exit 4
       """
     #expect(await Self.inNamespace(commands, input: Self.rules.script) == .exited(0))
     let removal = Self.rules.script + TrafficRules.removal + TrafficRules.removal

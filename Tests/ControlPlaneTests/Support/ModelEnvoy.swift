@@ -96,7 +96,7 @@ struct ModelEnvoy {
           routes[name] = version
         }
       }
-    case .secret: problems.append("nobody asked for secrets")
+    case .secret, .filter: problems.append("nobody asked for \(response.type.plural)")
     }
     var answer = DeltaDiscoveryRequest()
     answer.type = response.type.rawValue

@@ -75,7 +75,8 @@ import Testing
   /// What the sidecar is sent with an extension; Envoy knows all of its fields.
   private func sidecar(with items: ProxyExtension..., kind: String = "connect-proxy") throws -> [EnvoyMessage] {
     var messages = Self.sidecar
-    #expect(try messages.apply(items, proxyKind: kind) == [])
+    let failures = messages.apply(items, proxyKind: kind)
+    #expect(failures.problems == [] && failures.indispensable.isEmpty)
     for message in messages {
       #expect(throws: Never.self) { try EnvoyMessages.encode(message.message, as: message.type.rawValue) }
     }
@@ -84,7 +85,7 @@ import Testing
 
   private func problems(with items: ProxyExtension...) throws -> [String] {
     var messages = Self.sidecar
-    let problems = try messages.apply(items, proxyKind: "connect-proxy")
+    let problems = messages.apply(items, proxyKind: "connect-proxy").problems
     #expect(messages == Self.sidecar)
     return problems
   }
@@ -341,17 +342,13 @@ import Testing
 
   // MARK: Failures
 
-  @Test func aRequiredExtensionThatFailsChangesNothing() throws {
+  @Test(arguments: [true, false]) func anExtensionThatFailsLeavesTheOthersInForce(isRequired: Bool) throws {
     let works = overriding(patch("/respect_dns_ttl", true))
-    let fails = item("builtin/other", [:], required: true)
     var messages = Self.sidecar
-    #expect(throws: RequiredExtensionError(description: "extension builtin/other: there is no such extension")) {
-      _ = try messages.apply([works, fails], proxyKind: "connect-proxy")
-    }
-    #expect(messages == Self.sidecar)
-    var optional = fails
-    optional.settings.required = false
-    #expect(try messages.apply([optional, works], proxyKind: "connect-proxy").count == 1)
+    let failures = messages.apply(
+      [item("builtin/other", [:], required: isRequired), works], proxyKind: "connect-proxy")
+    let reasons = isRequired ? failures.indispensable.map(\.reason) : failures.problems
+    #expect(reasons == ["extension builtin/other: there is no such extension"])
     #expect(try message("api.default", in: messages)["respectDnsTtl"] == true)
   }
 }

@@ -23,6 +23,8 @@ final class TestControl: AgentControl, Sendable {
   func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
     loop.makeSucceededFuture(Diagnosis([]))
   }
+  func note(_ proxy: ConnectedProxy) {}
+
   func snapshot(
     ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
     on loop: any EventLoop,

@@ -105,4 +105,24 @@ import Testing
   @Test func withoutAnEntryItDoesNotListen() throws {
     #expect(try datacenter.gateway(ServiceKind.ingressGateway, "edge").listeners.isEmpty)
   }
+
+  private static let binding =
+    #""envoy_gateway_bind_addresses": {"a": {"address": "10.0.0.1", "port": 1}, "#
+    + #""b": {"address": "10.0.0.1", "port": 2}, "c": {"address": "::1", "port": 1}}"#
+
+  @Test(
+    arguments: [
+      (#"{\#(binding), "envoy_gateway_no_default_bind": true}"#, ["10.0.0.1", "::1"], 0),
+      ("{\(binding)}", ["0.0.0.0", "10.0.0.1", "::1"], 0),
+      (#"{"envoy_gateway_bind_addresses": {"a": {"address": "eth0"}}, "envoy_gateway_no_default_bind": true}"#, [], 1),
+      (#"{"envoy_gateway_bind_addresses": "10.0.0.1"}"#, [], 1),
+      (#"{"envoy_gateway_no_default_bind": "please"}"#, [], 1),
+    ] as [(String, [String], Int)])
+  func listensOnlyWhereItIsBound(config: String, addresses: [String], closed: Int) throws {
+    _ = try gateway(#""Listeners": [{"Port": 9080, "Protocol": "http", "Services": [{"Name": "web"}]}]"#)
+    let snapshot = try datacenter.gateway(ServiceKind.ingressGateway, "edge", config: config)
+    #expect(snapshot.listeners.map(\.id) == addresses.map { "http:\($0):9080" })
+    #expect(snapshot.closed.count == closed)
+    #expect(snapshot.listeners.flatMap(\.chains).allSatisfy { $0.http?.normalization != nil && $0.goesByPaths })
+  }
 }

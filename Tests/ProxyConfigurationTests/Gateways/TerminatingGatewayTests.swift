@@ -79,7 +79,8 @@ import Testing
   @Test func requestsCarryTheHostNameOfTheServiceUnlessItsLinkSaysNo() throws {
     let snapshot = try gateway()
     let http = try #require(snapshot.listeners.first?.chains.first?.http)
-    #expect(http.routeTable == clusterName("billing") && http.tellsCaller && http.normalization == nil)
+    #expect(
+      http.routeTable == clusterName("billing") && http.tellsCaller && http.normalization == RequestNormalization())
     let table = try #require(snapshot.routeTables.first)
     #expect(snapshot.routeTables.count == 1 && table.name == http.routeTable)
     #expect(table.hosts.map(\.domains) == [["*"]])

@@ -188,4 +188,15 @@ import Testing
     // A token that may not read the intentions of a service must not open it to everybody.
     #expect(try snapshot.listener("public_listener").chains.first?.callers == CallerPolicy())
   }
+
+  @Test(arguments: [
+    #"{"envoy_public_listener_json": {"name": "own"}}"#, #"{"max_inbound_connections": "many"}"#,
+    #"{"BindAddress": {"ip": "127.0.0.1"}}"#,
+  ])
+  func aRestrictionThatCannotBeReadClosesThePublicListener(config: String) throws {
+    let upstreams = #"[{"DestinationName": "db", "LocalBindPort": 9191}]"#
+    let snapshot = try datacenter.sidecar(of: "web", #"{"Config": \#(config), "Upstreams": \#(upstreams)}"#)
+    #expect(snapshot.listeners.map(\.name) == ["db"])
+    #expect(snapshot.closed.count == 1)
+  }
 }

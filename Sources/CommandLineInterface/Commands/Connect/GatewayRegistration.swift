@@ -42,7 +42,8 @@ struct GatewayRegistration {
     "wan-address", placeholder: "value", "The same for other datacenters.")
   private static let bind = Flag.map(
     "bind-address", placeholder: "<name>=<ip>:<port>",
-    "Address for -register to listen on instead of the gateway's own. May be given several times.")
+    "Address for -register to listen on instead of the gateway's own; ingress and API gateways take the ports from their "
+      + "config entry. May be given several times.")
   private static let servers = Flag.bool(
     "expose-servers", "Let other datacenters reach the servers through this mesh gateway.")
   private static let removalFlag = Flag.string(
@@ -74,6 +75,10 @@ struct GatewayRegistration {
       throw CommandFailure("'-expose-servers' can only be used for mesh gateways")
     }
     registers = invocation[Self.register]
+    if !registers, !invocation[Self.bind].isEmpty {
+      invocation.console.err(
+        "Warning: -bind-address has no effect without -register; the registration says where to listen")
+    }
     name = invocation[Self.service]
     exposesServers = invocation[Self.servers]
     removal = invocation[Self.removalFlag]

@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-/// `consul connect proxies`: the Envoys that an agent serves, and whether they have what they were sent.
+/// `consul connect proxies`: the proxies that an agent serves, and whether they have what they were sent.
 enum ProxiesCommand {
   private static let filter = Flag.string("filter", "Filter expression for the proxies.")
 
@@ -10,7 +10,8 @@ enum ProxiesCommand {
       usage: "Usage: consul connect proxies [options]",
       about: """
         Lists the proxies that get their configuration from the agent. Below each one stands what keeps it from being up to
-        date: what Envoy refused, what could not be made, and what the agent still waits for.
+        date: what is closed because it cannot be enforced, what Envoy refused, what could not be made, and what the agent
+        still waits for.
 
             $ consul connect proxies -filter 'Service == "web"'
         """,
@@ -33,14 +34,20 @@ enum ProxiesCommand {
   static func table(_ proxies: [Dynamic]) -> String {
     let rows = proxies.map { proxy in
       let resources = (proxy["Resources"]?.array ?? []).map { "\($0["Count"]?.int ?? 0) \($0["Type"]?.string ?? "")" }
-      return ["ID", "Service", "Kind", "EnvoyVersion"].map { proxy[$0]?.string ?? "" } + [
-        problems(of: proxy).isEmpty ? "up to date" : "behind", resources.joined(separator: ", "),
+      let program = proxy["BuiltIn"] == true ? "built-in" : proxy["EnvoyVersion"]?.string ?? ""
+      return ["ID", "Service", "Kind"].map { proxy[$0]?.string ?? "" } + [
+        program, state(of: proxy), resources.joined(separator: ", "),
       ]
     }
     let lines = Columns.render([["Proxy", "Service", "Kind", "Envoy", "State", "Resources"]] + rows)
       .split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
     // The heading, and then each proxy with its problems.
     return Lines.join(lines.prefix(1) + zip(lines.dropFirst(), proxies).flatMap { [$0] + problems(of: $1) })
+  }
+
+  private static func state(of proxy: Dynamic) -> String {
+    if proxy["Closed"]?.array?.isEmpty == false { return "closed" }
+    return problems(of: proxy).isEmpty ? "up to date" : "behind"
   }
 
   private static func problems(of proxy: Dynamic) -> [String] {
@@ -51,6 +58,8 @@ enum ProxiesCommand {
       return
         "refused \(resources["Type"]?.string ?? "") \(names.joined(separator: ", ")): \(resources["Refusal"]?.string ?? "")"
     }
-    return (refused + texts(proxy["Problems"]) + texts(proxy["WaitsFor"]).map { "waits for " + $0 }).map { "  ! " + $0 }
+    let closed = texts(proxy["Closed"]).map { "closed " + $0 }
+    let awaited = texts(proxy["WaitsFor"]).map { "waits for " + $0 }
+    return (closed + refused + texts(proxy["Problems"]) + awaited).map { "  ! " + $0 }
   }
 }

@@ -4,6 +4,7 @@ import Logging
 import Model
 import Proxy
 import ProxyConfiguration
+import Requests
 import Telemetry
 
 /// Follows what the agent has for one proxy.
@@ -24,13 +25,21 @@ struct SnapshotSource: Sendable {
   /// - Throws: what keeps it from starting, unless waiting may help.
   func feed(_ proxy: MeshProxy) async throws {
     var (hash, isRunning, complaint) = ("", false, "")
+    var report = ProxyReport()
     while true {
       do {
-        let response = try await client.perform(request(after: hash))
+        let response = try await client.perform(request(after: hash, isRunning ? report : nil))
         var snapshot = try ProxySnapshot(json: response.body)
         if described?.listens == false { snapshot.listeners.removeAll { $0.direction == .inbound } }
         hash = response.header("X-Consul-Contenthash") ?? ""
-        try await proxy.apply(snapshot)
+        do {
+          try await proxy.apply(snapshot)
+          report = proxy.report
+        } catch {
+          report = proxy.report
+          report.problems.insert("keeps its former configuration: \(error)", at: 0)
+          throw error
+        }
         if !isRunning || !complaint.isEmpty { logger.info("the configuration is in effect") }
         if !isRunning { ProgramPages.release() }
         (isRunning, complaint) = (true, "")
@@ -61,11 +70,12 @@ struct SnapshotSource: Sendable {
   }
 
   /// It is answered every ten seconds at least, which renews certificates from files and the heartbeat.
-  private func request(after hash: String) -> APIRequest {
+  private func request(after hash: String, _ report: ProxyReport?) -> APIRequest {
     let body = described.map { Array($0.service.json.utf8) }
     var request = APIRequest(body == nil ? "GET" : "POST", "/v1/agent/connect/proxy/\(id)/snapshot", body: body)
     request.add("hash", hash)
     request.add("wait", "10s")
+    if let report { request.add("report", report.abridged.json) }
     request.timeout = .seconds(20)
     return request
   }

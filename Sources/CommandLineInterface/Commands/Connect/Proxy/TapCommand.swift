@@ -31,10 +31,23 @@ enum TapCommand {
       let identity = try await explaining("Error getting the certificate of \(name)") {
         try await Self.identity(of: name, client)
       }
-      await withDiscardingTaskGroup { tasks in
+      try await withThrowingTaskGroup(of: Void.self) { tasks in
+        defer { tasks.cancelAll() }
+        tasks.addTask { try await watchPermission(for: name, client) }
         for sidecar in sidecars { tasks.addTask { await follow(sidecar, as: identity, invocation) } }
+        for _ in sidecars { try await tasks.next() }
       }
       return 1
+    }
+  }
+
+  /// Throws once the token may no longer have the certificate. Sidecars cannot tell: they see no token.
+  private static func watchPermission(for service: String, _ client: ConsulClient) async throws {
+    while true {
+      try await Task.sleep(for: .seconds(2))
+      if (try? await client.send(APIRequest("GET", "/v1/agent/connect/ca/leaf/\(service)")))?.status == 403 {
+        throw CommandFailure("The token may no longer tap \(service)")
+      }
     }
   }
 
@@ -58,6 +71,7 @@ enum TapCommand {
       }
       invocation.console.err("\(name) has closed the tap")
     } catch {
+      if Task.isCancelled { return }
       invocation.console.err("Cannot tap \(name): \(error)")
     }
   }

@@ -1,7 +1,7 @@
 import Basics
 
-/// Which connections of a host go through its proxy, and the nftables script for that. Only IPv4: the proxy's listeners have no
-/// IPv6 addresses.
+/// Which connections of a host go through its proxy, and the nftables script for that. IPv6 is redirected like IPv4, also where
+/// the proxy does not listen for it: such connections are refused instead of passing without mutual TLS.
 struct TrafficRules: Equatable {
   /// The user that the proxy runs as, by number or name. Its own connections are those that leave.
   var proxyUser: String
@@ -17,36 +17,41 @@ struct TrafficRules: Equatable {
   /// Where all DNS queries go; nil to leave them alone.
   var resolver: HostPort?
 
-  private static let table = "table ip consul_redirect_traffic"
+  /// A version of IP, as nftables calls it.
+  private enum Family: String, CaseIterable {
+    case ip, ip6
+
+    var table: String { "table \(rawValue) consul_redirect_traffic" }
+    var loopback: String { self == .ip ? "127.0.0.0/8" : "::1" }
+  }
 
   /// Removes the rules, if there are any. nftables applies a script as a whole or not at all, so there is no time without rules
   /// when this stands before new ones.
-  static let removal = """
-    \(table) {}
-    delete \(table)
-
-    """
+  static let removal = Family.allCases.map { "\($0.table) {}\ndelete \($0.table)\n" }.joined()
 
   /// Replaces the rules of an earlier run.
-  var script: String {
+  var script: String { Self.removal + Family.allCases.map(table).joined() }
+
+  private func table(_ family: Family) -> String {
     let users = Self.set(([proxyUser] + excludedUsers).map { UInt32($0) == nil ? "\"\($0)\"" : $0 })
     var inbound: [String] = []
     if !excludedInboundPorts.isEmpty { inbound.append("tcp dport \(Self.set(excludedInboundPorts)) return") }
     inbound.append("meta l4proto tcp redirect to :\(inboundPort)")
 
     var outbound = ["meta skuid \(users) return"]
-    if let resolver {
+    if let resolver, family == .ip {
       // Before the exception for this host, where many resolvers listen.
       outbound += ["udp", "tcp"].map { "\($0) dport 53 dnat to \(resolver)" }
     }
+    let networks = excludedNetworks.filter { $0.network.isIPv4 == (family == .ip) }
     // One rule for each: older releases of nftables refuse sets of networks that overlap.
-    for network in ["127.0.0.0/8"] + excludedNetworks.filter(\.network.isIPv4).map(\.description) {
-      outbound.append("ip daddr \(network) return")
+    for network in [family.loopback] + networks.map(\.description) {
+      outbound.append("\(family.rawValue) daddr \(network) return")
     }
     if !excludedOutboundPorts.isEmpty { outbound.append("tcp dport \(Self.set(excludedOutboundPorts)) return") }
     outbound.append("meta l4proto tcp redirect to :\(outboundPort)")
-    return Self.removal + """
-      \(Self.table) {
+    return """
+      \(family.table) {
         chain inbound {
           type nat hook prerouting priority dstnat; policy accept;
           \(inbound.joined(separator: "\n    "))
