@@ -20,8 +20,9 @@ public struct EnvoyConfiguration: Sendable {
   /// Parts that take no traffic because they cannot be enforced, with the reason.
   public let closed: [String]
 
-  public init(_ snapshot: ProxySnapshot, without refusals: Refusals = [:]) {
-    let translation = Translation(snapshot)
+  /// - Parameter hasUpstreamRBAC: whether the Envoy has `envoy.filters.http.upstream_rbac`.
+  public init(_ snapshot: ProxySnapshot, without refusals: Refusals = [:], hasUpstreamRBAC: Bool = true) {
+    let translation = Translation(snapshot, hasUpstreamRBAC: hasUpstreamRBAC)
     var closures = translation.closures
     var messages = translation.messages
     let failures = messages.apply(snapshot.extensions, proxyKind: snapshot.kind)
@@ -69,8 +70,8 @@ public struct EnvoyConfiguration: Sendable {
     }
     for table in remaining.routeTables where closures.routeTables[table.name] != nil { add(.routes, table.message) }
     var names: Set<String> = []
-    for chain in remaining.listeners.flatMap(\.allChains) where names.insert(chain.currentRulesName).inserted {
-      if let rules = translation.currentRules(of: chain) { add(.filter, rules) }
+    for chain in remaining.listeners.flatMap(\.allChains) where names.insert(chain.label).inserted {
+      for rules in translation.currentRules(of: chain) { add(.filter, rules) }
     }
   }
 

@@ -5,6 +5,8 @@ import ProxyConfiguration
 /// A snapshot as messages of Envoy.
 struct Translation {
   let snapshot: ProxySnapshot
+  /// Whether the Envoy has `envoy.filters.http.upstream_rbac`.
+  let hasUpstreamRBAC: Bool
   let identity: IdentityMessages
   private(set) var filterLog: Dynamic?
   private(set) var listenerLog: Dynamic?
@@ -17,7 +19,8 @@ struct Translation {
   /// What users wrote in place of a listener or a cluster, and nobody can read.
   private(set) var closures = Closures()
 
-  init(_ snapshot: ProxySnapshot) {
+  init(_ snapshot: ProxySnapshot, hasUpstreamRBAC: Bool = true) {
+    self.hasUpstreamRBAC = hasUpstreamRBAC
     self.snapshot = snapshot
     identity = IdentityMessages(snapshot.identity)
     do {

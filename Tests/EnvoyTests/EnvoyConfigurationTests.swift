@@ -53,9 +53,21 @@ import Testing
     configuration.resources.filter { $0.type == type }.map { String($0.name.prefix { $0 != ":" }) }
   }
 
+  @Test(arguments: [true, false]) func everyEnvoyAsksForTheCurrentIntentions(hasUpstreamRBAC: Bool) throws {
+    let messages = Translation(try listening(), hasUpstreamRBAC: hasUpstreamRBAC).messages
+    let chain = messages.first { $0.name.hasPrefix("public_listener") }?.message["filterChains"]?.array?.first
+    let filters = try #require(chain?["filters"]?.array?.first?["typedConfig"]?["httpFilters"]?.array)
+    let upstream = filters.last?["typedConfig"]?["upstreamHttpFilters"]?.array ?? []
+    let places = [upstream, filters].map { $0.contains { $0["configDiscovery"] != nil } }
+    #expect(places == [hasUpstreamRBAC, !hasUpstreamRBAC])
+  }
+
   @Test func aListenerThatNobodyCanReadIsClosed() throws {
     var snapshot = try listening()
-    #expect(names(.filter, EnvoyConfiguration(snapshot)) == ["consul.intentions.public_listener"])
+    #expect(
+      names(.filter, EnvoyConfiguration(snapshot)) == [
+        "consul.intentions.public_listener", "consul.upstream_intentions.public_listener",
+      ])
     snapshot.listeners[0].envoyJSON = #"{"name": "own", "unknown_field": 1}"#
     let configuration = EnvoyConfiguration(snapshot)
     #expect(names(.listener, configuration) == ["api"] && names(.filter, configuration) == [])

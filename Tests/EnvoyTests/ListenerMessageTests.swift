@@ -139,7 +139,10 @@ import Testing
     let configuration = EnvoyConfiguration(snapshot)
     #expect(configuration.problems.map { $0.prefix { $0 != ":" } } == ["access logs", "tracing"])
     #expect(
-      configuration.resources.map(\.name) == ["public_listener:0.0.0.0:21000", "consul.intentions.public_listener"])
+      configuration.resources.map(\.name) == [
+        "public_listener:0.0.0.0:21000", "consul.intentions.public_listener",
+        "consul.upstream_intentions.public_listener",
+      ])
   }
 
   @Test func aListenerThatAUserWroteIsGuardedAllTheSame() throws {
@@ -173,7 +176,7 @@ import Testing
     let manager = try #require(chain["filters"]?.array?.first?["typedConfig"])
     #expect(
       manager["httpFilters"]?.array?.map { $0["name"] } == [
-        "consul.dot_segments", "envoy.filters.http.rbac", "consul.intentions.public_listener",
+        "envoy.filters.http.rbac", "consul.dot_segments", "consul.intentions.public_listener",
         "envoy.filters.http.router",
       ])
     #expect(manager["normalizePath"] == true && manager["mergeSlashes"] == true)

@@ -44,7 +44,7 @@ func expectRecorded(
   for message in translation.messages {
     let place = "\(step) \(kinds[message.type] ?? "") \(message.name)"
     let expected = try #require(recorded[place], "\(place)", sourceLocation: sourceLocation)
-    let found = differences(message.message.withoutOwnFilters, expected.amended)
+    let found = differences(message.message.withoutOwnGuards, expected)
     #expect(
       found.filter { line in !except.contains { line.contains($0) } } == [], "\(place)", sourceLocation: sourceLocation)
   }
@@ -60,23 +60,16 @@ func expectRecorded(_ step: String, _ resource: EnvoyResource, sourceLocation: S
   #expect(differences(message, expected) == [], "\(place)", sourceLocation: sourceLocation)
 }
 
-/// The differences on purpose that concern many steps; `Tests/amendments.py` has the reasons.
 extension Dynamic {
-  fileprivate var withoutOwnFilters: Dynamic {
-    changing("httpFilters") { filters in
-      .array((filters.array ?? []).filter { $0["name"]?.string?.hasPrefix("consul.") != true })
-    }
-  }
-
-  fileprivate var amended: Dynamic { changing("forwardClientCertDetails") { _ in "SANITIZE_SET" } }
-
-  private func changing(_ field: String, _ change: (Dynamic) -> Dynamic) -> Dynamic {
+  /// Without the guards that Consul does not have: against forged callers, hidden dot segments and outdated intentions.
+  fileprivate var withoutOwnGuards: Dynamic {
     switch self {
-    case .array(let elements): .array(elements.map { $0.changing(field, change) })
+    case .array(let elements): .array(elements.map(\.withoutOwnGuards))
     case .object(let members):
       .object(
         DynamicObject(
-          members.map { (key: $0.key, value: $0.key == field ? change($0.value) : $0.value.changing(field, change)) }))
+          members.filter { !["earlyHeaderMutationExtensions", "upstreamHttpFilters"].contains($0.key) }
+            .map { (key: $0.key, value: $0.value.withoutOwnGuards) }))
     default: self
     }
   }

@@ -47,13 +47,25 @@ struct EnvoyNode: ProtobufMessage {
   var cluster = ""
   var metadata = NodeMetadata()
   var build: EnvoyBuild?
+  /// What it was built with.
+  var extensions: [Extension] = []
+
+  struct Extension: ProtobufMessage {
+    var name = ""
+
+    static let layout = ProtobufLayout<Extension> { $0.field(1, \.name) }
+  }
 
   static let layout = ProtobufLayout<EnvoyNode> {
     $0.field(1, \.id)
     $0.field(2, \.cluster)
     $0.field(3, \.metadata)
     $0.field(8, \.build)
+    $0.field(9, \.extensions)
   }
+
+  /// A client that lists no extensions is taken for a current Envoy.
+  func has(_ name: String) -> Bool { extensions.isEmpty || extensions.contains { $0.name == name } }
 
   /// The node of the catalog on which the proxy is registered; "" for that of the agent.
   var nodeName: String { metadata.members.last { $0.key == "node_name" }?.value.text ?? "" }

@@ -19,10 +19,10 @@ struct ProxyPlan: Sendable {
   /// Whether the proxy has to keep what it has beside `resources`.
   var isIncomplete = false
 
-  init(_ snapshot: ProxySnapshot, without refusals: Refusals) {
+  init(_ snapshot: ProxySnapshot, without refusals: Refusals, hasUpstreamRBAC: Bool = true) {
     kind = snapshot.kind
     service = snapshot.service
-    let configuration = EnvoyConfiguration(snapshot, without: refusals)
+    let configuration = EnvoyConfiguration(snapshot, without: refusals, hasUpstreamRBAC: hasUpstreamRBAC)
     problems = configuration.problems
     closed = configuration.closed
     isIncomplete = configuration.isIncomplete
@@ -54,7 +54,7 @@ extension ProxyRegistration {
 extension PlanResult {
   /// - Parameter allowed: the right that the caller is known to have.
   static func make(
-    _ registration: ProxyRegistration?, allowed: Permission?, without refusals: Refusals,
+    _ registration: ProxyRegistration?, allowed: Permission?, without refusals: Refusals, hasUpstreamRBAC: Bool,
     from inputs: inout FollowedInputs
   ) -> PlanResult {
     guard let registration, let permission = registration.permission else {
@@ -65,6 +65,6 @@ extension PlanResult {
     guard inputs.missing.isEmpty else { return .waiting(for: inputs.missing) }
     // The token has just lost its right, and the stream is about to end.
     if snapshot.identity.certificate.isEmpty { return .waiting(for: ["the certificate of \(snapshot.service)"]) }
-    return .made(ProxyPlan(snapshot, without: refusals))
+    return .made(ProxyPlan(snapshot, without: refusals, hasUpstreamRBAC: hasUpstreamRBAC))
   }
 }

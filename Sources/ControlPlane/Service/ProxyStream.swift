@@ -96,6 +96,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   }
 
   private func begin(_ node: EnvoyNode) {
+    let hasUpstreamRBAC = node.has("envoy.filters.http.upstream_rbac")
+    var node = node
+    // Hundreds of names, which are not needed again.
+    node.extensions = []
     self.node = node
     if let version = node.build?.version, version < EnvoyVersion.oldest {
       return call.finish(GRPCStatus(.invalidArgument, "Envoy \(version) is too old and is not supported by Consul"))
@@ -106,14 +110,14 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       shared.status.envoyVersion = node.build?.version.description ?? ""
       shared.status.connectedAt = WallClock.now()
     }
-    access.check(nil, on: call.loop) { [self] refusal in
+    access.check(nil, on: call.loop) { [self, node] refusal in
       if let refusal { return call.finish(refusal) }
-      if call.isOpen { follow(node) }
+      if call.isOpen { follow(node, hasUpstreamRBAC: hasUpstreamRBAC) }
     }
   }
 
   /// Finds out what the proxy is, and makes its configuration.
-  private func follow(_ node: EnvoyNode) {
+  private func follow(_ node: EnvoyNode, hasUpstreamRBAC: Bool) {
     let isLocal = plane.isOwn(node.nodeName)
     // Proxies of this agent have no other to go to.
     guard isLocal || plane.share.add(self) else { return call.finish(ServerShare.exceeded) }
@@ -123,7 +127,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
       return .make(
         isLocal ? registration : plane.registration(of: node.id, on: node.nodeName, from: &inputs), allowed: allowed,
-        without: refusals, from: &inputs)
+        without: refusals, hasUpstreamRBAC: hasUpstreamRBAC, from: &inputs)
     } made: { [weak self] result in
       guard let self else { return }
       call.onLoop { self.take(result) }

@@ -24,20 +24,22 @@ extension Translation {
   // Envoy gets as a resource of their own; once that is withdrawn, it answers them with an error. The rules in the listener
   // stay: their change is what makes Envoy end the streams that are under way.
 
-  /// The resource with the current rules of a chain; nil where callers are not judged.
-  func currentRules(of chain: ListenerChain) -> Dynamic? {
-    chain.callers.map { callers in
+  /// The resources with the current rules of a chain; none where callers are not judged. Envoy cannot use one for a listener's
+  /// filter and for an upstream filter, and older connections may have the other kind.
+  func currentRules(of chain: ListenerChain) -> [Dynamic] {
+    guard let callers = chain.callers else { return [] }
+    let rules = rules(callers, readsRequests: true)
+    return [false, true].map {
       .part(
-        chain.currentRulesName, Self.requestRulesType,
-        ["rules": rules(callers, readsRequests: true), "rulesStatPrefix": "current_"])
+        chain.currentRulesName(isUpstream: $0), Self.requestRulesType, ["rules": rules, "rulesStatPrefix": "current_"])
     }
   }
 
   /// The filter that applies `currentRules`.
-  func currentRulesReference(of chain: ListenerChain) -> Dynamic {
+  func currentRulesReference(of chain: ListenerChain, isUpstream: Bool) -> Dynamic {
     let type = "type.googleapis.com/envoy.extensions.\(Self.requestRulesType)"
     return [
-      "name": .string(chain.currentRulesName),
+      "name": .string(chain.currentRulesName(isUpstream: isUpstream)),
       "configDiscovery": ["configSource": fromControlPlane, "typeUrls": [.string(type)]],
     ]
   }
@@ -128,7 +130,9 @@ extension Translation {
 }
 
 extension ListenerChain {
-  var currentRulesName: String { "consul.intentions.\(label)" }
+  fileprivate func currentRulesName(isUpstream: Bool) -> String {
+    (isUpstream ? "consul.upstream_intentions." : "consul.intentions.") + label
+  }
 }
 
 /// Whom an intention is about.

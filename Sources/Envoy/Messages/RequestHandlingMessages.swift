@@ -17,8 +17,8 @@ extension Translation {
         "http2ProtocolOptions": isHTTP2(requests.protocol) ? [:] : nil,
         "upgradeConfigs": [["upgradeType": "websocket"]],
         "accessLog": filterLog,
-        // What the caller wrote into that header is dropped: services take it for the word of their proxy.
-        "forwardClientCertDetails": requests.tellsCaller ? "SANITIZE_SET" : nil,
+        "earlyHeaderMutationExtensions": requests.tellsCaller ? [Self.forgedCallerRemoval] : nil,
+        "forwardClientCertDetails": requests.tellsCaller ? "APPEND_FORWARD" : nil,
         "setCurrentClientCertDetails": requests.tellsCaller
           ? ["subject": true, "cert": true, "chain": true, "dns": true, "uri": true] : nil,
       ])
@@ -26,14 +26,34 @@ extension Translation {
     return manager
   }
 
+  /// Drops what the caller wrote into that header before Envoy appends to it: services take it for the word of their proxy.
+  private static let forgedCallerRemoval = Dynamic.part(
+    "envoy.http.early_header_mutation.header_mutation", "http.early_header_mutation.header_mutation.v3.HeaderMutation",
+    ["mutations": [["remove": "x-forwarded-client-cert"]]])
+
   /// The filters that refuse requests, in the order in which they are passed.
   func guards(of chain: ListenerChain, _ normalization: RequestNormalization?) -> [Dynamic] {
+    (chain.callers.map(requestRules) ?? []) + additionalGuards(of: chain, normalization, isUpstream: false)
+  }
+
+  /// The guards that Consul does not have.
+  private func additionalGuards(of chain: ListenerChain, _ normalization: RequestNormalization?, isUpstream: Bool)
+    -> [Dynamic]
+  {
     var filters: [Dynamic] = []
     if chain.goesByPaths, let normalization, !normalization.insecureDisablePathNormalization {
       filters.append(normalization.dotSegmentRule)
     }
-    if let callers = chain.callers { filters += requestRules(callers) + [currentRulesReference(of: chain)] }
+    if chain.callers != nil { filters.append(currentRulesReference(of: chain, isUpstream: isUpstream)) }
     return filters
+  }
+
+  /// Whether the additional guards are upstream filters of the router. That leaves the listener's own filters as in Consul, and
+  /// users place extensions by them. But upstream filters see a request after extensions and routes have changed it, which will
+  /// not do for intentions about paths and headers.
+  private func guardsUpstream(_ chain: ListenerChain) -> Bool {
+    let changesRequests = !snapshot.extensions.isEmpty || snapshot.kind == ServiceKind.terminatingGateway
+    return hasUpstreamRBAC && !(changesRequests && chain.callers?.judgesRequests == true)
   }
 
   private func filters(_ requests: HTTPHandling, of chain: ListenerChain) -> [Dynamic] {
@@ -45,9 +65,19 @@ extension Translation {
         .part("envoy.filters.http.grpc_http1_bridge", "filters.http.grpc_http1_bridge.v3.Config"),
       ]
     }
-    filters += guards(of: chain, chain.normalization)
+    var upstreamFilters: [Dynamic] = []
+    if guardsUpstream(chain) {
+      filters += chain.callers.map(requestRules) ?? []
+      upstreamFilters = additionalGuards(of: chain, chain.normalization, isUpstream: true)
+    } else {
+      filters += guards(of: chain, chain.normalization)
+    }
     if requests.tellsCaller, snapshot.kind == ServiceKind.connectProxy { filters.append(Self.callerMetadata) }
-    return filters + [.part("envoy.filters.http.router", "filters.http.router.v3.Router")]
+    let codec = Dynamic.part("envoy.filters.http.upstream_codec", "filters.http.upstream_codec.v3.UpstreamCodec")
+    let router = Dynamic.part(
+      "envoy.filters.http.router", "filters.http.router.v3.Router",
+      ["upstreamHttpFilters": upstreamFilters.isEmpty ? nil : .array(upstreamFilters + [codec])])
+    return filters + [router]
   }
 
   /// Other filters can go by who calls, as the header with the caller's certificate says it.
