@@ -33,8 +33,10 @@ extension ProxySnapshot {
 }
 
 /// Expects that everything that Envoy is sent for a snapshot is as Consul made it in one step of a scenario.
+///
+/// - Parameter except: parts of the places where we differ on purpose in this step.
 func expectRecorded(
-  _ step: String, _ snapshot: ProxySnapshot, sourceLocation: SourceLocation = #_sourceLocation
+  _ step: String, _ snapshot: ProxySnapshot, except: [String] = [], sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
   let recorded = try recordings.get()
   let translation = Translation(snapshot)
@@ -42,7 +44,9 @@ func expectRecorded(
   for message in translation.messages {
     let place = "\(step) \(kinds[message.type] ?? "") \(message.name)"
     let expected = try #require(recorded[place], "\(place)", sourceLocation: sourceLocation)
-    #expect(differences(message.message, expected) == [], "\(place)", sourceLocation: sourceLocation)
+    let found = differences(message.message.withoutOwnGuards, expected)
+    #expect(
+      found.filter { line in !except.contains { line.contains($0) } } == [], "\(place)", sourceLocation: sourceLocation)
   }
   #expect(EnvoyConfiguration(snapshot).problems == [], sourceLocation: sourceLocation)
 }
@@ -54,6 +58,21 @@ func expectRecorded(_ step: String, _ resource: EnvoyResource, sourceLocation: S
   let expected = try #require(recordings.get()[place], "\(place)", sourceLocation: sourceLocation)
   let message = try EnvoyMessages.decode(resource.bytes, as: resource.type.rawValue)
   #expect(differences(message, expected) == [], "\(place)", sourceLocation: sourceLocation)
+}
+
+extension Dynamic {
+  /// Without the guards that Consul does not have: against forged callers, hidden dot segments and outdated intentions.
+  fileprivate var withoutOwnGuards: Dynamic {
+    switch self {
+    case .array(let elements): .array(elements.map(\.withoutOwnGuards))
+    case .object(let members):
+      .object(
+        DynamicObject(
+          members.filter { !["earlyHeaderMutationExtensions", "upstreamHttpFilters"].contains($0.key) }
+            .map { (key: $0.key, value: $0.value.withoutOwnGuards) }))
+    default: self
+    }
+  }
 }
 
 /// Where two values differ, so that nobody has to search long messages.

@@ -24,7 +24,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     var registration: ProxyRegistration?
     /// The right that the caller is known to have.
     var allowed: Permission?
-    /// What this Envoy has refused of clusters and listeners.
+    /// What this Envoy has refused since it was last sent everything.
     var refusals: Refusals = [:]
   }
 
@@ -51,6 +51,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private var waitsSince: NIODeadline?
   /// When Envoy refused something last, until that is sent once more.
   private var refusedAt: NIODeadline?
+  private var retryTime = ProxyStream.retryTimeMin
+  /// Whether Envoy is being sent once more what it refused. What is wrong is shown until it has answered.
+  private var isRetrying = false
+  private var retried: (problems: [String], closed: [String])?
 
   init(_ plane: ControlPlane, _ call: GRPCServerCall, token: String) {
     self.plane = plane
@@ -92,6 +96,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   }
 
   private func begin(_ node: EnvoyNode) {
+    let hasUpstreamRBAC = node.has("envoy.filters.http.upstream_rbac")
+    var node = node
+    // Hundreds of names, which are not needed again.
+    node.extensions = []
     self.node = node
     if let version = node.build?.version, version < EnvoyVersion.oldest {
       return call.finish(GRPCStatus(.invalidArgument, "Envoy \(version) is too old and is not supported by Consul"))
@@ -102,14 +110,14 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       shared.status.envoyVersion = node.build?.version.description ?? ""
       shared.status.connectedAt = WallClock.now()
     }
-    access.check(nil, on: call.loop) { [self] refusal in
+    access.check(nil, on: call.loop) { [self, node] refusal in
       if let refusal { return call.finish(refusal) }
-      if call.isOpen { follow(node) }
+      if call.isOpen { follow(node, hasUpstreamRBAC: hasUpstreamRBAC) }
     }
   }
 
   /// Finds out what the proxy is, and makes its configuration.
-  private func follow(_ node: EnvoyNode) {
+  private func follow(_ node: EnvoyNode, hasUpstreamRBAC: Bool) {
     let isLocal = plane.isOwn(node.nodeName)
     // Proxies of this agent have no other to go to.
     guard isLocal || plane.share.add(self) else { return call.finish(ServerShare.exceeded) }
@@ -119,7 +127,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
       return .make(
         isLocal ? registration : plane.registration(of: node.id, on: node.nodeName, from: &inputs), allowed: allowed,
-        without: refusals, from: &inputs)
+        without: refusals, hasUpstreamRBAC: hasUpstreamRBAC, from: &inputs)
     } made: { [weak self] result in
       guard let self else { return }
       call.onLoop { self.take(result) }
@@ -151,15 +159,16 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
 
   private func take(_ plan: ProxyPlan) {
     if !delivery.isReady { ControlPlaneMetrics.streamStart.record(Self.milliseconds(since: openedAt)) }
-    let isNew = shared.withLock { shared in
-      defer { shared.status.problems = plan.problems }
-      (shared.status.kind, shared.status.service, shared.status.waitsFor) = (plan.kind, plan.service, [])
-      return shared.status.problems != plan.problems
+    shared.withLock { shared in
+      shared.status.kind = plan.kind
+      shared.status.service = plan.service
+      shared.status.waitsFor = []
     }
-    if isNew {
-      for problem in plan.problems { log(.warning, "a part of the proxy's configuration is missing", problem) }
+    if isRetrying {
+      retried = (plan.problems, plan.closed)
+    } else {
+      show(problems: plan.problems, closed: plan.closed)
     }
-    if plan.isRefused { return }
     next = plan
     let before = endpoints
     endpoints = [:]
@@ -178,6 +187,21 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     want()
     // Nobody may want any more what was refused, and then there is nothing to send either.
     for type in refused { update(type) { _ in } }
+  }
+
+  private func show(problems: [String], closed: [String]) {
+    let before = status
+    shared.withLock { shared in
+      shared.status.problems = problems
+      shared.status.closed = closed
+    }
+    for problem in problems where !before.problems.contains(problem) {
+      log(.warning, "a part of the proxy's configuration is missing", problem)
+    }
+    for part in closed where !before.closed.contains(part) {
+      log(.error, "a part of the proxy is closed, because it cannot be enforced", part)
+    }
+    if closed.isEmpty != before.closed.isEmpty { plane.countClosed() }
   }
 
   func endpointsChanged(_ key: SharedEndpoints.Key, _ changed: EncodedResource) {
@@ -224,6 +248,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       waitsSince = .now()
     }
     if delivery.isSettled { (resources, waitsSince) = (nil, nil) }
+    if next == nil, !delivery.awaitsAnswer, let (problems, closed) = retried.take() {
+      isRetrying = false
+      retryTime = Self.retryTimeMin
+      show(problems: problems, closed: closed)
+    }
   }
 
   private func note(_ verdict: ResourceDelivery.Verdict) {
@@ -232,9 +261,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     case .accepted(let type): update(type) { $0.acceptedAt = WallClock.now() }
     case .refused(let type, let names, let reason):
       refusedAt = .now()
+      isRetrying = false
+      retried = nil
       log(.warning, "Envoy refused its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
       update(type) { ($0.refusedAt, $0.refusal) = (WallClock.now(), reason) }
-      guard type == .cluster || type == .listener else { return }
+      guard [.cluster, .listener, .routes].contains(type) else { return }
       let versions = delivery[type].refused.values
       shared.withLock { for version in versions { $0.refusals[version] = $0.refusals[version] ?? reason } }
       computation?.run()
@@ -262,8 +293,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private static let patience = TimeAmount.seconds(5)
   /// How long Envoy may take to answer.
   private static let answerTime = TimeAmount.seconds(60)
-  /// After what time something is sent once more that Envoy refused.
-  private static let retryTime = TimeAmount.seconds(60)
+  /// After what time something is sent once more that Envoy refused: twice as long each time.
+  private static let retryTimeMin = TimeAmount.seconds(4)
+  private static let retryTimeMax = TimeAmount.seconds(60)
 
   /// Looks after the stream. Called every few seconds.
   func check() {
@@ -272,9 +304,13 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
         if let refusal = $0 { call.finish(refusal) }
       }
-      if let refusedAt, NIODeadline.now() - refusedAt > Self.retryTime {
+      if let refusedAt, NIODeadline.now() - refusedAt > retryTime {
         self.refusedAt = nil
+        retryTime = min(retryTime * 2, Self.retryTimeMax)
+        isRetrying = true
+        shared.withLock { $0.refusals = [:] }
         delivery.retry()
+        computation?.run()
         deliver()
       }
       guard let waitsSince else { return }
@@ -312,6 +348,7 @@ extension EnvoyResourceType {
     case .listener: "listeners"
     case .routes: "routes"
     case .secret: "secrets"
+    case .filter: "filters"
     }
   }
 }
