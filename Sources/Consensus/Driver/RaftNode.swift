@@ -120,8 +120,9 @@ public final class RaftNode: Sendable {
     submit(Proposal(kind: .command, data: command, extensions: extensions, completion: completion))
   }
 
-  /// Completes once every entry committed before the call was applied.
-  public func barrier(completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void) {
+  /// Completes once every entry committed before the call was applied. Not public: the state machine takes a barrier
+  /// for the sign of a leader that runs Consul (wire/raft.md, "Rules of a command").
+  func barrier(completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void) {
     submit(Proposal(kind: .barrier, data: [], extensions: [], completion: completion))
   }
 
