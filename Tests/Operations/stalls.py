@@ -70,8 +70,19 @@ def stuck_leader(binary):
         eventually("it follows", lambda: send(leader.ip, "GET /v1/kv/a?stale&raw").text == "2")
 
 
+@contextlib.contextmanager
+def with_tls(binary):
+    with tempfile.TemporaryDirectory() as folder:
+        for command in "ca create", "cert create -server":
+            subprocess.run([binary, "tls", *command.split()], cwd=folder, check=True, capture_output=True)
+        yield {**SETTINGS, "tls": {"internal_rpc": {
+            "ca_file": f"{folder}/consul-agent-ca.pem", "cert_file": f"{folder}/dc1-server-consul-0.pem",
+            "key_file": f"{folder}/dc1-server-consul-0-key.pem", "verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True}}}
+
+
 def cut_off_servers(binary):
-    with own_network(), datacenter(binary, "127.128", SETTINGS) as (servers, client), concurrent.futures.ThreadPoolExecutor() as pool:
+    with (own_network(), with_tls(binary) as settings, datacenter(binary, "127.128", settings) as (servers, client),
+          concurrent.futures.ThreadPoolExecutor() as pool):
         leader = servers[0]
         api(leader.ip, "PUT /v1/kv/a", "0")
         # Only the follower is left to the client, and then loses the others.
