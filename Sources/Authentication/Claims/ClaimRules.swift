@@ -22,7 +22,7 @@ struct ClaimRules: Sendable {
     if !issuer.isEmpty, claims.issuer != issuer { throw Self.failure("invalid issuer claim (iss)") }
     try checkTimes(claims, now: now)
     if audiences.isEmpty, !claims.audience.isEmpty, !acceptsUnboundAudience {
-      throw .claim("error validating claims: audience claim found in JWT but no audiences are bound")
+      throw .claim("error validating claims: the token names an audience, but no audiences are bound")
     }
     if !audiences.isEmpty, !audiences.contains(where: claims.audience.contains) {
       throw .claim("error validating claims: aud claim does not match any bound audience")
