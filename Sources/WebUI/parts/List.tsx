@@ -70,6 +70,8 @@ export function List<Item>({ label, items, id, row, empty, reorders }: ListProps
     };
     element.scrollTop = scrollPositions.get(memory) ?? 0;
     element.onscroll = measure;
+    // React derives its own event from the element under the pointer, and misses it if an update has just removed that.
+    element.onpointerleave = () => setHeld(undefined);
     const sizes = new ResizeObserver(measure);
     sizes.observe(element);
     return () => sizes.disconnect();
@@ -77,7 +79,7 @@ export function List<Item>({ label, items, id, row, empty, reorders }: ListProps
   if (isEmpty) return <>{empty}</>;
   const length = Math.ceil(innerHeight / view.rowHeight) + 2 * margin;
   const start = Math.max(0, Math.min(view.first - margin, items.length - length));
-  return <div className="list" ref={frame} onPointerLeave={() => setHeld(undefined)}
+  return <div className="list" ref={frame}
     onPointerMove={() => reorders && !held && setHeld(new Map(items.map((item, place) => [id(item), place])))}>
     <ul aria-label={label} style={{ height: items.length * view.rowHeight, paddingTop: start * view.rowHeight }}>
       {ordered.slice(start, start + length).map((item, offset) =>
