@@ -39,6 +39,29 @@ import Testing
     #expect(figures.restored > 0)
   }
 
+  @Test func invariantsHoldWhileThreadsStallAndDisksHang() throws {
+    let figures = try run(.stalls, defaultCount: 30)
+    #expect(figures.expired > 0)
+  }
+
+  @Test(arguments: [
+    (DatacenterSimulation.Lie.leadersWithoutLease, "answers as leader"), (.frozenContact, "last contact"),
+    (.loyalAgents, "of no use"),
+  ])
+  func outdatedServersAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
+    var caught = 0
+    for seed in UInt64(0)..<10 {
+      var plan = Scenario.stalls.plan(seed: seed)
+      plan.lie = lie
+      do {
+        try DatacenterSimulation(seed: seed, plan: plan).run()
+      } catch let violation as Violation {
+        if violation.what.contains(complaint) { caught += 1 }
+      }
+    }
+    #expect(caught >= 5)
+  }
+
   @Test func aBatchOfSeedsHasEveryScenario() {
     #expect(Set((UInt64(0)..<48).map { Scenario(seed: $0) }) == Set(Scenario.allCases))
   }
@@ -64,8 +87,7 @@ import Testing
   /// Canaries: the checkers must notice these faults.
   @Test(arguments: [
     (DatacenterSimulation.Lie.unconfirmedReads, "linearizable"), (.queriesMissingChanges, "misses"),
-    (.shortSessions, "after it was renewed"), (.leadersWithoutLease, "answers as leader"),
-    (.frozenContact, "last contact"), (.loyalAgents, "of no use"),
+    (.shortSessions, "after it was renewed"),
   ])
   func violationsAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
     var caught = 0

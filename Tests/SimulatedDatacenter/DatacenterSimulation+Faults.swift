@@ -23,6 +23,15 @@ extension DatacenterSimulation {
     }
   }
 
+  /// Faults that leave all processes running.
+  func disturbServers() {
+    switch Int.random(in: 0..<6, using: &random) {
+    case 0: cluster.partition()
+    case 1: cluster.network.cut = []
+    default: stall()
+    }
+  }
+
   func disturb() throws {
     switch Int.random(in: 0..<100, using: &random) {
     case 0..<14: cluster.crash()

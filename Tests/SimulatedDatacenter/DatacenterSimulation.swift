@@ -151,7 +151,7 @@ final class DatacenterSimulation: @unchecked Sendable {
         try step()
         guard clock.now >= next else { continue }
         next = clock.now + UInt64.random(in: 300...5000, using: &random) * 1_000_000
-        try disturbAgents()
+        if pool == nil { disturbServers() } else { try disturbAgents() }
       }
     } else {
       while cluster.step < plan.steps {

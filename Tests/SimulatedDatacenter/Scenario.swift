@@ -15,6 +15,8 @@ enum Scenario: String, CaseIterable, Sendable {
   case reinstalled
   /// An operator restores snapshots.
   case restore
+  /// Threads are stuck, disks hang and servers are cut off, with time enough for elections, leases and sessions to run out.
+  case stalls
 
   func plan(seed: UInt64) -> DatacenterSimulation.Plan {
     var plan = DatacenterSimulation.Plan()
@@ -28,6 +30,10 @@ enum Scenario: String, CaseIterable, Sendable {
     case .restore:
       plan.founders = seed / 16 % 2 == 0 ? 3 : 5
       plan.restores = true
+    case .stalls:
+      plan.founders = seed / 16 % 2 == 0 ? 3 : 5
+      plan.duration = 30_000_000_000
+      plan.pause = 20_000_000...200_000_000
     case .agents, .addresses, .reinstalled:
       plan.moves = self == .addresses
       plan.reinstalls = self == .reinstalled
@@ -50,6 +56,7 @@ enum Scenario: String, CaseIterable, Sendable {
     switch seed % 16 {
     case 15: self = withAgents[Int(seed / 16 % 3)]
     case 7: self = .restore
+    case 8: self = .stalls
     default: self = frequent[Int(seed % 4)]
     }
   }
