@@ -49,8 +49,8 @@ public struct RaftStorage: Sendable {
     return storage
   }
 
-  /// The first segment is durable before any term is stored, and the last one is never removed. So a term without a segment means
-  /// that entries are gone which this server may have acknowledged: it must not vote, or lead with the state of its last snapshot.
+  /// The last segment that was written to is never removed. So a term without a segment means that entries are gone which this
+  /// server may have acknowledged: it must not vote, or lead with the state of its last snapshot.
   private static func markIfLogIsLost(
     _ directory: String, _ term: FileTermStorage, _ disk: any Disk
   ) throws(StorageError) -> Bool {
@@ -59,6 +59,8 @@ public struct RaftStorage: Sendable {
       return false
     }
     if state.isIncomplete || state.votedFor == HardState.discardsLog { return false }
+    // No leader has a term that low: a bootstrap was interrupted.
+    if state.term <= 1 { return false }
     try term.store(HardState(term: state.term, votedFor: HardState.incompleteLog))
     return true
   }

@@ -36,7 +36,9 @@ import Testing
     let disk = SimulatedDisk(seed: 1)
     _ = try Recovery(open(disk), bootstrap: alone)
     disk.losePower()
-    #expect(try !open(disk).hasLostLog)
+    let intact = try open(disk)
+    #expect(!intact.hasLostLog)
+    try intact.term.store(HardState(term: 2, votedFor: "a"))
     disk.losePower()
     for name in try disk.list("/data/raft/log") { try disk.remove("/data/raft/log/" + name) }
     let storage = try open(disk)
