@@ -73,7 +73,7 @@ extension LocalAgent {
       }
     }
     try result.get()
-    syncAll()
+    retryDenied()
   }
 
   private func replaceAll(with plan: LoadPlan) throws(LocalAgentError) {

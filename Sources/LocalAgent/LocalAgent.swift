@@ -116,8 +116,8 @@ public final class LocalAgent: Sendable {
   /// Reports that the servers elected a leader.
   public func serversAvailable() { antiEntropy?.signal(.serversAvailable) }
 
-  /// Compares everything with the catalog as soon as possible.
-  func syncAll() { antiEntropy?.signal(.reloaded) }
+  /// Compares everything with the catalog as soon as possible, if ACLs have denied something.
+  func retryDenied() { antiEntropy?.signal(.reloaded) }
 
   /// Nothing is synced between `pauseSync` and `resumeSync`; calls nest.
   public func pauseSync() { antiEntropy?.signal(.paused) }

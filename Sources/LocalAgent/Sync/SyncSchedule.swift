@@ -4,8 +4,8 @@ import Model
 /// Schedules full syncs and the sync of single changes. A value: time is passed in as monotonic nanoseconds, randomness as a
 /// function.
 ///
-///     started, reloaded,
-///     servers up, timer ───────────▶ full sync ──ok─────────────▶ next one after the interval
+///     reloaded after a denial,
+///     started, servers up, timer ──▶ full sync ──ok─────────────▶ next one after the interval
 ///                                         │ failed ─────────▶ retry after the retry interval
 ///                                         │ node rejected ──▶ retry soon, backing off up to the retry interval
 ///     denied by ACLs ──────────────▶ full sync soon, backing off up to the interval
@@ -91,7 +91,7 @@ struct SyncSchedule: Sendable {
       isStarted = true
       wantsComparison = true
     case .serversAvailable: serversAvailable(now: now, scale: scale, random: random)
-    case .reloaded: wantsComparison = true
+    case .reloaded: if wasDenied || denials > 0 { wantsComparison = true }
     case .changed: wantsSending = true
     case .denied:
       wasDenied = true
