@@ -45,18 +45,19 @@ struct FilterParameter<Element: Filterable>: Sendable, Hashable {
     guard let filter else { return proceed(elements) }
     if let found = try? filter.select(from: elements, budget: .inline, transform) { return proceed(found) }
     exchange.takesSeveralTurns()
-    let done: @Sendable (Result<[Original], FilterError>) -> Void = { result in
+    let done: @Sendable (Result<[Original]?, ServerError>) -> Void = { result in
       switch result {
-      case .success(let found): proceed(found)
-      case .failure(let error): exchange.failRead(HTTPError(error))
+      case .success(let found?): proceed(found)
+      case .success(nil): exchange.failRead(HTTPError(FilterError.tooExpensive))
+      case .failure(let error): exchange.failRead(error)
       }
     }
     // Callers that have left must not leave their work behind.
     let interest = Interest()
     exchange.onCancel = { interest.isGone.store(true, ordering: .relaxed) }
-    FilterThreads.run(on: exchange.loop, then: done) {
+    FilterThreads.run(for: exchange.caller, exchange.api.overload, on: exchange.loop, then: done) {
       if interest.isGone.load(ordering: .relaxed) { return .success([]) }
-      return Result { () throws(FilterError) in try filter.select(from: elements, transform) }
+      return .success(try? filter.select(from: elements, transform))
     }
   }
 }

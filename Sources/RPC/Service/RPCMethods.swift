@@ -140,7 +140,10 @@ struct RPCMethodTable {
         let encoded: @Sendable () -> Result<ByteBuffer, ServerError> = {
           result.flatMap { encode($0, of: Query.self, filter: filter) }
         }
-        guard filter.isEmpty else { return FilterThreads.run(on: loop, then: completion, encoded) }
+        guard filter.isEmpty else {
+          let caller = [options.token, Query.method]
+          return FilterThreads.run(for: caller, server.settings.overload, on: loop, then: completion, encoded)
+        }
         let isLong = (try? result.get()).map { Query.isLong($0.value) } ?? false
         LongReplies.work(isLong: isLong, on: loop, encoded, completion)
       }

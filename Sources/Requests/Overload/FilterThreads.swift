@@ -1,22 +1,36 @@
+import Basics
 import NIOCore
 import NIOPosix
+import Synchronization
 
-/// The threads for filters that take too long for an event loop. They have half of the cores and no other work, so expensive
-/// filters delay only each other.
+/// The threads for filters that take too long for an event loop. They have half of the cores and no other work, and callers take
+/// turns, so a caller's expensive filters delay little but its own.
 public enum FilterThreads {
+  private static let queue = Mutex(FairQueue<@Sendable () -> Void>())
   private static let pool: NIOThreadPool = {
     let pool = NIOThreadPool(numberOfThreads: max(System.coreCount / 2, 1))
     pool.start()
     return pool
   }()
 
-  /// - Parameter done: runs on `loop`.
+  /// - Parameters:
+  ///   - overload: refuses the work of a caller whose earlier work has waited too long; nil admits everything.
+  ///   - done: runs on `loop`, or at once for a refusal.
   public static func run<Value: Sendable>(
-    on loop: any EventLoop, then done: @escaping @Sendable (Value) -> Void, _ work: @escaping @Sendable () -> Value
+    for caller: some Hashable, _ overload: Overload?, on loop: any EventLoop,
+    then done: @escaping @Sendable (Result<Value, ServerError>) -> Void,
+    _ work: @escaping @Sendable () -> Result<Value, ServerError>
   ) {
-    pool.submit { _ in
-      let value = work()
-      loop.execute { done(value) }
+    let job: @Sendable () -> Void = {
+      let result = work()
+      loop.execute { done(result) }
     }
+    let key = caller.hashValue
+    let delayMax = overload.map { UInt64(clamping: $0.limits.delayMax.nanoseconds) } ?? .max
+    guard queue.withLock({ $0.add(job, for: key, delayMax: delayMax, now: MonotonicClock.now()) }) else {
+      overload?.refused(.reads)
+      return done(.failure(.overloaded(elsewhere: true)))
+    }
+    pool.submit { _ in queue.withLock { $0.next() }?() }
   }
 }

@@ -93,7 +93,7 @@ public final class Overload: Sendable {
     return others < limits.proxiesMax
   }
 
-  private func refused(_ work: Work) {
+  func refused(_ work: Work) {
     refusals[work]?.increment()
     let now = MonotonicClock.now()
     let isDue = loggedAt.withLock { times in

@@ -86,7 +86,7 @@ extension ServerNode: Backend {
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
     let access = query.isOpen ? nil : requestAccess(options.token)
-    let completion = query.needsRefining ? refining(query, on: loop, completion) : completion
+    let completion = query.needsRefining ? refining(query, token: options.token, on: loop, completion) : completion
     if options.minIndex == 0 {
       do throws(ServerError) {
         let start = Query.duration == nil ? 0 : MetricClock.now
@@ -117,13 +117,13 @@ extension ServerNode: Backend {
 
   /// Has answers refined off the event loop before `completion` gets them.
   private func refining<Query: ReadQuery>(
-    _ query: Query, on loop: any EventLoop,
+    _ query: Query, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void {
-    { [store] result in
+    { [store, overload = settings.overload] result in
       guard case .success(let answer) = result else { return completion(result) }
       let state = store.current
-      FilterThreads.run(on: loop, then: completion) {
+      FilterThreads.run(for: [token, Query.method], overload, on: loop, then: completion) {
         Result { () throws(ServerError) in
           var refined = answer
           refined.value = try query.refine(answer.value, in: state)
