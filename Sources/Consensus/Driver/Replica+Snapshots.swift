@@ -89,6 +89,8 @@ extension Replica {
     switch writer {
     case .failure(let error): finishSnapshot(.failure(error))
     case .success where index == 0: finishSnapshot(.failure(.nothingToSnapshot))
+    // The state machine has a restored state that is not adopted yet, and may never be.
+    case .success where index > core.commitIndex: finishSnapshot(.failure(.abortedByRestore))
     case .success where index < membership.committedIndex:
       finishSnapshot(
         .failure(.snapshotBelowConfiguration(applied: index, configuration: membership.committedIndex)))
