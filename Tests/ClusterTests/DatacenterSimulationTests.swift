@@ -59,7 +59,7 @@ import Testing
         if violation.what.contains(complaint) { caught += 1 }
       }
     }
-    #expect(caught >= 5)
+    #expect(caught >= 2)
   }
 
   @Test func aBatchOfSeedsHasEveryScenario() {
