@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Subprocess
 import SystemPackage
@@ -94,7 +95,9 @@ struct ChildProcess: Sendable {
   /// The program may not read all of its input, which is not an error. The library's own input types would kill this process in
   /// that case, so the input is written here.
   private static func start(_ configuration: Configuration, writing bytes: [UInt8]) async throws -> TerminationStatus {
-    try await Subprocess.run(
+    // The network layer ignores the signal too, but only once it has opened a socket.
+    signal(SIGPIPE, SIG_IGN)
+    return try await Subprocess.run(
       configuration, input: .inputWriter, output: .currentStandardOutput, error: .currentStandardError
     ) { execution in
       _ = try? await execution.standardInputWriter.write(bytes)
