@@ -3,7 +3,7 @@ import Requests
 import Synchronization
 
 /// The `filter` parameter, bound to the type of the answer's elements.
-struct FilterParameter<Element: Filterable>: Sendable, Hashable {
+struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable, Hashable {
   private let text: String
   /// Nil lets everything through.
   private let filter: Filter<Element>?
