@@ -79,11 +79,6 @@ extension Agent {
     defer { watcher?.cancel() }
     let readiness = Task { await self.notifyReady() }
     defer { readiness.cancel() }
-    let settled = Task {
-      try await Task.sleep(for: .seconds(2))
-      ProgramPages.release()
-    }
-    defer { settled.cancel() }
     var mode = ExitMode.shutdown
     for await first in exitRequests {
       mode = first

@@ -1,4 +1,3 @@
-import Agent
 import ConsulClient
 import Logging
 import Model
@@ -41,7 +40,6 @@ struct SnapshotSource: Sendable {
           throw error
         }
         if !isRunning || !complaint.isEmpty { logger.info("the configuration is in effect") }
-        if !isRunning { ProgramPages.release() }
         (isRunning, complaint) = (true, "")
         try await described?.keepRegistered(client)
       } catch ClientError.unexpectedStatus(code: 404, _) where endsWithRegistration {
