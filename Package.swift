@@ -23,9 +23,10 @@ func nio(_ names: String...) -> [Target.Dependency] {
 }
 
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
-let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
+let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
 let httpClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client")
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
+let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1")
 let ssl = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 
 /// `Basics` stands below all rooms.
@@ -33,11 +34,10 @@ func room(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .target(name: name, dependencies: ["Basics"] + dependencies, swiftSettings: strict)
 }
 
-/// Optimising tests takes longer than running them, except for those that simulate.
-func tests(_ room: String, _ dependencies: [Target.Dependency] = [], optimised: Bool = false) -> Target {
+func tests(_ room: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .testTarget(
     name: "\(room)Tests", dependencies: ["Basics", .init(stringLiteral: room)] + dependencies,
-    swiftSettings: strict + (optimised ? [] : [.unsafeFlags(["-Onone"])]))
+    swiftSettings: strict)
 }
 
 /// What tests of several rooms share.
@@ -88,16 +88,15 @@ let package = Package(
       "Certificates",
       [
         crypto,
-        .product(name: "_CryptoExtras", package: "swift-crypto"),
-        .product(name: "SwiftASN1", package: "swift-asn1"),
+        .product(name: "CryptoExtras", package: "swift-crypto"),
+        asn1,
         .product(name: "X509", package: "swift-certificates"),
       ]),
-    room("TransportSecurity", ["Model", ssl] + nio("NIOCore", "NIOTLS")),
+    room("TransportSecurity", ["Model", ssl, asn1] + nio("NIOCore", "NIOTLS")),
     room("Descriptors", [logging] + nio("NIOCore")),
     room("AgentConfiguration", ["Model", "HCL", "Mesh"]),
-    room(
-      "Wire",
-      ["Model", crypto, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")] + nio("NIOCore")),
+    .systemLibrary(name: "ProconsulZlib", path: "Sources/Zlib", providers: [.apt(["zlib1g-dev"])]),
+    room("Wire", ["Model", "ProconsulZlib", crypto] + nio("NIOCore")),
     room("Consensus", ["Telemetry", logging]),
     room("Gossip", ["Model", "Descriptors", "Telemetry", logging, crypto] + nio("NIOCore", "NIOPosix")),
     room("Mesh", ["Model"]),
@@ -107,7 +106,7 @@ let package = Package(
       "Authentication",
       [
         "Model", "AccessControl", crypto,
-        .product(name: "_CryptoExtras", package: "swift-crypto"),
+        .product(name: "CryptoExtras", package: "swift-crypto"),
         .product(name: "X509", package: "swift-certificates"),
       ]),
     room(
@@ -123,7 +122,7 @@ let package = Package(
         "Model", "Mesh", "State", "Consensus", "AccessControl", "Authentication", "Telemetry", "TransportSecurity",
         "Certificates", logging,
       ] + nio("NIOCore", "NIOPosix")),
-    room("ProxyConfiguration", ["Model", "Mesh", "Requests"]),
+    room("ProxyConfiguration", ["Model", "Mesh", "State", "Requests"]),
     room(
       "Proxy",
       [
@@ -157,6 +156,7 @@ let package = Package(
       "Checks",
       [
         "Model", "TransportSecurity", "Descriptors", logging,
+        .product(name: "SystemPackage", package: "swift-system"),
         .product(name: "Subprocess", package: "swift-subprocess"),
         ssl,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
@@ -168,14 +168,14 @@ let package = Package(
       ["Model", "Wire", "State", "Requests", "Checks", "AccessControl", "Telemetry", logging, crypto] + nio("NIOCore")),
     room(
       "HTTPEngine",
-      ["Descriptors", "TransportSecurity", ssl, .product(name: "NIOHTTPCompression", package: "swift-nio-extras")]
-        + nio("NIOCore", "NIOPosix", "NIOTLS")),
+      ["Descriptors", "TransportSecurity", "ProconsulZlib", ssl] + nio("NIOCore", "NIOPosix", "NIOTLS")),
     room(
       "HTTPAPI",
       [
         "Model", "Mesh", "State", "Requests", "LocalAgent", "AccessControl", "Authentication", "Telemetry",
         "HTTPEngine", logging, crypto,
       ] + nio("NIOCore", "NIOPosix")),
+    .target(name: "ProconsulCommit", path: "Sources/Commit"),
     .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
     room(
       "DNSServer",
@@ -186,6 +186,8 @@ let package = Package(
       [
         "Model", .target(name: "TransportSecurity", condition: .when(traits: ["TLS"])),
         .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
+        .product(name: "SwiftASN1", package: "swift-asn1", condition: .when(traits: ["TLS"])),
+        .product(name: "X509", package: "swift-certificates", condition: .when(traits: ["TLS"])),
       ] + nio("NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS")),
     room(
       "ConsulLifecycle",
@@ -210,7 +212,8 @@ let package = Package(
         "LocalAgent", "Checks",
         "ControlPlane", "HTTPAPI", "HTTPEngine", "Descriptors", "DNSServer", "AccessControl", "Authentication",
         "Telemetry",
-        "TransportSecurity", "Wire", "ConsulClient", "ProconsulWebUI",
+        "TransportSecurity", "Wire", "ConsulClient", "ProconsulWebUI", "ProconsulCommit", "Certificates",
+        "ProxyConfiguration", .product(name: "NIOHPACK", package: "swift-nio-http2"),
         logging,
         metrics, httpClient, crypto,
         .product(name: "Subprocess", package: "swift-subprocess"),
@@ -234,9 +237,11 @@ let package = Package(
         "Basics", "Model", "HCL", "AgentConfiguration", "Wire", "State", "Consensus", "Gossip", "Authentication",
         "GRPC",
         "Requests", "Server", "RPC", "HTTPAPI", "HTTPEngine", "EnvoyMessages", "Proxy", "ProxyConfiguration", logging,
+        "ProconsulLibFuzzer",
       ]
         + nio("NIOCore", "NIOEmbedded"),
-      path: "Tests/Fuzz", swiftSettings: strict),
+      path: "Tests/Fuzz", exclude: ["Corpus", "LibFuzzer", "corpus.py"], swiftSettings: strict),
+    .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
     // Recordings of Consul, log lines to look at.
     support("TestSupport", ["Model", "Wire", logging] + nio("NIOCore")),
     .testTarget(name: "BasicsTests", dependencies: ["Basics"], swiftSettings: strict),
@@ -244,14 +249,14 @@ let package = Package(
     tests("Mesh", ["Model"]),
     tests("Telemetry", ["Model"]),
     tests("HCL", ["Model"]),
-    tests("Certificates", [crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
+    tests("Certificates", [crypto, asn1]),
     tests("TransportSecurity", ["Certificates", ssl] + nio("NIOCore", "NIOEmbedded", "NIOTLS")),
     tests("Descriptors", [logging] + nio("NIOCore", "NIOEmbedded")),
     tests("AgentConfiguration", ["Model", "HCL"]),
     tests("Wire", ["TestSupport", "Model"] + nio("NIOCore")),
     // A virtual network, disks that fail, the checker of consensus.
     support("Simulation", ["Consensus", logging]),
-    tests("Consensus", ["Simulation"], optimised: true),
+    tests("Consensus", ["Simulation"]),
     support(
       "SimulatedDatacenter",
       ["Simulation", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "RPC", logging]
@@ -265,14 +270,14 @@ let package = Package(
         "Basics", "SimulatedDatacenter", "Simulation", "Model", "State", "Consensus", "Requests", "Server", "RPC",
       ],
       swiftSettings: strict),
-    tests("Gossip", ["TestSupport", "Model"], optimised: true),
+    tests("Gossip", ["TestSupport", "Model"]),
     tests("State", ["TestSupport", "Model", "Mesh"]),
     tests("AccessControl", ["Model"]),
     tests("GRPC", nio("NIOCore", "NIOPosix")),
     tests(
       "Authentication",
       [
-        "Model", "AccessControl", crypto, .product(name: "_CryptoExtras", package: "swift-crypto"),
+        "Model", "AccessControl", crypto, .product(name: "CryptoExtras", package: "swift-crypto"),
         .product(name: "X509", package: "swift-certificates"),
       ]),
     tests(
@@ -315,7 +320,8 @@ let package = Package(
         + nio("NIOCore", "NIOEmbedded", "NIOPosix")),
     tests("DNSServer", ["Model", "Wire", "Requests", "Server"]),
     tests(
-      "ConsulClient", ["ConsulConfiguration", "Model", "Certificates", ssl] + nio("NIOCore", "NIOPosix", "NIOHTTP1")),
+      "ConsulClient",
+      ["ConsulConfiguration", "ConsulLifecycle", "Model", "Certificates", ssl] + nio("NIOCore", "NIOPosix", "NIOHTTP1")),
     tests(
       "Agent",
       [
@@ -325,20 +331,89 @@ let package = Package(
     tests("CommandLineInterface", ["Model", "Wire", "Certificates", "ConsulClient"]),
   ])
 
+// MARK: Variants
+
+/// Builds for tests, which `.ci/swift` asks for. Their targets have other names, so that they lie in one folder with the binary
+/// that ships and share its compiled dependencies. See docs/decisions/0007-builds.md.
+enum Variant: String {
+  /// For `@testable` imports, with warnings as errors.
+  case test
+  /// The same under AddressSanitizer, with the counters that guide libFuzzer.
+  case sanitized
+}
+
+let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
+let swiftTargets = package.targets.filter { $0.swiftSettings != nil }
+
+/// What runs once or rarely, and leaves the heavy work to other modules.
+let cold: Set = ["CommandLineInterface", "Agent", "AgentConfiguration", "Certificates"]
+
+/// What is not on the path of each request. Optimising for size takes less time than optimising for speed.
+let lukewarm: Set = [
+  "HCL", "Mesh", "Gossip", "Checks", "LocalAgent", "Authentication", "ProxyConfiguration", "Envoy", "ControlPlane",
+]
+
+/// What simulations spend their time in. For everything else, optimising takes longer than running the tests.
+let simulated: Set = [
+  "Basics", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "Simulation", "SimulatedDatacenter",
+  "ConsensusTests", "GossipTests",
+]
+
+/// The tests of the code that handles raw memory.
+let sanitizedTests: Set = ["BasicsTests", "ModelTests", "WireTests", "StateTests", "HTTPEngineTests"]
+
+/// A library's next release may deprecate something. That is for CI to notice, and must not break anybody's clone.
+let warningsAsErrors: [SwiftSetting] = [
+  .treatAllWarnings(as: .error),
+  .treatWarning("DeprecatedDeclaration", as: Context.environment["CI"] == nil ? .warning : .error),
+]
+
+func flags(of name: String) -> [String] {
+  switch variant {
+  case nil where cold.contains(name): ["-Onone", "-assert-config", "Release"]
+  case nil where lukewarm.contains(name): ["-Osize"]
+  case nil: []
+  case .test: ["-enable-testing", simulated.contains(name) ? "-Osize" : "-Onone"]
+  case .sanitized: ["-enable-testing", "-Onone", "-sanitize=address,fuzzer"]
+  }
+}
+
+for target in swiftTargets {
+  let flags = flags(of: target.name)
+  if !flags.isEmpty { target.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release))) }
+  if variant != nil { target.swiftSettings? += warningsAsErrors }
+  if variant == .sanitized, target.type != .regular { target.linkerSettings = [.unsafeFlags(["-sanitize=address"])] }
+  if target.name == "fuzz" { target.linkerSettings = [.unsafeFlags(["-sanitize=address,fuzzer"])] }
+}
+if variant == .sanitized { package.targets.removeAll { $0.isTest && !sanitizedTests.contains($0.name) } }
+if variant != .sanitized { package.targets.removeAll { $0.name == "fuzz" } }
+if let variant {
+  package.name += "-\(variant)"
+  package.products = []
+}
+
+// MARK: Names
+
 // The names of targets must be unique among all packages of a build, so a room called `Server` would keep every program with a
 // target of that name from using the library. Rooms that only the agent needs are built as `ProconsulServer` and so on, and are
 // imported by their short names.
 let library: Set = [
   "Basics", "Model", "TransportSecurity", "ConsulClient", "ConsulLifecycle", "ConsulConfiguration", "ConsulGRPC",
 ]
-let others = package.targets.filter { !library.contains($0.name) && $0.swiftSettings != nil }
-let prefixed = others.filter { $0.type == .regular }.map(\.name)
-for target in others {
-  target.swiftSettings?.append(.unsafeFlags(prefixed.flatMap { ["-module-alias", "\($0)=Proconsul\($0)"] }))
+let renamed = swiftTargets.filter { variant != nil || !library.contains($0.name) }
+let modules = renamed.filter { $0.type == .regular }.map(\.name)
+let prefix = variant.map { $0 == .test ? "Testable" : "Sanitized" } ?? "Proconsul"
+for target in renamed {
+  target.swiftSettings?.append(.unsafeFlags(modules.flatMap { ["-module-alias", "\($0)=\(prefix)\($0)"] }))
   target.dependencies = target.dependencies.map {
-    if case .byNameItem(let name, _) = $0, prefixed.contains(name) { .target(name: "Proconsul\(name)") } else { $0 }
+    switch $0 {
+    case .byNameItem(let name, let condition) where modules.contains(name),
+      .targetItem(let name, let condition) where modules.contains(name):
+      .target(name: prefix + name, condition: condition)
+    default: $0
+    }
   }
-  if prefixed.contains(target.name) {
-    (target.name, target.path) = ("Proconsul\(target.name)", target.path ?? "Sources/\(target.name)")
-  }
+  target.path = target.path ?? "\(target.isTest ? "Tests" : "Sources")/\(target.name)"
+  if target.type == .regular || (target.isTest && variant == .sanitized) { target.name = prefix + target.name }
+  if target.name == "proconsul" { target.name = package.name }
 }

@@ -1,7 +1,7 @@
 import Crypto
 import SwiftASN1
 import X509
-import _CryptoExtras
+import CryptoExtras
 
 /// A private key.
 public struct PrivateKey: Sendable {

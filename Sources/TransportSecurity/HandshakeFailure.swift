@@ -91,32 +91,3 @@ public struct HandshakeFailure: Sendable {
 
   private func moment(_ seconds: Int) -> Timestamp { Timestamp(unixSeconds: Int64(seconds)) }
 }
-
-/// The names in a certificate.
-public struct CertificateNames: Sendable, Equatable {
-  public private(set) var dnsNames: [String] = []
-  public private(set) var addresses: [IPAddress] = []
-  /// Whether it has a SPIFFE ID, as all certificates from the Connect CA do.
-  public private(set) var hasWorkloadIdentity = false
-
-  public init(_ certificate: NIOSSLCertificate) {
-    for name in certificate._subjectAlternativeNames() {
-      if name.nameType == .dnsName { dnsNames.append(String(decoding: name.contents, as: UTF8.self)) }
-      if name.nameType == .ipAddress, let address = IPAddress(bytes: Array(name.contents)) { addresses.append(address) }
-      if name.nameType == .uri, String(decoding: name.contents, as: UTF8.self).hasPrefix("spiffe:") {
-        hasWorkloadIdentity = true
-      }
-    }
-  }
-
-  /// Whether a name matches a host: equal ignoring case, or with `*` as the first label (RFC 6125).
-  public func cover(_ host: String) -> Bool {
-    let host = (host.hasSuffix(".") ? host.dropLast() : host[...]).lowercased()
-    return dnsNames.contains { name in
-      let name = name.lowercased()
-      if name == host { return true }
-      guard name.hasPrefix("*."), let dot = host.firstIndex(of: ".") else { return false }
-      return host[dot...] == name.dropFirst()
-    }
-  }
-}

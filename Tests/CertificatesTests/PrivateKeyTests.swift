@@ -2,7 +2,7 @@ import Basics
 import Crypto
 import SwiftASN1
 import Testing
-import _CryptoExtras
+import CryptoExtras
 
 @testable import Certificates
 

@@ -64,12 +64,12 @@ final class AnsweringServer: Sendable {
   }
 }
 
-/// Runs the binary next to the test bundle and returns its output. Inside this process the connections of a command would
+/// Runs the binary that the test bundle is named after and returns its output. Inside this process the connections of a command would
 /// outlive it, which debug builds of the HTTP client end the process for.
 func runBinary(_ command: String, agent address: String) async throws -> (out: String, err: String) {
   let bundle = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
   let process = Process()
-  process.executableURL = URL(filePath: bundle).deletingLastPathComponent().appending(path: "proconsul")
+  process.executableURL = URL(filePath: bundle.replacing("PackageTests.xctest", with: ""))
   process.arguments = command.split(separator: " ").map(String.init)
   process.environment = ["CONSUL_HTTP_ADDR": address]
   let (out, err) = (Pipe(), Pipe())

@@ -1,5 +1,5 @@
 import Basics
-import CNIOExtrasZlib
+import ProconsulZlib
 import Model
 import NIOCore
 import NIOEmbedded
@@ -115,9 +115,9 @@ import Testing
   }
 
   private func inflate(_ bytes: [UInt8]) throws -> String {
-    var stream = cnioextras_z_stream()
-    #expect(CNIOExtrasZlib_inflateInit2(&stream, 15 + 32) == CNIOEXTRAS_Z_OK)
-    defer { cnioextras_z_inflateEnd(&stream) }
+    var stream = z_stream()
+    #expect(gzip_inflate_init(&stream) == Z_OK)
+    defer { inflateEnd(&stream) }
     var input = bytes
     var output = [UInt8](repeating: 0, count: 100_000)
     let result = input.withUnsafeMutableBufferPointer { source in
@@ -126,10 +126,10 @@ import Testing
         stream.avail_in = UInt32(source.count)
         stream.next_out = target.baseAddress
         stream.avail_out = UInt32(target.count)
-        return cnioextras_z_inflate(&stream, CNIOEXTRAS_Z_FINISH)
+        return ProconsulZlib.inflate(&stream, Z_FINISH)
       }
     }
-    #expect(result == CNIOEXTRAS_Z_STREAM_END)
+    #expect(result == Z_STREAM_END)
     return String(decoding: output.prefix(Int(stream.total_out)), as: UTF8.self)
   }
 

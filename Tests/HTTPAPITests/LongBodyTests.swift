@@ -1,4 +1,4 @@
-import CNIOExtrasZlib
+import ProconsulZlib
 import Model
 import NIOCore
 import NIOEmbedded
@@ -192,9 +192,9 @@ struct LongBodyTests {
   }
 
   private func inflated(_ bytes: [UInt8], size: Int) throws -> [UInt8] {
-    var stream = cnioextras_z_stream()
-    #expect(CNIOExtrasZlib_inflateInit2(&stream, 15 + 32) == CNIOEXTRAS_Z_OK)
-    defer { cnioextras_z_inflateEnd(&stream) }
+    var stream = z_stream()
+    #expect(gzip_inflate_init(&stream) == Z_OK)
+    defer { inflateEnd(&stream) }
     var (input, output) = (bytes, [UInt8](repeating: 0, count: size + 100))
     let result = input.withUnsafeMutableBufferPointer { source in
       output.withUnsafeMutableBufferPointer { target in
@@ -202,10 +202,10 @@ struct LongBodyTests {
         stream.avail_in = UInt32(source.count)
         stream.next_out = target.baseAddress
         stream.avail_out = UInt32(target.count)
-        return cnioextras_z_inflate(&stream, CNIOEXTRAS_Z_FINISH)
+        return inflate(&stream, Z_FINISH)
       }
     }
-    #expect(result == CNIOEXTRAS_Z_STREAM_END)
+    #expect(result == Z_STREAM_END)
     return Array(output.prefix(Int(stream.total_out)))
   }
 }

@@ -12,8 +12,8 @@ extension Agent: AgentControl {
 
   public var version: AgentVersion {
     var version = AgentVersion()
-    version.sha = Release.revision
-    version.buildDate = Release.buildDate
+    version.sha = Commit.revision
+    version.buildDate = Commit.date
     version.human = Release.version
     return version
   }

@@ -16,9 +16,9 @@ extension Agent {
     write(
       [
         ("Datacenter", .string(it.datacenter)), ("PrimaryDatacenter", .string(it.primaryDatacenter)),
-        ("NodeName", .string(it.nodeName)), ("NodeID", .string(nodeID)), ("Revision", .string(Release.revision)),
+        ("NodeName", .string(it.nodeName)), ("NodeID", .string(nodeID)), ("Revision", .string(Commit.revision)),
         ("Server", .bool(it.isServer)), ("Version", .string(Release.version)),
-        ("BuildDate", .string(Release.buildDate)),
+        ("BuildDate", .string(Commit.date)),
       ], &writer)
     writer.member("DebugConfig")
     Dynamic.object(it.debugConfiguration(nodeID: nodeID, version: Release.version)).encodeJSON(&writer, [])
@@ -94,7 +94,7 @@ extension Agent {
 
   private var buildStatistics: [(String, String)] {
     [
-      ("prerelease", ""), ("revision", Release.revision), ("version", Release.version), ("version_metadata", ""),
+      ("prerelease", ""), ("revision", Commit.revision), ("version", Release.version), ("version_metadata", ""),
     ]
   }
 

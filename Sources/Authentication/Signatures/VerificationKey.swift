@@ -1,7 +1,7 @@
 import Crypto
 import Model
 import X509
-import _CryptoExtras
+import CryptoExtras
 
 /// A public key for verifying signatures. The key type determines the possible algorithms, regardless of the token (RFC 8725,
 /// section 3.1).

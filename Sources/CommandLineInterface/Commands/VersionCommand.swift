@@ -1,3 +1,4 @@
+import Agent
 import Model
 
 /// The version report. Tools parse these lines, so they have Consul's format.
@@ -9,11 +10,12 @@ enum VersionReport {
   static var pretty: String {
     """
     Consul v\(Release.version)
-    Revision \(Release.revision)
-    Build Date \(Release.buildDate)
+    Revision \(Commit.revision)
+    Build Date \(Commit.date)
     Protocol \(spokenProtocol) spoken by default, understands \(understoodProtocols.lowerBound) to \
     \(understoodProtocols.upperBound) (agent will automatically use protocol >\(spokenProtocol) when speaking to \
     compatible agents)
+    \(Release.product) v\(Release.productVersion)
 
     """
   }
@@ -22,8 +24,8 @@ enum VersionReport {
     var writer = JSONWriter()
     writer.beginObject()
     for (name, text) in [
-      ("Version", Release.version), ("Revision", Release.revision), ("Prerelease", ""),
-      ("BuildDate", Release.buildDate),
+      ("Version", Release.version), ("Revision", Commit.revision), ("Prerelease", ""),
+      ("BuildDate", Commit.date),
     ] {
       writer.member(name)
       writer.string(text)

@@ -22,13 +22,10 @@ import NIOCore
 
     func install(in channel: any Channel) throws {
       let name = IPAddress(nameCheck.expected) == nil ? nameCheck.expected : nil
-      let handler =
-        configuration.tls.verifies
-        ? try NIOSSLClientHandler._makeSSLClientHandler(context: context, serverHostname: name) {
-          certificate, channel in
-          channel.eventLoop.makeCompletedFuture { try nameCheck.check(certificate) }
-        } : try NIOSSLClientHandler(context: context, serverHostname: name)
-      try channel.pipeline.syncOperations.addHandler(handler)
+      let pipeline = channel.pipeline.syncOperations
+      let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
+      try pipeline.addHandler(tls)
+      if configuration.tls.verifies { try pipeline.addHandler(ServerNameHandler(tls, nameCheck)) }
     }
 
     /// Returns once the agent has proved who it is. Nothing may be sent before.

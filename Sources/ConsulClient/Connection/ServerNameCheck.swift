@@ -21,7 +21,8 @@
     /// A DNS name or an IP address.
     let expected: String
 
-    func check(_ certificate: NIOSSLCertificate) throws {
+    func check(_ certificate: NIOSSLCertificate?) throws {
+      guard let certificate else { throw NIOSSLError.noCertificateToValidate }
       if let reason = HandshakeFailure(expected: expected, now: time(nil)).refusal(certificate) {
         throw CertificateRefused(reason: reason)
       }
@@ -49,6 +50,29 @@
       try? await channel.closeFuture.get()
       return look.certificate.withLock { $0 }.flatMap {
         HandshakeFailure(expected: expected, now: time(nil)).refusal($0)
+      }
+    }
+  }
+
+  /// Stands behind the TLS handler, and reports a handshake as complete only if the certificate has the expected name.
+  final class ServerNameHandler: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+
+    private let tls: NIOSSLClientHandler
+    private let nameCheck: ServerNameCheck
+
+    init(_ tls: NIOSSLClientHandler, _ nameCheck: ServerNameCheck) {
+      self.tls = tls
+      self.nameCheck = nameCheck
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+      do {
+        if case .handshakeCompleted? = event as? TLSUserEvent { try nameCheck.check(tls.peerCertificate) }
+        context.fireUserInboundEventTriggered(event)
+      } catch {
+        context.fireErrorCaught(error)
+        context.close(promise: nil)
       }
     }
   }

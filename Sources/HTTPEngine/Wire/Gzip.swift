@@ -1,4 +1,4 @@
-import CNIOExtrasZlib
+import ProconsulZlib
 import NIOCore
 
 /// Compresses bodies (RFC 1952) for clients that accept it.
@@ -9,45 +9,44 @@ public enum Gzip {
   /// Nil if the library fails, in which case the body goes out as it is.
   public static func compress(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
     guard let source = bytes.baseAddress, bytes.count <= Int(UInt32.max) else { return nil }
-    var stream = cnioextras_z_stream()
+    var stream = z_stream()
     guard begin(&stream) else { return nil }
-    defer { cnioextras_z_deflateEnd(&stream) }
-    let bound = Int(cnioextras_z_deflateBound(&stream, UInt(bytes.count)))
+    defer { deflateEnd(&stream) }
+    let bound = Int(deflateBound(&stream, UInt(bytes.count)))
     var finished = false
     let result = [UInt8](unsafeUninitializedCapacity: bound) { out, written in
       stream.next_in = UnsafeMutablePointer(mutating: source.assumingMemoryBound(to: UInt8.self))
       stream.avail_in = UInt32(bytes.count)
       stream.next_out = out.baseAddress
       stream.avail_out = UInt32(clamping: out.count)
-      finished = cnioextras_z_deflate(&stream, CNIOEXTRAS_Z_FINISH) == CNIOEXTRAS_Z_STREAM_END
+      finished = deflate(&stream, Z_FINISH) == Z_STREAM_END
       written = finished ? Int(stream.total_out) : 0
     }
     return finished ? result : nil
   }
 
-  fileprivate static func begin(_ stream: UnsafeMutablePointer<cnioextras_z_stream>) -> Bool {
-    // 15 + 16: the largest window, in gzip's frame. Level 1 takes a third of the time of the default for 10 % more bytes.
-    CNIOExtrasZlib_deflateInit2(stream, 1, CNIOEXTRAS_Z_DEFLATED, 15 + 16, 8, CNIOEXTRAS_Z_DEFAULT_STRATEGY)
-      == CNIOEXTRAS_Z_OK
+  fileprivate static func begin(_ stream: UnsafeMutablePointer<z_stream>) -> Bool {
+    // Level 1 takes a third of the time of the default for 10 % more bytes.
+    gzip_deflate_init(stream, 1) == Z_OK
   }
 }
 
 /// Compresses a body that comes in parts.
 public final class GzipStream {
   /// Stays where it is: the library's own memory points back to it.
-  private let stream: UnsafeMutablePointer<cnioextras_z_stream>
+  private let stream: UnsafeMutablePointer<z_stream>
 
-  private init(_ stream: UnsafeMutablePointer<cnioextras_z_stream>) { self.stream = stream }
+  private init(_ stream: UnsafeMutablePointer<z_stream>) { self.stream = stream }
 
   deinit {
-    cnioextras_z_deflateEnd(stream)
+    deflateEnd(stream)
     stream.deallocate()
   }
 
   /// Nil if the library fails, in which case the body goes out as it is.
   public static func begin() -> GzipStream? {
-    let stream = UnsafeMutablePointer<cnioextras_z_stream>.allocate(capacity: 1)
-    stream.initialize(to: cnioextras_z_stream())
+    let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
+    stream.initialize(to: z_stream())
     if Gzip.begin(stream) { return GzipStream(stream) }
     stream.deallocate()
     return nil
@@ -62,7 +61,7 @@ public final class GzipStream {
         let room = UInt32(clamping: out.count)
         stream.pointee.next_out = out.baseAddress?.assumingMemoryBound(to: UInt8.self)
         stream.pointee.avail_out = room
-        _ = cnioextras_z_deflate(stream, isLast ? CNIOEXTRAS_Z_FINISH : CNIOEXTRAS_Z_NO_FLUSH)
+        _ = deflate(stream, isLast ? Z_FINISH : Z_NO_FLUSH)
         return Int(room - stream.pointee.avail_out)
       }
     } while stream.pointee.avail_out == 0

@@ -100,26 +100,9 @@ extension Record {
   ///
   /// - Throws: `DecodingError` at the first member that does not fit; the record may then be partly set.
   public mutating func assign(_ members: DynamicObject, _ context: DecodingContext) throws(DecodingError) {
-    let table = Self.schema.table
-    let result: Result<Void, DecodingError> = withUnsafeMutablePointer(to: &self) { record in
-      let base = UnsafeMutableRawPointer(record)
-      for (key, value) in members {
-        guard let index = table.index(of: key, style: context.style) else {
-          if context.refusesUnknown { return .failure(.unknownField(path: context.path, name: key)) }
-          continue
-        }
-        let field = table.fields[index]
-        if field.options.contains(.readOnly) { continue }
-        if case .null = value, !field.isEmptiedByNull { continue }
-        do throws(DecodingError) {
-          try field.operations.decode(base + field.offset, value, context.member(field.name))
-        } catch {
-          return .failure(error)
-        }
-      }
-      return .success(())
+    try withUnsafeMutablePointer(to: &self) { (record) throws(DecodingError) in
+      try Self.schema.table.assign(members, to: record, context)
     }
-    try result.get()
   }
 
   /// Decodes JSON text.
@@ -132,18 +115,9 @@ extension Record {
   public init(from reader: inout MessagePackReader) throws(MessagePackError) {
     self.init()
     guard let count = try reader.mapHeader() else { return }
-    let table = Self.schema.table
-    let result: Result<Void, MessagePackError> = withUnsafeMutablePointer(to: &self) { record in
-      do throws(MessagePackError) {
-        try reader.nested { (reader) throws(MessagePackError) in
-          try table.decode(UnsafeMutableRawPointer(record), count: count, &reader)
-        }
-        return .success(())
-      } catch {
-        return .failure(error)
-      }
+    try withUnsafeMutablePointer(to: &self) { (record) throws(MessagePackError) in
+      try Self.schema.table.decodeMap(into: record, count: count, &reader)
     }
-    try result.get()
   }
 
   /// Decodes one MessagePack value that fills `bytes`.
@@ -208,5 +182,31 @@ extension Field {
 
   func decode(_ base: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {
     try operations.decode(base + offset, &reader)
+  }
+}
+
+// Not inlined: every record would get a copy, which takes long to compile and is no faster.
+extension FieldTable {
+  @inline(never)
+  fileprivate func assign(
+    _ members: DynamicObject, to record: UnsafeMutableRawPointer, _ context: DecodingContext
+  ) throws(DecodingError) {
+    for (key, value) in members {
+      guard let index = index(of: key, style: context.style) else {
+        if context.refusesUnknown { throw .unknownField(path: context.path, name: key) }
+        continue
+      }
+      let field = fields[index]
+      if field.options.contains(.readOnly) { continue }
+      if case .null = value, !field.isEmptiedByNull { continue }
+      try field.operations.decode(record + field.offset, value, context.member(field.name))
+    }
+  }
+
+  @inline(never)
+  fileprivate func decodeMap(
+    into record: UnsafeMutableRawPointer, count: Int, _ reader: inout MessagePackReader
+  ) throws(MessagePackError) {
+    try reader.nested { (reader) throws(MessagePackError) in try decode(record, count: count, &reader) }
   }
 }

@@ -14,7 +14,7 @@ struct EncodingPlan: @unchecked Sendable {
     let options: FieldOptions
     /// The name as the format writes it.
     let key: UnsafeRawBufferPointer
-    private let operations: Unmanaged<FieldOperations>
+    private let operations: FieldOperations.Type
 
     init(_ field: Field, key: [UInt8]) {
       offset = field.offset
@@ -22,19 +22,19 @@ struct EncodingPlan: @unchecked Sendable {
       let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: key.count, alignment: 1)
       bytes.copyBytes(from: key)
       self.key = UnsafeRawBufferPointer(bytes)
-      operations = .passRetained(field.operations)
+      operations = field.operations
     }
 
     @inline(__always)
     func isEmpty(_ record: UnsafeRawPointer) -> Bool {
-      operations._withUnsafeGuaranteedRef { $0.isEmpty(record + offset) }
+      operations.isEmpty(record + offset)
     }
 
     @inline(__always)
     func encodeJSON(_ record: UnsafeRawPointer, _ writer: inout JSONWriter, _ inherited: FieldOptions) {
       if options.contains(.omitEmpty), isEmpty(record) { return }
       writer.member(encodedKey: key)
-      operations._withUnsafeGuaranteedRef { $0.encodeJSON(record + offset, &writer, options.union(inherited)) }
+      operations.encodeJSON(record + offset, &writer, options.union(inherited))
     }
 
     @inline(__always)
@@ -47,9 +47,9 @@ struct EncodingPlan: @unchecked Sendable {
       if isOmittedOnWire(record) { return }
       writer.raw(key)
       if options.contains(.neverNil), isEmpty(record) {
-        return operations._withUnsafeGuaranteedRef { $0.encodeEmpty(&writer) }
+        return operations.encodeEmpty(&writer)
       }
-      operations._withUnsafeGuaranteedRef { $0.encode(record + offset, &writer) }
+      operations.encode(record + offset, &writer)
     }
   }
 

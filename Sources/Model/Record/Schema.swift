@@ -59,11 +59,11 @@ public struct Field: Sendable {
   let wireKey: [UInt8]
   let offset: Int
   let type: any FieldValue.Type
-  let operations: FieldOperations
+  let operations: FieldOperations.Type
 
   init(
     _ name: String, wireName: String, _ options: FieldOptions, aliases: [String], offset: Int,
-    _ type: any FieldValue.Type, _ operations: FieldOperations
+    _ type: any FieldValue.Type, _ operations: FieldOperations.Type
   ) {
     self.name = name
     self.wireName = wireName
@@ -96,53 +96,52 @@ public struct Field: Sendable {
 
 /// The operations of a field whose type is known only to the subclass, `TypedOperations`.
 ///
-/// A class, so that encoders can call it without retaining anything. Sendable: it has no stored properties.
-class FieldOperations: @unchecked Sendable {
-  func encodeJSON(_ place: UnsafeRawPointer, _ writer: inout JSONWriter, _ options: FieldOptions) {}
-  func encode(_ place: UnsafeRawPointer, _ writer: inout MessagePackWriter) {}
-  func encodeEmpty(_ writer: inout MessagePackWriter) {}
-  func decode(_ place: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {}
-  func decode(
+/// Fields hold the type, not an instance: a type has no reference count that threads would contend for.
+class FieldOperations {
+  class func encodeJSON(_ place: UnsafeRawPointer, _ writer: inout JSONWriter, _ options: FieldOptions) {}
+  class func encode(_ place: UnsafeRawPointer, _ writer: inout MessagePackWriter) {}
+  class func encodeEmpty(_ writer: inout MessagePackWriter) {}
+  class func decode(_ place: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {}
+  class func decode(
     _ place: UnsafeMutableRawPointer, _ value: Dynamic, _ context: DecodingContext
   ) throws(DecodingError) {}
-  func copy(_ source: UnsafeRawPointer, to place: UnsafeMutableRawPointer) {}
-  func isEmpty(_ place: UnsafeRawPointer) -> Bool { true }
-  func select(_ place: UnsafeRawPointer) -> Selected { .absent }
+  class func copy(_ source: UnsafeRawPointer, to place: UnsafeMutableRawPointer) {}
+  class func isEmpty(_ place: UnsafeRawPointer) -> Bool { true }
+  class func select(_ place: UnsafeRawPointer) -> Selected { .absent }
 }
 
-/// Sendable: as its superclass.
-final class TypedOperations<Value: FieldValue>: FieldOperations, @unchecked Sendable {
-  override func encodeJSON(_ place: UnsafeRawPointer, _ writer: inout JSONWriter, _ options: FieldOptions) {
+final class TypedOperations<Value: FieldValue>: FieldOperations {
+  override class func encodeJSON(_ place: UnsafeRawPointer, _ writer: inout JSONWriter, _ options: FieldOptions) {
     place.assumingMemoryBound(to: Value.self).pointee.encodeJSON(&writer, options)
   }
 
-  override func encode(_ place: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
+  override class func encode(_ place: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
     place.assumingMemoryBound(to: Value.self).pointee.encode(&writer)
   }
 
-  override func encodeEmpty(_ writer: inout MessagePackWriter) { Value.encodeEmpty(&writer) }
+  override class func encodeEmpty(_ writer: inout MessagePackWriter) { Value.encodeEmpty(&writer) }
 
-  override func decode(
+  override class func decode(
     _ place: UnsafeMutableRawPointer, _ reader: inout MessagePackReader
   ) throws(MessagePackError) {
     place.assumingMemoryBound(to: Value.self).pointee = try Value(from: &reader)
   }
 
-  override func decode(
+  override class func decode(
     _ place: UnsafeMutableRawPointer, _ value: Dynamic, _ context: DecodingContext
   ) throws(DecodingError) {
     place.assumingMemoryBound(to: Value.self).pointee = try Value(from: value, context)
   }
 
-  override func copy(_ source: UnsafeRawPointer, to place: UnsafeMutableRawPointer) {
+  override class func copy(_ source: UnsafeRawPointer, to place: UnsafeMutableRawPointer) {
     place.assumingMemoryBound(to: Value.self).pointee = source.assumingMemoryBound(to: Value.self).pointee
   }
 
-  override func isEmpty(_ place: UnsafeRawPointer) -> Bool {
+  override class func isEmpty(_ place: UnsafeRawPointer) -> Bool {
     place.assumingMemoryBound(to: Value.self).pointee.isEmptyValue
   }
 
-  override func select(_ place: UnsafeRawPointer) -> Selected {
+  override class func select(_ place: UnsafeRawPointer) -> Selected {
     place.assumingMemoryBound(to: Value.self).pointee.selected
   }
 }
@@ -218,14 +217,13 @@ public struct SchemaBuilder<Root: Record> {
     _ name: String, _ path: WritableKeyPath<Root, Value>, _ options: FieldOptions = [], aliases: [String] = [],
     wireName: String? = nil
   ) {
-    // The operations are made here, where their type is known, so that the codecs are specialised.
-    add(name, wireName ?? name, path, options, aliases, Value.self, TypedOperations<Value>())
+    add(name, wireName ?? name, path, options, aliases, Value.self, TypedOperations<Value>.self)
   }
 
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   private mutating func add(
     _ name: String, _ wireName: String, _ path: PartialKeyPath<Root>, _ options: FieldOptions, _ aliases: [String],
-    _ type: any FieldValue.Type, _ operations: FieldOperations
+    _ type: any FieldValue.Type, _ operations: FieldOperations.Type
   ) {
     fields.append(
       Field(name, wireName: wireName, options, aliases: aliases, offset: MemoryLayout.place(of: path), type, operations)

@@ -5,10 +5,8 @@ public enum Release {
   public static let productVersion = "0.2.0"
   /// The release of Consul whose interfaces the program speaks. Clients look at it to choose what they send.
   public static let version = "1.21.4"
-  /// Where Consul shows the commit it was built from.
-  public static let revision = "proconsul"
+  /// Stands in `build` where Consul has the commit that it was built from.
+  public static let buildMarker = "proconsul"
   /// What an agent tells the others in gossip. Consul looks at what is in front of the colon, this program at its own release, too.
-  public static let build = "\(version):\(revision)-\(productVersion)"
-  /// RFC 3339.
-  public static let buildDate = "2026-11-21T00:00:00Z"
+  public static let build = "\(version):\(buildMarker)-\(productVersion)"
 }

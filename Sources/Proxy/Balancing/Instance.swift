@@ -21,7 +21,6 @@ final class Instance {
   var ejectedUntil = NIODeadline.distantPast
   /// Its connections, from the first request on.
   var pool: Pool?
-  let ticket = SessionTicket()
   /// Seconds: jumps up to a slow response, and falls only with time (peak EWMA).
   private var latency = 0.0
   private var seenAt: NIODeadline?

@@ -31,7 +31,7 @@ extension Visit: Origin {
     (passage.cluster, passage.instance) = (cluster, instance)
     if cluster.breakers.connections.hasReached(cluster.settings.limits?.maxConnections) { return fail(.overflow) }
     instance.active += 1
-    cluster.connect(to: instance.endpoint, instance.ticket) { [self] other in
+    cluster.connect(to: instance.endpoint) { [self] other in
       cluster.record(instance, succeeded: other != nil, since: start, worker.loop.now)
       guard let other else {
         instance.active -= 1

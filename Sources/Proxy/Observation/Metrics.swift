@@ -22,7 +22,6 @@ final class Traffic {
 
   var connections = 0
   var connectFailures = 0
-  var resumptions = 0
   var retries = 0
   var ejections = 0
   private var overflows = 0
@@ -71,7 +70,7 @@ final class Traffic {
     let counts: KeyValuePairs = [
       "upstream_cx_total": connections, "upstream_cx_connect_fail": connectFailures, "upstream_rq_retry": retries,
       "upstream_rq_timeout": timeouts, "upstream_rq_pending_overflow": overflows,
-      "ssl_session_reused": resumptions, "upstream_cx_tx_bytes_total": bytes.sent,
+      "upstream_cx_tx_bytes_total": bytes.sent,
       "upstream_cx_rx_bytes_total": bytes.received, "outlier_detection_ejections_enforced_total": ejections,
     ]
     for (name, count) in counts { samples.add("envoy_cluster_\(name)", labels, count) }

@@ -73,9 +73,7 @@ struct TLSRecipe: Hashable, Sendable {
     settings.maximumTLSVersion = Self.versions[versions[1]]
     settings.cipherSuites = (ciphers.isEmpty ? Self.usualCiphers : ciphers).joined(separator: ":")
     settings.applicationProtocols = protocols
-    let context = try NIOSSLContext(configuration: settings)
-    if !isServer { SessionTicket.collect(from: context) }
-    return context
+    return try NIOSSLContext(configuration: settings)
   }
 }
 

@@ -68,7 +68,7 @@ final class Cluster {
   // MARK: Connecting
 
   /// - Parameter done: gets a connection whose other end has shown who it is, or nil; never before this returns.
-  func connect(to endpoint: ProxyEndpoint, _ ticket: SessionTicket, _ done: @escaping (Connection?) -> Void) {
+  func connect(to endpoint: ProxyEndpoint, _ done: @escaping (Connection?) -> Void) {
     let timeout = settings.connectTimeout.limit(usual: .seconds(5))
     var (waiting, opened) = (Optional(done), Connection?.none)
     func fail(_ reason: String) {
@@ -99,20 +99,10 @@ final class Cluster {
       guard let tls else { return fail("its TLS settings cannot be used") }
       let handler = try NIOSSLClientHandler(
         context: tls, serverHostname: wanted.serverName.isEmpty ? nil : wanted.serverName)
-      // Only within the mesh: a service behind a terminating gateway is verified anew each time.
-      let isResumed = wanted.files == nil ? ticket.offer(in: handler, of: tls) : { false }
       connection.onHandshake = { [self] _ in
-        func refuse(_ refusal: Refusal, _ reason: String) {
-          ticket.forget()
-          worker.count(refusal)
-          fail(reason)
-        }
         guard let certificate = connection.peerCertificate, wanted.accepts(certificate) else {
-          return refuse(.wrongIdentity, "its certificate is not that of \(wanted.identities.joined(separator: " or "))")
-        }
-        if isResumed() {
-          if certificate.hasExpired { return refuse(.handshake, "its certificate has expired") }
-          traffic.resumptions += 1
+          worker.count(.wrongIdentity)
+          return fail("its certificate is not that of \(wanted.identities.joined(separator: " or "))")
         }
         succeed(connection)
       }
@@ -165,9 +155,9 @@ extension ProxyCluster {
 extension ClusterTLS {
   /// Whether a certificate, whose signature TLS has verified, is that of the one who was called.
   func accepts(_ certificate: NIOSSLCertificate) -> Bool {
-    let uris = certificate.uris
-    guard files != nil else { return uris.count == 1 && identities.contains(uris[0]) }
     let names = CertificateNames(certificate)
+    let uris = names.uris
+    guard files != nil else { return uris.count == 1 && identities.contains(uris[0]) }
     return identities.isEmpty
       || identities.contains {
         uris.contains($0) || names.cover($0) || IPAddress($0).map(names.addresses.contains) == true
@@ -179,7 +169,5 @@ extension NIOSSLCertificate {
   /// TLS does not ask this when it resumes a session.
   var hasExpired: Bool { notValidAfter < Int(WallClock.seconds) }
 
-  var uris: [String] {
-    _subjectAlternativeNames().filter { $0.nameType == .uri }.map { String(decoding: $0.contents, as: UTF8.self) }
-  }
+  var uris: [String] { CertificateNames(self).uris }
 }

@@ -5,7 +5,6 @@ import ProxyConfiguration
 final class Pool {
   private let cluster: Cluster
   private let endpoint: ProxyEndpoint
-  private let ticket: SessionTicket
   private var idle: [HTTP1Client] = []
   private var multiplexed: [HTTP2Connection] = []
   private var waiting = CircularBuffer<Attempt>()
@@ -14,7 +13,8 @@ final class Pool {
   private var isRetired = false
 
   init(_ cluster: Cluster, _ instance: Instance) {
-    (self.cluster, endpoint, ticket) = (cluster, instance.endpoint, instance.ticket)
+    self.cluster = cluster
+    endpoint = instance.endpoint
   }
 
   /// The attempt gets a stream or fails, now or later.
@@ -70,7 +70,7 @@ final class Pool {
 
   private func connect(usesHTTP2: Bool) {
     connecting += 1
-    cluster.connect(to: endpoint, ticket) { [self] connection in
+    cluster.connect(to: endpoint) { [self] connection in
       connecting -= 1
       if let connection {
         do { try add(connection, usesHTTP2: usesHTTP2) } catch { connection.abort() }

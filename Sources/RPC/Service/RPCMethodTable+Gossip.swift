@@ -38,6 +38,7 @@ extension RPCMethodTable {
   }
 
   /// A method that any server of the datacenter executes. Requests for other datacenters are forwarded.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func anyServer<Arguments: RPCReadRequest>(
     _ name: String, isRead: Bool = true, _ answer: @escaping @Sendable (Arguments, AnyServerCall) -> Void
   ) {

@@ -104,6 +104,9 @@ struct RPCMethodTable {
   // MARK: Kinds of methods
 
   /// A read of the state. The options determine which server executes it.
+  ///
+  /// This and the other generic kinds of method are compiled once: a copy for each method would double this module's time to compile.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func read<Query: ReadQuery>(_ query: Query.Type) {
     reads.insert(Query.method)
     register(Query.method) { [backend, server] body, loop, completion in
@@ -169,6 +172,7 @@ struct RPCMethodTable {
   }
 
   /// A write, executed by the leader.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Request: WriteRequest>(_ type: Request.Type) {
     write(Request.method, redirect: { $0.redirect(Request.self, &$1) }) { (request: Request.Request, call) in
       call.perform { () throws(ServerError) in try Request(request: request) }
@@ -177,6 +181,7 @@ struct RPCMethodTable {
 
   /// A method that covers several operations; `choose` selects one by the request and must check permissions itself where it
   /// uses no `WriteRequest`. `redirect` returns whether it changed the request's datacenter or token.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Arguments: RPCWriteRequest>(
     _ name: String,
     redirect: @escaping @Sendable (ClusterBackend, inout Arguments) -> Bool = { $0.redactToken(&$1) },
@@ -251,6 +256,7 @@ struct RPCMethodTable {
   /// An operator method, executed by the leader.
   ///
   /// - Parameter permission: nil if none is needed.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func leader<Arguments: RPCReadRequest, Reply: FieldValue>(
     _ name: String, _ permission: Permission? = .operatorRead,
     _ answer: @escaping @Sendable (ServerNode, Arguments) throws(ServerError) -> Reply

@@ -36,9 +36,9 @@ struct ServerSoftware: Sendable, Equatable, CustomStringConvertible {
     let parts = build.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = parts.first, let consul = ReleaseNumber(first) else { return nil }
     self.consul = consul
-    guard parts.count == 2, parts[1].hasPrefix(Release.revision) else { return }
+    guard parts.count == 2, parts[1].hasPrefix(Release.buildMarker) else { return }
     // A build without its own number is from the first release.
-    own = ReleaseNumber(parts[1].dropFirst(Release.revision.count + 1)) ?? ReleaseNumber(0, 1)
+    own = ReleaseNumber(parts[1].dropFirst(Release.buildMarker.count + 1)) ?? ReleaseNumber(0, 1)
   }
 
   var description: String { own.map { "\(Release.product) \($0)" } ?? consul.description }

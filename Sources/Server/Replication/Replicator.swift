@@ -103,6 +103,7 @@ final class Replicator: Sendable {
 
   /// Waits for a change in the primary and applies it here.
   /// - Returns: the index of the replicated state.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   private func round<Kind: ReplicatedKind>(_ kind: Kind.Type, since index: UInt64) async throws(ServerError) -> UInt64 {
     let answer = try await query(Kind.list, since: index)
     let plan = ReplicationPlan(local: Kind.stubs(store.current), primary: Kind.stubs(answer.value))

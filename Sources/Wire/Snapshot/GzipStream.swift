@@ -1,13 +1,13 @@
-import CNIOExtrasZlib
+import ProconsulZlib
 
 /// A zlib stream at a stable address, which the library stores.
 private struct ZlibStream: ~Copyable {
-  let pointer: UnsafeMutablePointer<cnioextras_z_stream>
-  private let end: (UnsafeMutablePointer<cnioextras_z_stream>) -> Void
+  let pointer: UnsafeMutablePointer<z_stream>
+  private let end: (UnsafeMutablePointer<z_stream>) -> Void
 
-  init(end: @escaping (UnsafeMutablePointer<cnioextras_z_stream>) -> Void) {
+  init(end: @escaping (UnsafeMutablePointer<z_stream>) -> Void) {
     pointer = .allocate(capacity: 1)
-    pointer.initialize(to: cnioextras_z_stream())
+    pointer.initialize(to: z_stream())
     self.end = end
   }
 
@@ -23,23 +23,22 @@ private struct ZlibStream: ~Copyable {
 
 /// Compresses a stream (RFC 1952).
 final class GzipCompressor {
-  private let stream = ZlibStream { _ = cnioextras_z_deflateEnd($0) }
+  private let stream = ZlibStream { _ = deflateEnd($0) }
   private var buffer = [UInt8](repeating: 0, count: 64 << 10)
 
   /// - Throws: `compression` if the library has no memory.
   init() throws(SnapshotArchiveError) {
-    // 15 + 16: the largest window, in gzip format. Higher levels take four times as long and save only a few percent.
-    let status = CNIOExtrasZlib_deflateInit2(
-      stream.pointer, 2, CNIOEXTRAS_Z_DEFLATED, 15 + 16, 8, CNIOEXTRAS_Z_DEFAULT_STRATEGY)
-    if status != CNIOEXTRAS_Z_OK { throw .compression("cannot compress: \(status)") }
+    // Higher levels take four times as long and save only a few percent.
+    let status = gzip_deflate_init(stream.pointer, 2)
+    if status != Z_OK { throw .compression("cannot compress: \(status)") }
   }
 
   /// Compresses the next bytes of the stream and appends the output to `out`.
   func compress(_ bytes: [UInt8], into out: inout [UInt8]) throws(SnapshotArchiveError) {
-    try run(bytes, CNIOEXTRAS_Z_NO_FLUSH, into: &out)
+    try run(bytes, Z_NO_FLUSH, into: &out)
   }
 
-  func finish(into out: inout [UInt8]) throws(SnapshotArchiveError) { try run([], CNIOEXTRAS_Z_FINISH, into: &out) }
+  func finish(into out: inout [UInt8]) throws(SnapshotArchiveError) { try run([], Z_FINISH, into: &out) }
 
   private func run(_ bytes: [UInt8], _ flush: Int32, into out: inout [UInt8]) throws(SnapshotArchiveError) {
     let status = bytes.withUnsafeBytes { input -> Int32 in
@@ -51,21 +50,21 @@ final class GzipCompressor {
         let (status, count) = buffer.withUnsafeMutableBufferPointer { output in
           stream.pointee.next_out = output.baseAddress
           stream.pointee.avail_out = UInt32(clamping: output.count)
-          let status = cnioextras_z_deflate(stream, flush)
+          let status = deflate(stream, flush)
           return (status, output.count - Int(stream.pointee.avail_out))
         }
         out += buffer[..<count]
-        if status != CNIOEXTRAS_Z_OK || count < buffer.count { return status }
+        if status != Z_OK || count < buffer.count { return status }
       }
     }
-    let isFine = [CNIOEXTRAS_Z_OK, CNIOEXTRAS_Z_STREAM_END, CNIOEXTRAS_Z_BUF_ERROR].contains(status)
+    let isFine = [Z_OK, Z_STREAM_END, Z_BUF_ERROR].contains(status)
     guard isFine, bytes.count <= ZlibStream.pieceLimit else { throw .compression("cannot compress: \(status)") }
   }
 }
 
 /// Decompresses a stream with a single gzip member.
 final class GzipDecompressor {
-  private let stream = ZlibStream { _ = cnioextras_z_inflateEnd($0) }
+  private let stream = ZlibStream { _ = inflateEnd($0) }
   private var buffer = [UInt8](repeating: 0, count: 64 << 10)
   private var hasBegun = false
   /// Whether the last byte of the stream was seen.
@@ -73,8 +72,8 @@ final class GzipDecompressor {
 
   /// - Throws: `compression` if the library has no memory.
   init() throws(SnapshotArchiveError) {
-    let status = CNIOExtrasZlib_inflateInit2(stream.pointer, 15 + 16)
-    if status != CNIOEXTRAS_Z_OK { throw .compression("cannot decompress: \(status)") }
+    let status = gzip_inflate_init(stream.pointer)
+    if status != Z_OK { throw .compression("cannot decompress: \(status)") }
   }
 
   /// Decompresses the next bytes and passes the output to `sink`, piece by piece.
@@ -103,7 +102,7 @@ final class GzipDecompressor {
       let (status, count) = buffer.withUnsafeMutableBufferPointer { output in
         stream.pointee.next_out = output.baseAddress
         stream.pointee.avail_out = UInt32(clamping: output.count)
-        let status = cnioextras_z_inflate(stream, CNIOEXTRAS_Z_NO_FLUSH)
+        let status = ProconsulZlib.inflate(stream, Z_NO_FLUSH)
         return (status, output.count - Int(stream.pointee.avail_out))
       }
       if count > 0 {
@@ -118,13 +117,13 @@ final class GzipDecompressor {
         try result.get()
       }
       switch status {
-      case CNIOEXTRAS_Z_STREAM_END:
+      case Z_STREAM_END:
         isFinished = true
         return bytes.count - Int(stream.pointee.avail_in)
-      case CNIOEXTRAS_Z_OK, CNIOEXTRAS_Z_BUF_ERROR:
+      case Z_OK, Z_BUF_ERROR:
         // A full output buffer may mean that there is more.
         if count < buffer.count { return bytes.count }
-      case CNIOEXTRAS_Z_DATA_ERROR where !hasBegun && stream.pointee.total_in <= 10: throw .notCompressed
+      case Z_DATA_ERROR where !hasBegun && stream.pointee.total_in <= 10: throw .notCompressed
       default: throw .compression("flate: corrupt input before offset \(stream.pointee.total_in)")
       }
     }

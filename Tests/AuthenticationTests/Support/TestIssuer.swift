@@ -1,6 +1,6 @@
 import Crypto
 import Model
-import _CryptoExtras
+import CryptoExtras
 
 @testable import Authentication
 

@@ -53,7 +53,7 @@ guard arguments.count == 4 else {
 }
 let client = try ConsulClient(ClientConfiguration(environment: ProcessInfo.processInfo.environment))
 let name = arguments[2]
-let identity = try await MeshIdentity(client, service: name)
+let identity = try await MeshIdentity(client, service: name) { print("refused:", $0) }
 if arguments[1] == "serve", let port = Int(arguments[3]) {
   try await serve(name, port: port, identity, client)
 } else {
