@@ -1,0 +1,22 @@
+"""Where the project's files and other programs are."""
+import os
+import shutil
+import sys
+from pathlib import Path
+
+PROJECT = Path(__file__).resolve().parents[3]
+# Recordings of Consul. A clone of the repository does not have them.
+SHARED = PROJECT.parent / "shared"
+
+
+class Missing(Exception):
+    """This machine lacks something that a test needs. The test is skipped; in CI it fails."""
+
+
+def program(name: str, package: str) -> str:
+    """The path of a program, which may be one of this Python's packages. `package` tells the reader where to get it."""
+    folders = [os.environ.get("PATH", ""), "/usr/sbin", "/sbin", os.path.dirname(sys.executable)]
+    found = shutil.which(name, path=os.pathsep.join(folders))
+    if not found:
+        raise Missing(f"{name} is not installed ({package})")
+    return found
