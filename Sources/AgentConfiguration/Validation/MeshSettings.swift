@@ -1,4 +1,3 @@
-import Mesh
 import Model
 
 /// Validates the options of the CA provider.
@@ -48,29 +47,6 @@ enum CertificateAuthoritySettings {
     case "rsa":
       guard [0, 2048, 4096].contains(bits) else { throw .invalid("RSA key length must be 2048 or 4096 bits") }
     default: throw .invalid("private key type must be either 'ec' or 'rsa'")
-    }
-  }
-}
-
-extension RuntimeConfiguration {
-  /// The config entries that a leader writes if they are missing.
-  public func initialConfigEntries() throws(ConfigurationError) -> [ConfigEntry] {
-    var entries: [ConfigEntry] = []
-    for (index, body) in configEntriesToBootstrap.enumerated() {
-      do throws(ConfigEntryError) {
-        entries.append(try ConfigEntry(body: .object(body.members), blocks: true).prepared())
-      } catch {
-        throw .invalid("config_entries.bootstrap[\(index)]: \(error)")
-      }
-    }
-    return entries
-  }
-
-  /// Whether services may connect if no intention matches.
-  public var allowsIntentionsByDefault: Bool {
-    switch defaultIntentionPolicy {
-    case "": !acl.enabled || acl.defaultPolicy == "allow"
-    default: defaultIntentionPolicy == "allow"
     }
   }
 }

@@ -43,7 +43,7 @@ struct OptionSamples {
     """
   }
 
-  /// Nil for options that cannot be set to anything else.
+  /// Nil for lists and blocks without a sample of their own.
   func value(of setting: Setting) -> Dynamic? {
     if let special = special(setting.path) { return special }
     switch setting.type {
@@ -74,7 +74,26 @@ struct OptionSamples {
       default: return nil
       }
     }
+    if path.hasPrefix("addresses.") { return "127.0.0.7" }
+    if path.hasPrefix("advertise_addr") { return path.hasSuffix("ipv6") ? "2001:db8::7" : "192.0.2.7" }
+    if path.hasPrefix("ports."), !path.hasSuffix("_port") { return 9777 }
     switch path {
+    case "bind_addr", "client_addr", "serf_lan", "serf_wan": return "127.0.0.7"
+    case "serf_lan_allowed_cidrs", "serf_wan_allowed_cidrs": return ["192.0.2.0/24"]
+    case "bootstrap_expect": return 3
+    case "server_rejoin_age_max": return "77h"
+    case "encrypt": return .string(Base64.encode([UInt8](repeating: 7, count: 32)))
+    case "connect.ca_provider": return "vault"
+    case "ui_config.metrics_proxy.base_url", "telemetry.otlp.endpoint", "tracing.otlp.endpoint", "tracing.zipkin.url":
+      return "http://127.0.0.7"
+    case "ui_config.metrics_proxy.path_allowlist": return ["/new"]
+    case "ui_config.metrics_proxy.add_headers": return [["name": "a", "value": "b"]]
+    case "ui_config.dashboard_url_templates": return ["service": "http://127.0.0.7"]
+    case "telemetry.otlp.protocol", "tracing.otlp.protocol": return "grpc"
+    case "tracing.sample_ratio": return .double(0.5)
+    case "audit.sink": return ["a": ["path": "audit.json"]]
+    case "audit.sink.mode": return "0640"
+    case "segments": return [["name": "a"]]
     case "log_level": return "ERROR"
     case "leave_on_terminate", "acl.enabled": return false
     case "dns_config.recursor_strategy": return "random"

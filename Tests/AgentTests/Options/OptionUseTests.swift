@@ -9,97 +9,106 @@ enum ReloadableOptions {
   static let refused: Set<String> = ["tls.https.verify_server_hostname", "tls.grpc.verify_server_hostname"]
 }
 
-/// Every option changes the runtime configuration, and every changed property is used.
+/// Every option changes the runtime configuration, and the agent reads what it changes.
 @Suite struct OptionUseTests {
-  private func configuration(_ samples: OptionSamples, _ values: SettingValues) throws -> RuntimeConfiguration {
-    var flags = AgentFlags()
-    flags.fragments = ["data_dir = \"/tmp/x\" bind_addr = \"127.0.0.1\"", samples.base]
-    flags.values = values
-    return try ConfigurationLoader(flags: flags).load().configuration
+  /// Options that accept nothing but their default.
+  private static let refused = ReloadableOptions.refused.union([
+    "raft_protocol", "segment", "segments", "audit.sink.type", "audit.sink.format", "audit.sink.delivery_guarantee",
+  ])
+
+  /// The options that files can set under their present names.
+  private static var writable: [Setting] {
+    let older = Set(Deprecation.all.map(\.path))
+    return SettingTable.all.filter { !$0.traits.contains(.unwritable) && !older.contains($0.path) }
   }
 
-  /// The configuration with and without one option.
-  private func pair(
-    _ samples: OptionSamples, _ setting: Setting
-  ) throws -> (RuntimeConfiguration, RuntimeConfiguration)? {
-    guard let value = samples.value(of: setting) else { return nil }
-    var given = SettingValues()
-    var needs = Self.companions[setting.path] ?? [:]
-    for (path, value) in needs { given[path] = value }
-    let old = try configuration(samples, given)
-    needs[setting.path] = value
-    for (path, value) in needs { given[path] = value }
-    return (old, try configuration(samples, given))
+  /// Of the options that claim an effect.
+  private static let changes = Result {
+    let samples = try OptionSamples()
+    defer { samples.remove() }
+    return try writable.filter { $0.inert == nil && !$0.traits.contains(.enterprise) }
+      .flatMap { try OptionChange.all(of: $0, samples) }
   }
 
-  /// Other options that must be set for an option to be valid or take effect.
-  private static let companions: [String: [String: Dynamic]] = [
-    "bootstrap": ["server": true], "bootstrap_expect": ["server": true],
-    "addresses.https": ["ports.https": 8501], "addresses.grpc": ["ports.grpc": 8502],
-    "addresses.grpc_tls": ["ports.grpc_tls": 8503],
-  ]
+  /// The code that runs an agent. Validation is not part of it: an option that is only validated has no effect.
+  private static let sources = Result {
+    let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+      .deletingLastPathComponent().deletingLastPathComponent().appendingPathComponent("Sources")
+    let agent = try FileManager.default.subpathsOfDirectory(atPath: root.path + "/Agent").map { "Agent/\($0)" }
+    return try (agent + ["AgentConfiguration/Runtime/RuntimeConfiguration+Mesh.swift"])
+      .filter { $0.hasSuffix(".swift") }
+      .map { SourceTokens.split(try String(contentsOf: root.appendingPathComponent($0), encoding: .utf8)) }
+  }
+
+  /// Kept for `DebugConfig`. The options take effect through other properties, which are derived from them.
+  private static let onlyShown: Set = ["RuntimeConfiguration.Performance.raftMultiplier"]
+
+  /// The accepted options that change nothing, or a property that `files` do not read.
+  private func unused(in files: [[String]]) throws -> [(option: String, unread: [ConfigurationProperty])] {
+    let changes = try Self.changes.get()
+    let reads = PropertyReads(files, of: try #require(changes.first).old).found
+    return changes.filter { $0.new != nil }.compactMap { change in
+      let changed = change.differences.filter { !Self.onlyShown.contains($0.last?.description ?? "") }
+      let unread = changed.joined().filter { !reads.contains($0) }
+      return changed.isEmpty || !unread.isEmpty ? (change.setting.path, unread) : nil
+    }
+  }
 
   @Test func reloadAppliesOnlyReloadableOptions() throws {
     let samples = try OptionSamples()
     defer { samples.remove() }
-    let older = Set(Deprecation.all.map(\.path))
-    for setting in SettingTable.all where !setting.traits.contains(.unwritable) && !older.contains(setting.path) {
-      if ReloadableOptions.refused.contains(setting.path) { continue }
-      guard let (old, new) = try? pair(samples, setting) else { continue }
-      let reloaded = old.reloaded(with: new)
-      let isRight = reloaded == (setting.reload == nil ? old : new)
+    for setting in Self.writable {
+      guard let change = try OptionChange.all(of: setting, samples).first, let new = change.new else { continue }
+      let isRight = change.old.reloaded(with: new) == (setting.reload == nil ? change.old : new)
       #expect(isRight, "\(setting.path)")
     }
   }
 
-  /// Who runs an agent, and what decides before it runs.
-  private static let readers: String = {
-    let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-      .deletingLastPathComponent().deletingLastPathComponent().appendingPathComponent("Sources")
-    var text = ""
-    for folder in ["Agent", "AgentConfiguration/Validation", "AgentConfiguration/Runtime/RuntimeBuilder.swift"] {
-      let place = root.appendingPathComponent(folder)
-      let files =
-        folder.hasSuffix(".swift")
-        ? [place]
-        : (FileManager.default.enumerator(at: place, includingPropertiesForKeys: nil)?.compactMap { $0 as? URL } ?? [])
-      for file in files where file.pathExtension == "swift" {
-        text += (try? String(contentsOf: file, encoding: .utf8)) ?? ""
-      }
-    }
-    return text
-  }()
-
-  private static let words = Set(readers.split { !$0.isLetter && !$0.isNumber })
-
-  /// A value as text, whatever order its members have today.
-  private static func shown(_ value: Any) -> [String] {
-    let mirror = Mirror(reflecting: value)
-    guard mirror.displayStyle == .dictionary || mirror.displayStyle == .set else { return ["\(value)"] }
-    return mirror.children.map { "\($0.value)" }.sorted()
-  }
-
-  /// The names of the properties that differ, such as `limits.rpcRate`.
-  private func differences(_ a: Any, _ b: Any, _ path: [String] = []) -> [[String]] {
-    let (left, right) = (Mirror(reflecting: a), Mirror(reflecting: b))
-    guard left.displayStyle == .struct, "\(type(of: a))" != "SettingValues", path.count < 3, !left.children.isEmpty
-    else { return Self.shown(a) == Self.shown(b) ? [] : [path] }
-    return zip(left.children, right.children).flatMap { one, other in
-      one.label == "settings" ? [] : differences(one.value, other.value, path + [one.label ?? ""])
-    }
+  /// An option without a valid sample would escape the other tests.
+  @Test func everyOptionHasAValidSample() throws {
+    let withoutSample = Set(try Self.changes.get().filter { $0.new == nil }.map(\.setting.path))
+    #expect(withoutSample.symmetricDifference(Self.refused).sorted() == [])
   }
 
   @Test func everyOptionIsReadOrMarkedAsInert() throws {
-    let samples = try OptionSamples()
-    defer { samples.remove() }
-    for setting in SettingTable.all where !setting.traits.contains(.unwritable) && !setting.traits.contains(.enterprise)
-    {
-      if setting.inert != nil || Deprecation.all.contains(where: { $0.path == setting.path }) { continue }
-      guard let (old, new) = try? pair(samples, setting) else { continue }
-      let changed = differences(old, new)
-      #expect(!changed.isEmpty, "\(setting.path) changes nothing")
-      let isRead = changed.contains { Self.words.contains(Substring($0.last ?? "")) }
-      #expect(isRead, "\(setting.path): nobody reads \(changed)")
+    for (option, unread) in try unused(in: Self.sources.get()) {
+      Issue.record("\(option): \(unread.isEmpty ? "it changes nothing" : "nobody reads \(unread)")")
     }
+  }
+
+  // MARK: Canaries
+
+  @Test func everyOptionIsMissedWithoutAnAgent() throws {
+    #expect(try unused(in: []).count == Self.changes.get().count - Self.refused.count)
+  }
+
+  /// Other types have properties of these names, too.
+  @Test(arguments: [
+    ("audit.enabled", "audit.enabled"), ("sink.path", "audit.sink.path"),
+    ("$0.name", "ui_config.metrics_proxy.add_headers.name"),
+  ])
+  func anOptionIsMissedOnceItsReadIsGone(read: String, option: String) throws {
+    let files = try Self.sources.get().map { $0.map { $0.hasSuffix(read) ? "nothing" : $0 } }
+    #expect(try unused(in: files).map(\.option) == [option])
+  }
+
+  @Test(arguments: [
+    ("use(configuration.audit.enabled)", true),
+    ("let it = configuration.audit; use(it.enabled)", true),
+    ("let (a, b) = (configuration.acl, configuration.audit); use(b.enabled)", true),
+    ("func f(_ it: RuntimeConfiguration.Audit) { use(it.enabled) }; f(configuration.audit)", true),
+    ("extension RuntimeConfiguration { var isOn: Bool { audit.enabled } }", true),
+    (#"use("is \(configuration.audit.enabled)")"#, true),
+    ("use(configuration.audit, configuration.acl.enabled, other.enabled, enabled)", false),
+    ("let (a, b) = (configuration.acl, configuration.audit); use(a.enabled)", false),
+    ("func f() { let it = configuration.audit }; use(it.enabled)", false),
+    ("let it = configuration.audit; do { let it = other; use(it.enabled) }", false),
+    ("func f(_ it: RuntimeConfiguration.Audit) { use(it.enabled) }", false),
+    ("configuration.audit.enabled = true", false),
+    (#"use("configuration.audit.enabled") // configuration.audit.enabled"#, false),
+  ])
+  func onlyAReadOfTheRightTypeCounts(source: String, counts: Bool) throws {
+    let isMissed = try unused(in: [SourceTokens.split(source)]).contains { $0.option == "audit.enabled" }
+    #expect(isMissed != counts)
   }
 }
