@@ -132,7 +132,9 @@ let package = Package(
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "NIOHPACK", package: "swift-nio-http2"),
       ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
-    room("EnvoyMessages", ["Model"]),
+    .target(
+      name: "ProconsulEnvoyDescriptors", path: "Sources/EnvoyDescriptors", exclude: ["README.md", "sets", "sets.inc"]),
+    room("EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
     room("Envoy", ["Model", "Mesh", "ProxyConfiguration", "EnvoyMessages", crypto]),
     room(
       "ControlPlane",
@@ -322,7 +324,7 @@ let package = Package(
         "Model", "AgentConfiguration", "Certificates", "ConsulClient", "Requests", "Server", "RPC", "LocalAgent",
         "HTTPAPI", "DNSServer", "Telemetry", "TransportSecurity", crypto, ssl,
       ] + nio("NIOCore", "NIOPosix", "NIOTLS")),
-    tests("CommandLineInterface", ["Model", "Wire", "Certificates", "ConsulClient"]),
+    tests("CommandLineInterface", ["Model", "Wire", "Certificates", "ConsulClient", "Agent"]),
   ])
 
 // The names of targets must be unique among all packages of a build, so a room called `Server` would keep every program with a

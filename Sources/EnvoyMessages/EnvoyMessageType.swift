@@ -1,21 +1,20 @@
 import Synchronization
 
-/// A type of message. Its fields are read from the table when they are first asked for.
+/// A type of message. Its fields are read from its descriptor when they are first asked for.
 public final class EnvoyMessageType: Sendable {
   /// With its package, such as `envoy.config.cluster.v3.Cluster`.
   public let name: String
   let form: MessageForm
-  /// Where the table describes it.
-  private let line: Range<Int>
+  private let descriptor: EmbeddedDescriptor
   private let known = AtomicLazyReference<MessageLayout>()
 
-  init(_ name: String, _ line: Range<Int>) {
+  init(_ name: String, _ descriptor: EmbeddedDescriptor) {
     self.name = name
-    self.line = line
+    self.descriptor = descriptor
     form = MessageForm(name)
   }
 
-  var layout: MessageLayout { known.load() ?? known.storeIfNil(MessageLayout(line)) }
+  var layout: MessageLayout { known.load() ?? known.storeIfNil(MessageLayout(MessageDescriptor(descriptor))) }
 
   /// In the order of their numbers.
   public var fields: [EnvoyField] { layout.fields }
@@ -33,14 +32,12 @@ final class MessageLayout: Sendable {
   /// The places of the fields by each of their names.
   let places: [String: Int]
 
-  init(_ line: Range<Int>) {
+  init(_ message: MessageDescriptor) {
     var fields: [EnvoyField] = []
     var places: [String: Int] = [:]
-    for word in TableText(MessageTable.messageText).words(line).dropFirst() {
-      var word = TableWord(word)
-      let original = word.name()
-      let field = EnvoyField(original, &word)
-      places[original] = fields.count
+    for descriptor in message.fields.map(FieldDescriptor.init).sorted(by: { $0.number < $1.number }) {
+      let field = EnvoyField(descriptor)
+      places[descriptor.name] = fields.count
       places[field.name] = fields.count
       fields.append(field)
     }
@@ -84,38 +81,25 @@ public struct EnvoyField: Sendable {
   /// Only one field of a group may be set.
   public let group: Int?
 
-  fileprivate init(_ original: String, _ word: inout TableWord) {
-    name = FieldName.camelCase(original)
-    number = UInt32(word.number())
-    var key = Kind.text
-    if word.take("*") {
-      shape = .list
-    } else if word.take("%") {
+  fileprivate init(_ descriptor: FieldDescriptor) {
+    name = FieldName.camelCase(descriptor.name)
+    number = descriptor.number
+    group = descriptor.oneof
+    if let map = MessageTable.shared.map(descriptor) {
       shape = .map
-      key = word.kind()
+      key = map.key
+      kind = map.value
     } else {
-      shape = .single
+      shape = descriptor.isRepeated ? .list : .single
+      key = .text
+      kind = MessageTable.shared.kind(descriptor)
     }
-    self.key = key
-    kind = word.kind()
-    group = word.take("/") ? word.number() : nil
   }
 }
 
 /// The names of numbers.
 public struct EnvoyEnumeration: Sendable {
-  private let values: [(name: String, number: Int32)]
-
-  init(_ words: [UnsafeBufferPointer<UInt8>]) {
-    var following: Int32 = 0
-    values = words.map { word in
-      var word = TableWord(word)
-      let name = word.name()
-      let number = word.isAtEnd ? following : Int32(word.number())
-      following = number + 1
-      return (name, number)
-    }
-  }
+  let values: [(name: String, number: Int32)]
 
   public var names: [String] { values.map(\.name) }
 

@@ -2,7 +2,7 @@ import Model
 
 /// # EnvoyMessages
 ///
-/// The messages of Envoy's API, by a table of their fields instead of generated code: a message is a `Dynamic` in the JSON form
+/// The messages of Envoy's API, by their descriptors instead of generated code: a message is a `Dynamic` in the JSON form
 /// that Envoy documents, and `encode` turns it into protobuf. So users may write any resource, and extensions may change any
 /// field, also of filters that the control plane itself never sends.
 public enum EnvoyMessages {
@@ -22,7 +22,7 @@ public enum EnvoyMessages {
     return try encoder.encode(message, as: try known(type))
   }
 
-  /// The JSON form of a message, with camelCase names. Fields that the table does not know are left out.
+  /// The JSON form of a message, with camelCase names. Fields that the descriptors do not have are left out.
   public static func decode(_ bytes: [UInt8], as type: String) throws(EnvoyMessageError) -> Dynamic {
     let type = try known(type)
     do {

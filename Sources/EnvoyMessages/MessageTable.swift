@@ -1,34 +1,33 @@
-/// All messages by name. What a message consists of is read when it is needed (`EnvoyMessageType`).
+/// All messages and enumerations by name. The fields of a message are read when they are needed (`EnvoyMessageType`).
 struct MessageTable: Sendable {
-  /// Made when the first message is encoded: agents without proxies have none.
+  /// Made when the first message is encoded: agents without proxies never touch the descriptors.
   static let shared = MessageTable()
 
   private static let authority = "type.googleapis.com/"
 
-  let messages: [EnvoyMessageType]
-  let enumerations: [EnvoyEnumeration]
   /// By the texts with which an Any names its type.
-  private let byAddress: [String: EnvoyMessageType]
+  private var byAddress: [String: EnvoyMessageType] = [:]
+  private var mapEntries: [String: EmbeddedDescriptor] = [:]
+  private var enumerations: [String: EmbeddedDescriptor] = [:]
+
+  var messages: some Collection<EnvoyMessageType> { byAddress.values }
 
   private init() {
-    let text = TableText(Self.messageText)
-    var messages: [EnvoyMessageType] = []
-    var byAddress: [String: EnvoyMessageType] = [:]
-    var package = ""
-    for line in text.lines() {
-      let word = text.firstWord(line)
-      if word.hasPrefix("@") {
-        package = word.dropFirst() + "."
+    for file in FileDescriptor.files(of: .all) { add(file.messages, file.enumerations, in: file.package) }
+  }
+
+  private mutating func add(_ messages: [EmbeddedDescriptor], _ enumerations: [EmbeddedDescriptor], in scope: String) {
+    for descriptor in enumerations { self.enumerations[scope + "." + EnumDescriptor(descriptor).name] = descriptor }
+    for descriptor in messages {
+      let message = MessageDescriptor(descriptor)
+      let name = scope + "." + message.name
+      if message.isMapEntry {
+        mapEntries[name] = descriptor
       } else {
-        let message = EnvoyMessageType(package + word, line)
-        messages.append(message)
-        byAddress[Self.authority + message.name] = message
+        byAddress[Self.authority + name] = EnvoyMessageType(name, descriptor)
       }
+      add(message.messages, message.enumerations, in: name)
     }
-    self.messages = messages
-    self.byAddress = byAddress
-    let names = TableText(Self.enumerationText)
-    enumerations = names.lines().map { EnvoyEnumeration(names.words($0)) }
   }
 
   /// The type of a name, with or without the host before it.
@@ -37,79 +36,34 @@ struct MessageTable: Sendable {
     let bare = name.utf8.lastIndex(of: UInt8(ascii: "/")).map { name[name.index(after: $0)...] } ?? name[...]
     return byAddress[Self.authority + bare]
   }
-}
 
-/// A text of the table: lines, which go on where the next begins with a space, of words.
-struct TableText {
-  private let bytes: UnsafeBufferPointer<UInt8>
+  /// What the keys and the values of a field are; nil unless it is a map.
+  func map(_ field: FieldDescriptor) -> (key: EnvoyField.Kind, value: EnvoyField.Kind)? {
+    guard let entry = mapEntries[field.typeName] else { return nil }
+    let kinds = MessageDescriptor(entry).fields.map { kind(FieldDescriptor($0)) }
+    return (kinds[0], kinds[1])
+  }
 
-  init(_ text: StaticString) { bytes = UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount) }
-
-  func lines() -> [Range<Int>] {
-    var lines: [Range<Int>] = []
-    var start = 0
-    for place in bytes.indices where bytes[place] == UInt8(ascii: "\n") {
-      if place + 1 < bytes.count, bytes[place + 1] == UInt8(ascii: " ") { continue }
-      lines.append(start..<place)
-      start = place + 1
+  func kind(_ field: FieldDescriptor) -> EnvoyField.Kind {
+    switch field.type {
+    case .double: return .double
+    case .float: return .float
+    case .int64: return .int64
+    case .uint64: return .uint64
+    case .int32: return .int32
+    case .uint32: return .uint32
+    case .bool: return .flag
+    case .string: return .text
+    case .bytes: return .bytes
+    case .message:
+      if let message = type(field.typeName) { return .message(message) }
+    case .enumeration:
+      if field.typeName == "google.protobuf.NullValue" { return .null }
+      if let descriptor = enumerations[field.typeName] {
+        return .enumeration(EnvoyEnumeration(values: EnumDescriptor(descriptor).values))
+      }
+    case nil: break
     }
-    return start < bytes.count ? lines + [start..<bytes.count] : lines
-  }
-
-  func words(_ line: Range<Int>) -> [UnsafeBufferPointer<UInt8>] {
-    bytes[line].split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\n") }.map { UnsafeBufferPointer(rebasing: $0) }
-  }
-
-  func firstWord(_ line: Range<Int>) -> String {
-    String(decoding: bytes[line].prefix { $0 != UInt8(ascii: " ") && $0 != UInt8(ascii: "\n") }, as: UTF8.self)
-  }
-}
-
-/// A word of the table, read from left to right.
-struct TableWord {
-  private var rest: Slice<UnsafeBufferPointer<UInt8>>
-
-  init(_ word: UnsafeBufferPointer<UInt8>) { rest = word[...] }
-
-  var isAtEnd: Bool { rest.isEmpty }
-
-  /// What stands before `=`, which is passed over.
-  mutating func name() -> String {
-    let name = rest.prefix { $0 != UInt8(ascii: "=") }
-    rest = rest.dropFirst(name.count + 1)
-    return String(decoding: name, as: UTF8.self)
-  }
-
-  mutating func number() -> Int {
-    var number = 0
-    while let digit = rest.first, (0x30...0x39).contains(digit) {
-      number = number * 10 + Int(digit - 0x30)
-      rest.removeFirst()
-    }
-    return number
-  }
-
-  mutating func take(_ letter: Unicode.Scalar) -> Bool {
-    guard rest.first == UInt8(ascii: letter) else { return false }
-    rest.removeFirst()
-    return true
-  }
-
-  /// A letter, and for messages and enumerations their place in the table.
-  mutating func kind() -> EnvoyField.Kind {
-    switch rest.popFirst().map({ Unicode.Scalar($0) }) {
-    case "m": .message(MessageTable.shared.messages[number()])
-    case "e": .enumeration(MessageTable.shared.enumerations[number()])
-    case "b": .flag
-    case "y": .bytes
-    case "i": .int32
-    case "I": .int64
-    case "u": .uint32
-    case "U": .uint64
-    case "f": .float
-    case "d": .double
-    case "n": .null
-    default: .text
-    }
+    preconditionFailure("the embedded descriptors of Envoy lack the type of \(field.name)")
   }
 }

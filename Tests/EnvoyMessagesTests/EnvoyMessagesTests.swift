@@ -1,33 +1,38 @@
 import Basics
+import Foundation
 import Model
 import Testing
 
 @testable import EnvoyMessages
 
 @Suite struct EnvoyMessagesTests {
-  /// A line of `goldenMessages`.
+  /// A line of `Tests/envoy-messages.jsonl`, whose bytes come from Python's protobuf by way of `Tests/tools/envoy_descriptors.py`.
   struct Golden: CustomTestStringConvertible {
     let testDescription: String
     let type: String
     let bytes: [UInt8]
     let json: Dynamic
 
-    init?(_ line: Substring) {
-      let parts = line.split(separator: "|", maxSplits: 3, omittingEmptySubsequences: false).map {
-        String($0.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
-      }
-      guard parts.count == 4, let bytes = try? Base64.decode(parts[2]).get(),
-        let json = try? Dynamic(json: Array(parts[3].utf8))
+    init?(_ line: ArraySlice<UInt8>) {
+      guard let vector = try? Dynamic(json: Array(line)), let name = vector["name"]?.string,
+        let type = vector["type"]?.string, let json = vector["json"], let encoded = vector["protobuf"]?.string,
+        let bytes = try? Base64.decode(encoded).get()
       else { return nil }
-      (testDescription, type, self.bytes, self.json) = (parts[0], parts[1], bytes, json)
+      (testDescription, self.type, self.bytes, self.json) = (name, type, bytes, json)
     }
   }
 
-  static let golden = goldenMessages.split(separator: "\n").compactMap(Golden.init)
+  private static let lines: [ArraySlice<UInt8>] = {
+    let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+      .appendingPathComponent("envoy-messages.jsonl")
+    return Array((try? Data(contentsOf: file)) ?? Data()).split(separator: UInt8(ascii: "\n"))
+  }()
+
+  static let golden = lines.compactMap(Golden.init)
 
   @Test func theTableOfMessagesIsWhole() {
-    #expect(Self.golden.count == goldenMessages.split(separator: "\n").count)
-    #expect(Self.golden.count >= 40)
+    #expect(Self.golden.count == Self.lines.count)
+    #expect(Self.golden.count >= 46)
   }
 
   @Test(arguments: golden) func messagesHaveTheBytesOfProtobuf(_ golden: Golden) throws {
@@ -40,7 +45,7 @@ import Testing
 
   @Test func everyMessageOfTheTableCanBeRead() throws {
     let types = MessageTable.shared.messages
-    #expect(types.count > 1000)
+    #expect(types.count > 1400)
     for type in types {
       #expect(zip(type.fields, type.fields.dropFirst()).allSatisfy { $0.number < $1.number }, "\(type.name)")
       for field in type.fields { #expect(type.field(field.name)?.number == field.number, "\(type.name).\(field.name)") }
