@@ -63,7 +63,7 @@ extension Agent {
   private func describeProxies(_ it: RuntimeConfiguration, _ writer: inout JSONWriter) {
     guard it.isServer || it.ports.grpc > 0 else { return }
     writer.member("xDS")
-    let envoys: Dynamic = ["envoy": ["1.34.1", "1.33.2", "1.32.5", "1.31.8"]]
+    let envoys: Dynamic = ["envoy": .array(SupportedEnvoys.announced.map { .string($0) })]
     write(
       [
         ("SupportedProxies", envoys),

@@ -1,3 +1,4 @@
+import Agent
 import Glibc
 import Model
 import Testing
@@ -64,6 +65,42 @@ import Testing
     #expect(configuration["node"]?["id"] == "web-sidecar-proxy")
     #expect(lines[1] == "--disable-hot-restart --drain-strategy immediate -l debug")
     #expect(lines[2].hasSuffix("\t0000000000000000"))
+  }
+
+  /// What the command prints for a program that claims to be this release of Envoy.
+  private func start(
+    _ version: String, _ flags: String, agent: AnsweringServer
+  ) async throws -> (out: String, err: String) {
+    let path = "/tmp/proconsul-envoy-\(getpid())-\(version)"
+    let script = """
+      #!/bin/sh
+      if [ "$1" = --version ]; then echo "envoy  version: abc/\(version)/Clean/RELEASE/BoringSSL"; exit; fi
+      echo started
+      """
+    let writer = ChildProcess(words: ["cat > \(path) && chmod 755 \(path)"], shell: "/bin/sh")
+    #expect(await writer.run(input: .bytes(Array(script.utf8))) == .exited(0))
+    defer { unlink(path) }
+    let (out, err) = try await runBinary(
+      "connect envoy -sidecar-for web -grpc-addr 127.118.9.3:8502 -envoy-binary \(path)\(flags)", agent: agent.address)
+    return (out, err)
+  }
+
+  @Test("An untested Envoy starts with a warning, and only one before the oldest series is refused")
+  func versions() async throws {
+    let agent = try Self.agent("127.118.9.4")
+    defer { agent.close() }
+    for version in SupportedEnvoys.tested {
+      let (out, err) = try await start(version, "", agent: agent)
+      #expect(out == "started\n" && !err.contains("Warning"), "\(version): \(err)")
+    }
+    for version in ["1.31.0", "1.34.1", "2.0.0"] {
+      let (out, err) = try await start(version, "", agent: agent)
+      #expect(out == "started\n" && err.contains(", not with \(version)."), "\(version): \(err)")
+    }
+    let refused = try await start("1.30.9", "", agent: agent)
+    #expect(refused.out.isEmpty && refused.err.contains("Envoy 1.30.9 is older than 1.31.8"), "\(refused)")
+    let forced = try await start("1.30.9", " -ignore-envoy-compatibility", agent: agent)
+    #expect(forced.out == "started\n" && !forced.err.contains("Warning"), "\(forced)")
   }
 
   @Test("A gateway registers itself with a check of its own")

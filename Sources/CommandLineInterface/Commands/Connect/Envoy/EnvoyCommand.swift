@@ -15,12 +15,14 @@ enum EnvoyCommand {
   private static let adminLog = Flag.string(
     "admin-access-log-path", default: noLog, "Deprecated: use accessLogs in proxy-defaults.")
   private static let binary = Flag.string("envoy-binary", "Path of Envoy; by default the envoy in PATH.")
+  // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
     "Release of Envoy that -bootstrap writes for. Envoy 1.40 needs 1.35 or later here, if the agent's gRPC port has TLS and "
       + "no CA is given. Otherwise Envoy is asked itself.")
   private static let anyVersion = Flag.bool(
-    "ignore-envoy-compatibility", "Start Envoy even if it is older than what the agent supports.")
+    "ignore-envoy-compatibility",
+    "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
   private static let noCentralConfiguration = Flag.bool(
     "no-central-config", "Do not ask the agent for options of the proxy, such as those in proxy-defaults.")
   private static let withoutOldTags = Flag.bool(
@@ -63,7 +65,10 @@ enum EnvoyCommand {
         invocation.console.err("There was an error dialing the xDS address: \(reason)")
       }
       let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
-      if !invocation[anyVersion] { try await program.check(against: client) }
+      if !invocation[anyVersion] {
+        try await program.check(against: client)
+        if let warning = program.warning { invocation.console.err(warning) }
+      }
       configuration.version = program.version
       try program.replaceThisProcess(configuration.json(), options: invocation.arguments)
     }

@@ -1,3 +1,4 @@
+import Agent
 import ConsulClient
 import Glibc
 import Model
@@ -40,12 +41,19 @@ struct EnvoyProgram {
     guard let description = try? await client.agent.describe() else { return }
     let supported = (description["xDS"]?["SupportedProxies"]?["envoy"]?.array ?? [])
       .compactMap { $0.string.flatMap { EnvoyVersion($0) } }
-    guard let oldest = supported.min(), version.parts.prefix(2).lexicographicallyPrecedes(oldest.parts.prefix(2)) else {
+    guard let oldest = supported.min(), version.series.lexicographicallyPrecedes(oldest.series) else {
       return
     }
     throw CommandFailure(
       "Envoy \(version) is older than \(oldest), the oldest that the agent supports. Use -ignore-envoy-compatibility to "
         + "start it nevertheless.")
+  }
+
+  /// Nil for a release that is tested.
+  var warning: String? {
+    guard !version.isTested else { return nil }
+    let tested = SupportedEnvoys.tested.joined(separator: ", ")
+    return "Warning: \(Release.product) is tested with Envoy \(tested), not with \(version)."
   }
 
   /// The words of the command line, its own name included.

@@ -1,9 +1,11 @@
+import Agent
+
 /// A release of Envoy.
 struct EnvoyVersion: Comparable, CustomStringConvertible {
   let parts: [Int]
 
-  /// The oldest one that agents still serve, for one whose answer does not say so.
-  static let oldest = EnvoyVersion([1, 31, 0])
+  /// Stands in for a release that is not known.
+  static let oldest = EnvoyVersion(SupportedEnvoys.oldest.split(separator: ".").compactMap { Int($0) })
   /// The last one known to take an empty list of authorities.
   static let lastWithEmptyAuthorities = EnvoyVersion([1, 34, .max])
 
@@ -24,6 +26,11 @@ struct EnvoyVersion: Comparable, CustomStringConvertible {
     else { return nil }
     self = found
   }
+
+  /// The major and the minor number. Releases of one series differ by fixes only.
+  var series: ArraySlice<Int> { parts.prefix(2) }
+
+  var isTested: Bool { SupportedEnvoys.tested.contains { EnvoyVersion($0)?.series == series } }
 
   static func < (a: Self, b: Self) -> Bool { a.parts.lexicographicallyPrecedes(b.parts) }
 
