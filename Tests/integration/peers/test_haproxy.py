@@ -1,5 +1,5 @@
 """HAProxy fills a server template from SRV records, and follows instances that come, fail and go."""
-from agent import eventually, get, program
+from harness import get, program, wait_until
 
 CONFIG = """
 defaults
@@ -25,8 +25,8 @@ backend web
 """
 
 
-def run(agent):
-    binary = program("haproxy", "Debian's package haproxy")
+def test_haproxy_follows_instances_that_come_fail_and_go(agent):
+    haproxy = program("haproxy", "Debian: haproxy")
     prefix = agent.ip.rsplit(".", 1)[0]
     for number in (2, 3, 4):
         agent.serve(f"{prefix}.{number}", 9000 + number, f"instance {number}")
@@ -37,7 +37,7 @@ def run(agent):
 
     register(2)
     register(3)
-    agent.start([binary, "-db", "-f", agent.write("haproxy.cfg", CONFIG.format(ip=agent.ip))])
+    agent.spawn([haproxy, "-db", "-f", agent.write("haproxy.cfg", CONFIG.format(ip=agent.ip))])
 
     def answers():
         return {get(f"http://{agent.ip}:8080/") for _ in range(8)}
@@ -46,15 +46,15 @@ def run(agent):
         wanted = {(200, f"instance {number}") for number in numbers}
         return lambda: answers() == wanted
 
-    eventually("both instances serve", serves(2, 3))
+    wait_until("both instances serve", serves(2, 3))
     register(4)
-    eventually("a new instance serves", serves(2, 3, 4))
+    wait_until("a new instance serves", serves(2, 3, 4))
     agent.put("/v1/agent/check/fail/check-3")
-    eventually("an instance that fails does not serve", serves(2, 4))
+    wait_until("an instance that fails does not serve", serves(2, 4))
     agent.put("/v1/agent/check/pass/check-3")
-    eventually("an instance that is well again serves", serves(2, 3, 4))
+    wait_until("an instance that is well again serves", serves(2, 3, 4))
     agent.deregister("web-2")
     agent.deregister("web-3")
-    eventually("instances that are gone do not serve", serves(4))
+    wait_until("instances that are gone do not serve", serves(4))
     agent.deregister("web-4")
-    eventually("without instances nothing is served", lambda: {status for status, _ in answers()} == {503})
+    wait_until("without instances nothing is served", lambda: {status for status, _ in answers()} == {503})

@@ -1,5 +1,5 @@
 """nginx resolves a name of the consul zone anew while it runs."""
-from agent import eventually, get, program
+from harness import get, program, wait_until
 
 CONFIG = """
 daemon off;
@@ -26,23 +26,23 @@ http {{
 """
 
 
-def run(agent):
-    binary = program("nginx", "Debian's package nginx-light")
+def test_nginx_resolves_a_service_anew_while_it_runs(agent):
+    nginx = program("nginx", "Debian: nginx-light")
     prefix = agent.ip.rsplit(".", 1)[0]
     for number in (2, 3):
         agent.serve(f"{prefix}.{number}", 9000, f"instance {number}")
     agent.register("api", "api-2", f"{prefix}.2", 9000)
     config = agent.write("nginx.conf", CONFIG.format(ip=agent.ip, folder=agent.folder))
-    agent.start([binary, "-c", config, "-p", agent.folder])
+    agent.spawn([nginx, "-c", config, "-p", agent.folder])
 
     def answer():
         return get(f"http://{agent.ip}:8080/")
 
-    eventually("the instance serves", lambda: answer() == (200, "instance 2"))
+    wait_until("the instance serves", lambda: answer() == (200, "instance 2"))
     agent.register("api", "api-3", f"{prefix}.3", 9000)
     agent.deregister("api-2")
-    eventually("the other instance took over", lambda: answer() == (200, "instance 3"))
+    wait_until("the other instance took over", lambda: answer() == (200, "instance 3"))
     agent.deregister("api-3")
-    eventually("a name without instances is not found", lambda: answer()[0] == 502)
+    wait_until("a name without instances is not found", lambda: answer()[0] == 502)
     agent.register("api", "api-2", f"{prefix}.2", 9000)
-    eventually("the name is there again", lambda: answer() == (200, "instance 2"))
+    wait_until("the name is there again", lambda: answer() == (200, "instance 2"))

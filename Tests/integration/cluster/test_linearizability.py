@@ -1,11 +1,11 @@
-#!/usr/bin/env python3
 """The checker itself: histories that are known to be fine, or not, and many small ones against trying all orders."""
 import itertools
 import math
 import random
-import unittest
 
-from linearizability import UNKNOWN, Operation, is_linearizable
+import pytest
+
+from .linearizability import UNKNOWN, Operation, is_linearizable
 
 
 def read(client, invoked, returned, result):
@@ -89,50 +89,47 @@ def random_history(generator):
     return operations
 
 
-class LinearizabilityTests(unittest.TestCase):
-    def test_good_histories(self):
-        for name, history in GOOD.items():
-            with self.subTest(name):
-                self.assertTrue(is_linearizable(history))
-
-    def test_bad_histories(self):
-        for name, history in BAD.items():
-            with self.subTest(name):
-                self.assertFalse(is_linearizable(history))
-
-    def test_agrees_with_the_definition(self):
-        counts = {True: 0, False: 0}
-        for seed in range(1500):
-            history = random_history(random.Random(seed))
-            expected = explained(history)
-            counts[expected] += 1
-            self.assertEqual(is_linearizable(history), expected, f"seed {seed}: " + "; ".join(map(str, history)))
-        self.assertGreater(min(counts.values()), 100, "both kinds occur")
-
-    def test_long_histories(self):
-        generator, operations, state, now = random.Random(1), [], None, 0.0
-        for number in range(3000):
-            now += 1
-            kind = generator.choice(["read", "write"])
-            if kind == "read":
-                operations.append(read(number % 9, now - generator.random() * 5, now + generator.random(), state))
-            else:
-                state = f"v{number}"
-                operations.append(write(number % 9, now - generator.random() * 5, now + generator.random(), state))
-        self.assertTrue(is_linearizable(operations))
-        lost = next(o for o in reversed(operations) if o.kind == "read")
-        lost.result = "never written"
-        self.assertFalse(is_linearizable(operations))
-
-    def test_outages(self):
-        """Many writes without an answer, most of which came to nothing."""
-        lost = [write(number, 1 + number / 1000, math.inf, f"lost {number}") for number in range(300)]
-        lost += [cas(number, 1 + number / 1000, math.inf, "a", f"compared {number}", UNKNOWN) for number in range(300)]
-        lost += [Operation(number, "delete", 1 + number / 1000) for number in range(300)]
-        history = [write(1, 0, 0.5, "a"), *lost, read(2, 3, 4, "a"), cas(2, 5, 6, "a", "b", False), read(2, 7, 8, "lost 7")]
-        self.assertTrue(is_linearizable(history))
-        self.assertFalse(is_linearizable([*history, read(2, 9, 10, "b")]))
+@pytest.mark.parametrize("name", GOOD)
+def test_good_histories_are_accepted(name):
+    assert is_linearizable(GOOD[name])
 
 
-if __name__ == "__main__":
-    unittest.main()
+@pytest.mark.parametrize("name", BAD)
+def test_bad_histories_are_refused(name):
+    assert not is_linearizable(BAD[name])
+
+
+def test_the_checker_agrees_with_the_definition():
+    counts = {True: 0, False: 0}
+    for seed in range(1500):
+        history = random_history(random.Random(seed))
+        expected = explained(history)
+        counts[expected] += 1
+        assert is_linearizable(history) == expected, f"seed {seed}: " + "; ".join(map(str, history))
+    assert min(counts.values()) > 100, "both kinds occur"
+
+
+def test_one_wrong_read_is_found_in_a_long_history():
+    generator, operations, state, now = random.Random(1), [], None, 0.0
+    for number in range(3000):
+        now += 1
+        kind = generator.choice(["read", "write"])
+        if kind == "read":
+            operations.append(read(number % 9, now - generator.random() * 5, now + generator.random(), state))
+        else:
+            state = f"v{number}"
+            operations.append(write(number % 9, now - generator.random() * 5, now + generator.random(), state))
+    assert is_linearizable(operations)
+    lost = next(o for o in reversed(operations) if o.kind == "read")
+    lost.result = "never written"
+    assert not is_linearizable(operations)
+
+
+def test_an_outage_does_not_overwhelm_the_checker():
+    """Many writes without an answer, most of which came to nothing."""
+    lost = [write(number, 1 + number / 1000, math.inf, f"lost {number}") for number in range(300)]
+    lost += [cas(number, 1 + number / 1000, math.inf, "a", f"compared {number}", UNKNOWN) for number in range(300)]
+    lost += [Operation(number, "delete", 1 + number / 1000) for number in range(300)]
+    history = [write(1, 0, 0.5, "a"), *lost, read(2, 3, 4, "a"), cas(2, 5, 6, "a", "b", False), read(2, 7, 8, "lost 7")]
+    assert is_linearizable(history)
+    assert not is_linearizable([*history, read(2, 9, 10, "b")])

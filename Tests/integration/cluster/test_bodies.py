@@ -1,21 +1,19 @@
-#!/usr/bin/env python3
 """Sends random bodies to every route that writes and checks that the servers of a real cluster go on, agree and start again.
-
-    Tests/Cluster/bodies BINARY [--seconds 25] [--seed N] [--keep]
 
 Three servers on loopback get bodies whose values were replaced at random: lists that nest hundreds of levels, objects with
 thousands of members, numbers that no type holds, halves of characters, null, nothing. Whatever the answers are, all three have
 to live, have the same keys, catalog and config entries at the same indexes, and have them again after `kill -9` of all.
 """
-import argparse
+import collections
+import concurrent.futures
 import json
-import os
 import random
-import sys
-import threading
 import time
 
-from cluster import Client, Cluster, NoAnswer, Violation
+import pytest
+from harness import Cluster, NoAnswer, wait_until_passes
+
+BODIES_PER_SERVER = 5000
 
 # What every route that writes takes. Addresses are those of documentation (RFC 5737); nothing connects to them.
 REQUESTS = [
@@ -100,120 +98,64 @@ def changed(value, chance, generator):
     return json.dumps(value)
 
 
-class Sender(threading.Thread):
-    """A client of one server that sends until it is told to stop."""
-
-    def __init__(self, server, seed):
-        super().__init__(daemon=True)
-        self.server, self.generator = server, random.Random(seed)
-        self.is_over, self.answers, self.failure = False, {}, None
-
-    def run(self):
-        client = Client(self.server.ip, timeout=15)
-        while not self.is_over and not self.failure:
-            method, path, body = self.generator.choice(REQUESTS)
-            text = changed(body, self.generator.choice([0, 0.03, 0.1, 0.3]), self.generator)
-            if self.generator.random() < 0.03:
-                text = text[:self.generator.randrange(len(text))]
+def send(server, seed):
+    """Sends bodies to a server, and counts the answers by the first digit of their status."""
+    generator = random.Random(f"{seed} {server.name}")
+    answers = collections.Counter()
+    with server.client(timeout=60) as client:
+        for _ in range(BODIES_PER_SERVER):
+            method, path, body = generator.choice(REQUESTS)
+            text = changed(body, generator.choice([0, 0.03, 0.1, 0.3]), generator)
+            if generator.random() < 0.03:
+                text = text[:generator.randrange(len(text))]
             try:
-                status, _, _ = client.call(method, path, text.encode())
-                self.answers[status // 100] = self.answers.get(status // 100, 0) + 1
+                answers[client.call(method, path, text).status // 100] += 1
             except NoAnswer:
-                self.failure = f"{self.server.name} did not answer {method} {path} {text[:400]}"
-        client.close()
+                raise AssertionError(f"{server.name} did not answer {method} {path} {text[:400]}") from None
+    return answers
 
 
-def state(server, paths):
+def state(server):
     """What a server itself has: answers and their indexes."""
-    client = Client(server.ip, timeout=10)
     found = {}
-    for path in paths:
-        status, text, index = client.call("GET", path + ("&" if "?" in path else "?") + "stale")
-        if status not in (200, 404):
-            raise Violation(f"{server.name} answers {path} with {status} {text[:300]}")
-        found[path] = (json.loads(text) if status == 200 else None, index)
-    client.close()
+    with server.client() as client:
+        for path in SHARED + KEPT:
+            response = client.call("GET", path + ("&" if "?" in path else "?") + "stale")
+            if response.status not in (200, 404):
+                pytest.fail(f"{server.name} answers {path} with {response.status} {response.text[:300]}")
+            found[path] = (response.json() if response.status == 200 else None, response.consul_index)
     return found
 
 
-def agreed_state(cluster, seconds=20):
+def agreed_state(cluster):
     """The state that all servers have, once nothing changes any more: agents may still be telling the catalog of their services."""
-    began, last = time.monotonic(), None
-    while True:
-        first, *others = [state(server, SHARED + KEPT) for server in cluster.servers]
-        differing = [path for path in first if any(other[path] != first[path] for other in others)]
-        settled = {path: first[path] for path in KEPT}
-        if not differing and settled == last:
-            return first
-        if time.monotonic() - began > seconds:
-            raise Violation(f"servers differ in {', '.join(differing) or 'nothing, but do not settle'}")
-        last = settled
+    def settled():
+        earlier = state(cluster.servers[0])
         time.sleep(1)
+        first, *others = [state(server) for server in cluster.servers]
+        assert not [path for path in first if any(other[path] != first[path] for other in others)], "the servers differ"
+        assert not [path for path in KEPT if earlier[path] != first[path]], "the state still changes"
+        return first
+
+    return wait_until_passes("the servers agree", settled)
 
 
-def check_lives(cluster):
-    for server in cluster.servers:
-        if not server.is_running:
-            raise Violation(f"{server.name} ended by itself with {server.process.poll()}")
+@pytest.mark.duration(30)
+def test_servers_survive_random_bodies_and_agree_before_and_after_a_crash(binary, seed):
+    with Cluster(binary, config={"connect": {"enabled": True}}) as cluster:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answers = sum(pool.map(lambda server: send(server, seed), cluster.servers), collections.Counter())
+        assert answers[2] and answers[4] and answers[5], "some kind of answer never came: the bodies test nothing"
+        cluster.wait_until_whole()
+        before = agreed_state(cluster)
 
-
-def run(cluster, seconds, seed):
-    cluster.wait_until_whole()
-    senders = [Sender(server, f"{seed} {server.name}") for server in cluster.servers]
-    for sender in senders:
-        sender.start()
-    end = time.monotonic() + seconds
-    while time.monotonic() < end and not any(sender.failure for sender in senders):
-        check_lives(cluster)
-        time.sleep(0.2)
-    for sender in senders:
-        sender.is_over = True
-    for sender in senders:
-        sender.join()
-    check_lives(cluster)
-    for sender in senders:
-        if sender.failure:
-            raise Violation(sender.failure)
-    counts = {kind: sum(sender.answers.get(kind, 0) for sender in senders) for kind in (2, 4, 5)}
-    print(f"{sum(counts.values())} answers: {counts[2]} done, {counts[4]} and {counts[5]} refused with 4xx and 5xx", flush=True)
-    if not all(counts.values()):
-        raise Violation("some kind of answer never came: the bodies test nothing")
-    cluster.wait_until_whole()
-    before = agreed_state(cluster)
-    for server in cluster.servers:
-        server.kill()
-    for server in cluster.servers:
-        server.start()
-    whole = cluster.wait_until_whole()
-    after = agreed_state(cluster)
-    for path in KEPT:
-        if after[path][0] != before[path][0]:
-            raise Violation(f"{path} was {str(before[path][0])[:1000]} and is {str(after[path][0])[:1000]} after a start")
-    check_lives(cluster)
-    print(f"all servers agree, and did so again {whole:.1f} s after they were killed")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("binary")
-    parser.add_argument("--seconds", type=float, default=25, help="how long bodies are sent")
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
-    parser.add_argument("--prefix", default="127.90", help="the first two numbers of the servers' addresses")
-    parser.add_argument("--keep", action="store_true", help="keep data and logs when a check fails")
-    options = parser.parse_args()
-    print(f"seed {options.seed}", flush=True)
-    with Cluster(os.path.abspath(options.binary), options.prefix, {"connect": {"enabled": True}}) as cluster:
-        try:
-            run(cluster, options.seconds, options.seed)
-        except (Violation, NoAnswer) as violation:
-            cluster.show_logs()
-            print(f"FAIL seed {options.seed}: {violation}")
-            if options.keep:
-                cluster.keeps_folder = True
-                print(f"kept in {cluster.folder}")
-            return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        for server in cluster.servers:
+            server.kill()
+        for server in cluster.servers:
+            server.start()
+        cluster.wait_until_whole()
+        after = agreed_state(cluster)
+        for path in KEPT:
+            assert after[path][0] == before[path][0], path
+        for server in cluster.servers:
+            server.assert_running()

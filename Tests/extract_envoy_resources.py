@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""extract-envoy-resources FOLDER: what Consul sent Envoy in recorded scenarios, for EnvoyTests.
+"""extract_envoy_resources.py FOLDER: what Consul sent Envoy in recorded scenarios, for EnvoyTests.
 
 FOLDER holds the answers of the scenarios (golden). Writes envoy-resources.json beside this script."""
 import json

@@ -1,16 +1,22 @@
 """What clients do with a cluster while its servers die: registers, a lock with a counter behind it, watches. Every client
 writes down what it asked and what it was told; the checks at the end of a round read that."""
 import base64
+import contextlib
+import functools
+import itertools
 import json
 import math
 import random
 import threading
 import time
 
-from cluster import Client, NoAnswer, Violation
-from linearizability import Operation, is_linearizable
+from harness import DEADLINE, NoAnswer, wait_until, wait_until_passes
+
+from .linearizability import Operation, is_linearizable
 
 KEY_COUNT = 6
+# Seconds after which a client gives up on a request and sends the next one.
+PATIENCE = 4
 
 
 def is_refused(status, text):
@@ -18,17 +24,12 @@ def is_refused(status, text):
     return status == 500 and b"No cluster leader" in text
 
 
-def is_disconnected(status, text):
-    """Whether Consul's agent found that a connection it had kept open was gone: the next request gets a new one."""
-    return status == 500 and (b"stream closed" in text or text.rstrip().endswith(b"EOF"))
-
-
 class Worker(threading.Thread):
     """A client of one server, until it is told to end."""
 
     def __init__(self, load, server, name):
         super().__init__(daemon=True, name=name)
-        self.load, self.client = load, Client(server.ip)
+        self.load, self.client = load, server.client(PATIENCE)
         self.random = random.Random(f"{load.seed} {name}")
         self.failure = None
 
@@ -39,7 +40,7 @@ class Worker(threading.Thread):
                     self.turn()
                 except NoAnswer:
                     pass
-                time.sleep(self.random.uniform(0.001, 0.004))
+                time.sleep(self.random.uniform(0.25, 1) * self.load.pause)
             self.finish()
         except Exception as error:  # noqa: BLE001 - told to the round, which ends with it.
             self.failure = error
@@ -110,7 +111,7 @@ class RegisterWorker(Worker):
             if kind == "cas":
                 operation.result = done
             elif not done:
-                raise Violation(f"{operation}: answered {text}")
+                raise AssertionError(f"{operation}: answered {text}")
         self.load.histories[key].append(operation)
 
 
@@ -131,7 +132,7 @@ class LockWorker(Worker):
             self.renew(now)
         status, text, _ = self.client.call("PUT", f"/v1/kv/{self.load.lock}?acquire={self.session}", self.name)
         if status == 500 and b"invalid session" in text:
-            self.ended(now)
+            self.ended()
         if status != 200 or text.strip() != b"true":
             return time.sleep(0.02)
         seen = self.read(self.load.lock)
@@ -153,13 +154,14 @@ class LockWorker(Worker):
         if status == 200:
             self.renewed = self.asked = now
         elif status == 404:
-            self.ended(now)
+            self.ended()
 
-    def ended(self, now):
+    def ended(self):
         """The session is gone. That is right only if it was not renewed for its TTL."""
         session, self.session = self.session, None
+        now = time.monotonic()
         if now - self.renewed < self.TTL:
-            raise Violation(f"session {session} ended {now - self.renewed:.2f} s after it was renewed, its TTL is {self.TTL} s")
+            raise AssertionError(f"session {session} ended {now - self.renewed:.2f} s after it was renewed, its TTL is {self.TTL} s")
 
     def count(self, lock_index):
         seen = self.read(self.load.counter)
@@ -197,7 +199,8 @@ class Watcher(Worker):
 
     def turn(self):
         path = f"/v1/kv/{self.load.key(self.key)}?wait=120s&index={self.index}"
-        status, text, index = self.client.call("GET", path, timeout=self.load.patience)
+        response = self.client.call("GET", path, timeout=2 * PATIENCE)
+        status, text, index = response.status, response.body, response.consul_index
         if status not in (200, 404):
             return
         # A leader that was stopped may answer once more with what it knew; whoever sees the index go back starts over.
@@ -206,36 +209,34 @@ class Watcher(Worker):
 
     def finish(self):
         """Sees the last change, too."""
-        deadline = time.monotonic() + 15
         while not self.load.has_final.wait(0.1):
             if self.load.is_abandoned.is_set():
                 return
         value, _ = self.load.final[self.key]
+        deadline = time.monotonic() + DEADLINE
         while self.value != value:
             if time.monotonic() > deadline:
-                raise Violation(f"{self.name} waits at index {self.index} with {self.value}, but the key is {value}")
-            self.client.timeout = 2.0
-            try:
-                self.load.patience = 5.0
+                raise AssertionError(f"{self.name} waits at index {self.index} with {self.value}, but the key is {value}")
+            with contextlib.suppress(NoAnswer):
                 self.turn()
-            except NoAnswer:
-                pass
+            time.sleep(self.load.pause)
 
 
 class Load:
-    """All clients of one round, on keys of this round."""
+    """All clients of one round, on keys of this round. They run inside a `with` block, and are checked at its end."""
 
-    def __init__(self, cluster, seed, number, trusts_leases):
-        self.trusts_leases = trusts_leases
-        self.cluster, self.seed, self.prefix = cluster, f"{seed}/{number}", f"round/{number}"
+    def __init__(self, agents, seed, number, trusts_leases, pause=0.004):
+        """`pause` is the longest time between two turns of a client, in seconds."""
+        self.trusts_leases, self.pause = trusts_leases, pause
+        self.agents, self.seed, self.prefix = agents, f"{seed}/{number}", f"round/{number}"
         self.is_over, self.has_final, self.is_abandoned = threading.Event(), threading.Event(), threading.Event()
         self.guard, self.written = threading.Lock(), 0
         self.histories = [[] for _ in range(KEY_COUNT)]
-        self.final, self.patience = {}, 8.0
+        self.final = {}
         self.lock, self.counter = f"{self.prefix}/lock", f"{self.prefix}/counter"
         self.counts_tried, self.holds = 0, []
         self.workers = []
-        for place, server in enumerate(cluster.servers):
+        for place, server in enumerate(agents):
             self.workers += [RegisterWorker(self, server, f"register-{place}-{n}") for n in range(2)]
             self.workers += [LockWorker(self, server, f"lock-{place}"), Watcher(self, server, f"watch-{place}", place)]
 
@@ -247,9 +248,43 @@ class Load:
             self.written += 1
             return f"{self.prefix} {self.written}"
 
-    def start(self):
+    def __enter__(self):
         for worker in self.workers:
             worker.start()
+        return self
+
+    def __exit__(self, kind, *_):
+        try:
+            if kind is None:
+                self.finish()
+        finally:
+            self.is_abandoned.set()
+            self.is_over.set()
+
+    def wait_for_progress(self):
+        """Until the lock was used again, and every agent has acknowledged another change."""
+        since = time.monotonic()
+        counts = len(self.holds)
+
+        def has_progressed():
+            self.raise_failures()
+            return len(self.holds) > counts and all(times and max(times) > since for times in self.changes().values())
+
+        wait_until("the clients of all agents get on", has_progressed)
+
+    def changes(self):
+        """For the address of each agent, the times at which it acknowledged changes."""
+        ips = {worker.name: worker.client.ip for worker in self.workers if isinstance(worker, RegisterWorker)}
+        times = {ip: [] for ip in ips.values()}
+        for operation in itertools.chain(*self.histories):
+            if operation.client in ips and operation.kind != "read" and operation.returned != math.inf:
+                times[ips[operation.client]].append(operation.returned)
+        return times
+
+    def raise_failures(self):
+        for worker in self.workers:
+            if worker.failure:
+                raise worker.failure
 
     def finish(self):
         """Ends the load on a cluster that is whole, looks at what it left behind and checks everything."""
@@ -258,57 +293,37 @@ class Load:
             if not isinstance(worker, Watcher):
                 worker.join()
         for key in range(KEY_COUNT):
-            self.write_finally(key)
+            wait_until_passes("a write after the round", functools.partial(self.write_finally, key))
         self.final = {key: self.read_finally(self.key(key)) for key in range(KEY_COUNT)}
         self.has_final.set()
         for worker in self.workers:
             worker.join()
-            if worker.failure:
-                raise worker.failure
+        self.raise_failures()
         self.check()
-
-    def abandon(self):
-        self.is_abandoned.set()
-        self.is_over.set()
 
     def write_finally(self, key):
         """One more change, which those who watch have to see."""
-        client = Client(self.cluster.servers[key % len(self.cluster.servers)].ip, 10.0)
         operation = Operation("at the end", "write", time.monotonic(), value=self.unique())
-        try:
-            status, text, _ = client.call("PUT", f"/v1/kv/{self.key(key)}", operation.value)
-        except NoAnswer:
-            raise Violation("a write after the round is not answered") from None
-        finally:
-            client.close()
-        if status != 200:
-            raise Violation(f"a write after the round is answered {status} {text}")
-        operation.returned = time.monotonic()
+        # It may take effect even if it fails.
         self.histories[key].append(operation)
+        self.agents[key % len(self.agents)].put(f"/v1/kv/{self.key(key)}", operation.value)
+        operation.returned = time.monotonic()
 
     def read_finally(self, key):
-        """Value and ModifyIndex, by a confirmed read through each server; all have to say the same."""
-        seen = set()
-        for server in self.cluster.servers:
-            client = Client(server.ip, 10.0)
-            try:
-                status, text, _ = client.call("GET", f"/v1/kv/{key}?consistent")
-                if is_disconnected(status, text):
-                    status, text, _ = client.call("GET", f"/v1/kv/{key}?consistent")
-            except NoAnswer:
-                raise Violation(f"{server.name} does not answer after the round") from None
-            finally:
-                client.close()
-            if status not in (200, 404):
-                raise Violation(f"{server.name} answers {status} {text} after the round")
+        """Value and ModifyIndex, by a confirmed read through each agent; all have to say the same."""
+        def read(agent):
+            status, text, _ = agent.request("GET", f"/v1/kv/{key}?consistent")
+            assert status in (200, 404), f"{agent.name} answers {status} {text}"
             entry = json.loads(text)[0] if status == 200 else None
-            seen.add((base64.b64decode(entry["Value"] or "").decode(), entry["ModifyIndex"]) if entry else (None, 0))
+            return (base64.b64decode(entry["Value"] or "").decode(), entry["ModifyIndex"]) if entry else (None, 0)
+
+        seen = {wait_until_passes("a read after the round", functools.partial(read, agent)) for agent in self.agents}
         if len(seen) != 1:
-            raise Violation(f"the servers differ about {key}: {seen}")
+            raise AssertionError(f"the servers differ about {key}: {seen}")
         return seen.pop()
 
     def check(self):
-        for key, history in enumerate(self.histories):
+        for key in range(KEY_COUNT):
             self.check_register(key, self.final[key])
         self.check_lock()
 
@@ -317,7 +332,7 @@ class Load:
         for key, final in self.final.items():
             now = self.read_finally(self.key(key))
             if now != final:
-                raise Violation(f"seed {self.seed}: {self.key(key)} was {final} and is {now}")
+                raise AssertionError(f"seed {self.seed}: {self.key(key)} was {final} and is {now}")
 
     def check_register(self, key, final):
         """The history of a key, with a last read of `final`: what was acknowledged is there, and everything fits together."""
@@ -330,10 +345,10 @@ class Load:
             if operation.kind != "read" or operation.result is None:
                 continue
             if indexes.setdefault(operation.result, operation.index) != operation.index:
-                raise Violation(f"{self.key(key)}: {operation.result} has two ModifyIndexes")
+                raise AssertionError(f"{self.key(key)}: {operation.result} has two ModifyIndexes")
         if not is_linearizable(history):
             told = "\n".join(str(operation) for operation in sorted(history, key=lambda o: o.invoked))
-            raise Violation(f"the history of {self.key(key)} is not linearizable:\n{told}")
+            raise AssertionError(f"the history of {self.key(key)} is not linearizable:\n{told}")
 
     def check_lock(self):
         """Counts were made by one holder at a time, in the order in which the lock was taken, and none is lost."""
@@ -341,22 +356,22 @@ class Load:
         highest = 0
         for index, lock_index, session, *_ in sorted(self.holds):
             if holders.setdefault(lock_index, session) != session:
-                raise Violation(f"lock index {lock_index} was held by {session} and {holders[lock_index]}")
+                raise AssertionError(f"lock index {lock_index} was held by {session} and {holders[lock_index]}")
             if lock_index < highest:
-                raise Violation(f"the holder of lock index {lock_index} wrote at {index}, after that of {highest}")
+                raise AssertionError(f"the holder of lock index {lock_index} wrote at {index}, after that of {highest}")
             highest = lock_index
         latest = 0
         for index, _, _, invoked, _ in sorted(self.holds, key=lambda hold: hold[3]):
             earlier = max((i for i, _, _, _, returned in self.holds if returned < invoked), default=0)
             latest = max(latest, earlier)
             if index <= latest:
-                raise Violation(f"ModifyIndex {index} was given out after {latest} had been answered")
+                raise AssertionError(f"ModifyIndex {index} was given out after {latest} had been answered")
         value, _ = self.read_finally(self.counter)
         count = int(value.split()[0]) if value else 0
         if not len(self.holds) <= count <= self.counts_tried:
-            raise Violation(f"{len(self.holds)} of {self.counts_tried} counts were acknowledged, but the counter is {count}")
+            raise AssertionError(f"{len(self.holds)} of {self.counts_tried} counts were acknowledged, but the counter is {count}")
 
-    def figures(self):
+    def summary(self):
         operations = [operation for history in self.histories for operation in history]
         unanswered = sum(operation.returned == math.inf for operation in operations)
-        return len(operations), unanswered, len(self.holds)
+        return f"{len(operations)} operations, {unanswered} without an answer, {len(self.holds)} counts behind a lock"

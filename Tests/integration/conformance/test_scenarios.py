@@ -1,0 +1,44 @@
+"""Exchanges that were recorded with Consul come out alike, except for the steps in Tests/differences.txt."""
+import importlib.util
+import os
+import sys
+
+import pytest
+from harness import PROJECT, SHARED
+
+from .replay import marked
+
+FOLDER = SHARED / "conformance"
+SCENARIOS = [line for line in (PROJECT / "Tests/conformance.txt").read_text().splitlines() if line and not line.startswith("#")]
+# The second number of the agents' addresses.
+BLOCK = 40
+
+pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
+
+
+@pytest.fixture(scope="session")
+def conform():
+    """The module conform.py, which performs scenarios and compares the results."""
+    specification = importlib.util.spec_from_file_location("conform", FOLDER / "conform.py")
+    module = importlib.util.module_from_spec(specification)
+    specification.loader.exec_module(module)
+    return module
+
+
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatch, record_retry):
+    # Scenarios start `python3` and expect the packages of this one.
+    monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)
+    scenario = marked(FOLDER / f"scenarios/{name}.yaml", tmp_path)
+
+    def failures():
+        results = conform.Run(binary, scenario, BLOCK).perform()
+        steps = conform.judge(name, scenario, FOLDER / f"golden/{name}.json", results, False)
+        return [f"step {number} ({conform.describe(step)[:100]}): {'; '.join(notes[:4])}"
+                for number, step, outcome, notes in steps if outcome == "fail"]
+
+    # Scenarios contain fixed pauses, which a busy machine can outlast. Like conform.py, this tries once more.
+    if first := failures():
+        record_retry(f"{name}: {first[0][:200]}")
+        if second := failures():
+            pytest.fail("\n".join(second), pytrace=False)

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# Downloads what the tests need and cannot fetch from inside their network namespaces, unless it is in .build already.
+#
+#   Tests/integration/download.sh [PYTHON]
+#
+# PYTHON has pip; it is that of .build/venv by default.
+set -euo pipefail
+project=$(cd "$(dirname "$0")/../.." && pwd)
+python=${1:-$project/.build/venv/bin/python}
+mkdir -p "$project/.build"
+work=$(mktemp -d "$project/.build/download.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+
+# The tests of py-consul, which only its source package has.
+version=$(sed -n 's/^py-consul==//p' "$project/Tests/integration/requirements.txt")
+suite=$project/.build/py-consul-$version
+if [ ! -d "$suite" ]; then
+  "$python" -m pip download -q --no-deps --no-binary py-consul -d "$work" "py-consul==$version"
+  tar -xzf "$work/py_consul-$version.tar.gz" -C "$work" "py_consul-$version/tests" "py_consul-$version/pyproject.toml"
+  mv "$work/py_consul-$version" "$suite"
+fi
+
+# Consul 1.8.7, as Debian 11 has it. The package is unpacked, not installed: the system's own packages and lists stay as they are.
+case $(dpkg --print-architecture) in
+  amd64) hash=e4e888bba104daba1d9161f49bfc52649a7e4efd45b1a7ead5bc54f2cb9c89d9 ;;
+  arm64) hash=7318cfa77a7ba6f71dd096e44353279de246ffc6561216ace42353685dcf8255 ;;
+  *) echo "there is no known package of Consul for this architecture" >&2; exit 1 ;;
+esac
+folder=$project/.build/consul
+if [ ! -x "$folder/consul" ]; then
+  mkdir -p "$folder"
+  cd "$work"
+  mkdir -p lists/partial cache/archives/partial
+  keys=/usr/share/keyrings/debian-archive-keyring.gpg
+  echo "deb [signed-by=$keys] http://deb.debian.org/debian bullseye main" >sources.list
+  options=(-qq -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null
+    -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work/cache" -o APT::Sandbox::User=root)
+  apt-get "${options[@]}" update >&2
+  apt-get "${options[@]}" download consul >&2
+  echo "$hash $(echo consul_*.deb)" | sha256sum --check --quiet >&2
+  dpkg-deb --extract consul_*.deb .
+  mv usr/bin/consul "$folder/consul"
+fi
