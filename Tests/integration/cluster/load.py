@@ -10,7 +10,7 @@ import random
 import threading
 import time
 
-from harness import DEADLINE, NoAnswer, wait_until, wait_until_passes
+from harness import NoAnswer, wait_until, wait_until_passes
 
 from .linearizability import Operation, is_linearizable
 
@@ -198,8 +198,8 @@ class Watcher(Worker):
         self.key, self.index, self.value = key, 0, None
 
     def turn(self):
-        path = f"/v1/kv/{self.load.key(self.key)}?wait=120s&index={self.index}"
-        response = self.client.call("GET", path, timeout=2 * PATIENCE)
+        path = f"/v1/kv/{self.load.key(self.key)}?wait=10m&index={self.index}"
+        response = self.client.call("GET", path, timeout=600)
         status, text, index = response.status, response.body, response.consul_index
         if status not in (200, 404):
             return
@@ -213,10 +213,7 @@ class Watcher(Worker):
             if self.load.is_abandoned.is_set():
                 return
         value, _ = self.load.final[self.key]
-        deadline = time.monotonic() + DEADLINE
-        while self.value != value:
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{self.name} waits at index {self.index} with {self.value}, but the key is {value}")
+        while self.value != value and not self.load.is_abandoned.is_set():
             with contextlib.suppress(NoAnswer):
                 self.turn()
             time.sleep(self.load.pause)
@@ -296,10 +293,14 @@ class Load:
             wait_until_passes("a write after the round", functools.partial(self.write_finally, key))
         self.final = {key: self.read_finally(self.key(key)) for key in range(KEY_COUNT)}
         self.has_final.set()
-        for worker in self.workers:
-            worker.join()
+        wait_until_passes("every watch sees the last change", self.check_watchers)
         self.raise_failures()
         self.check()
+
+    def check_watchers(self):
+        for watcher in self.workers:
+            assert not watcher.is_alive(), (
+                f"{watcher.name} waits at index {watcher.index} with {watcher.value}, but the key is {self.final[watcher.key]}")
 
     def write_finally(self, key):
         """One more change, which those who watch have to see."""

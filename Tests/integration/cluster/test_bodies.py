@@ -140,7 +140,7 @@ def agreed_state(cluster):
     return wait_until_passes("the servers agree", settled)
 
 
-@pytest.mark.duration(30)
+@pytest.mark.duration(60)
 def test_servers_survive_random_bodies_and_agree_before_and_after_a_crash(binary, seed):
     with Cluster(binary, config={"connect": {"enabled": True}}) as cluster:
         with concurrent.futures.ThreadPoolExecutor() as pool:

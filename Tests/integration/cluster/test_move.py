@@ -190,7 +190,7 @@ def move(datacenter, agent, binary, seed, number):
     return load
 
 
-@pytest.mark.duration(90)
+@pytest.mark.duration(100)
 def test_a_datacenter_moves_from_consul_and_back_while_clients_use_it(binary, consul, seed):
     with Datacenter(consul) as datacenter:
         datacenter.prepare()

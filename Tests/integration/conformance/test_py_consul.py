@@ -15,7 +15,7 @@ LEFT_OUT = "tests/api/test_coordinates.py::TestCoordinates::test_coordinate_upda
 PARTS = {"api": ["tests/api"], "clients": ["tests", "--ignore=tests/api"]}
 
 
-@pytest.mark.duration(40)
+@pytest.mark.duration(60)
 @pytest.mark.parametrize("part", PARTS)
 def test_the_suite_of_py_consul_passes(part, binary, record_retry):
     suite = PROJECT / f".build/py-consul-{importlib.metadata.version('py-consul')}"

@@ -1,15 +1,20 @@
 """Exchanges that were recorded with Consul come out alike, except for the steps in Tests/differences.txt."""
 import importlib.util
 import os
+import subprocess
 import sys
 
 import pytest
-from harness import PROJECT, SHARED
+from harness import PROJECT, SHARED, namespaces, program
 
 from .replay import marked
 
 FOLDER = SHARED / "conformance"
 SCENARIOS = [line for line in (PROJECT / "Tests/conformance.txt").read_text().splitlines() if line and not line.startswith("#")]
+LONG = {
+    "agent/tokens", "cluster/leave-and-force-leave", "cluster/no-quorum", "cluster/tls-auto-encrypt",
+    "intention/through-a-client-agent", "session/expiry", "xds/acl-and-versions", "xds/proxy-on-a-client-agent",
+}
 # The second number of the agents' addresses.
 BLOCK = 40
 
@@ -25,7 +30,19 @@ def conform():
     return module
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
+@pytest.fixture(autouse=True)
+def private_address():
+    """An agent without `bind_addr` looks for the machine's private address, and a namespace has none."""
+    if not namespaces.is_in_own_network():
+        yield
+        return
+    ip = program("ip", "Debian: iproute2")
+    subprocess.run([ip, "address", "add", "10.0.0.1/32", "dev", "lo"], check=True)
+    yield
+    subprocess.run([ip, "address", "delete", "10.0.0.1/32", "dev", "lo"], check=True)
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.duration(20 if name in LONG else 1)) for name in SCENARIOS])
 def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatch, record_retry):
     # Scenarios start `python3` and expect the packages of this one.
     monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)

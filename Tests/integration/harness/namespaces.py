@@ -42,6 +42,10 @@ def own_network() -> Iterator[None]:
                 raise OSError(ctypes.get_errno(), "cannot return to the former network namespace")
 
 
+def is_in_own_network() -> bool:
+    return _network_of("thread-self") in _own_networks
+
+
 @contextlib.contextmanager
 def ending_processes() -> Iterator[None]:
     """Kills the processes that the block started and left running. Those that detached are found by their namespace."""
@@ -68,9 +72,11 @@ def _started_here() -> dict[int, int]:
     for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
         with contextlib.suppress(OSError):
             parents[pid] = int(Path(f"/proc/{pid}/stat").read_bytes().rsplit(b")", 1)[1].split()[1])
+    roots = {os.getpid()}
     # The kernel reuses the number of a namespace that is gone, so only the one that this thread is in can be trusted.
-    network = _own_networks & {_network_of("thread-self")}
-    roots = {os.getpid()} | {pid for pid in parents if _network_of(pid) in network}
+    if is_in_own_network():
+        network = _network_of("thread-self")
+        roots |= {pid for pid in parents if _network_of(pid) == network}
     return {pid: parents[pid] for pid in _with_descendants(roots, parents) - {os.getpid()}}
 
 
