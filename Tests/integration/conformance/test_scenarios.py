@@ -1,6 +1,7 @@
 """Exchanges that were recorded with Consul come out alike, except for the steps in Tests/differences.txt."""
 import importlib.util
 import os
+import re
 import subprocess
 import sys
 
@@ -11,14 +12,16 @@ from .replay import marked
 
 FOLDER = SHARED / "conformance"
 SCENARIOS = [line for line in (PROJECT / "Tests/conformance.txt").read_text().splitlines() if line and not line.startswith("#")]
-LONG = {
-    "agent/tokens", "cluster/leave-and-force-leave", "cluster/no-quorum", "cluster/tls-auto-encrypt",
-    "intention/through-a-client-agent", "session/expiry", "xds/acl-and-versions", "xds/proxy-on-a-client-agent",
-}
 # The second number of the agents' addresses.
 BLOCK = 40
 
 pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
+
+
+def duration(name):
+    """An agent that tries to join another before that one listens waits half a minute for its next attempt."""
+    path = FOLDER / f"scenarios/{name}.yaml"
+    return 30 if path.exists() and re.search("retry[-_]join", path.read_text()) else 1
 
 
 @pytest.fixture(scope="session")
@@ -42,7 +45,7 @@ def private_address():
     subprocess.run([ip, "address", "delete", "10.0.0.1/32", "dev", "lo"], check=True)
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.duration(20 if name in LONG else 1)) for name in SCENARIOS])
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.duration(duration(name))) for name in SCENARIOS])
 def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatch, record_retry):
     # Scenarios start `python3` and expect the packages of this one.
     monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)

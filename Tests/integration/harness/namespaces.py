@@ -23,7 +23,7 @@ _own_networks: set[str] = set()
 def enter_own_network() -> None:
     """Moves this thread, and the threads and processes that it starts from now on, into a new network namespace."""
     if _libc.unshare(CLONE_NEWNET) != 0:
-        raise Missing(f"there can be no network namespace ({os.strerror(ctypes.get_errno())}): it takes root, or `unshare -r`")
+        raise Missing(f"there can be no network namespace ({os.strerror(ctypes.get_errno())}): that takes root")
     _own_networks.add(_network_of("thread-self"))
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
