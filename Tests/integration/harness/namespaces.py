@@ -23,7 +23,7 @@ _own_networks: set[str] = set()
 def enter_own_network() -> None:
     """Moves this thread, and the threads and processes that it starts from now on, into a new network namespace."""
     if _libc.unshare(CLONE_NEWNET) != 0:
-        raise Missing(f"there can be no network namespace ({os.strerror(ctypes.get_errno())}): it takes root, or `unshare -r`")
+        raise Missing(f"there can be no network namespace ({os.strerror(ctypes.get_errno())}): that takes root")
     _own_networks.add(_network_of("thread-self"))
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
@@ -40,6 +40,10 @@ def own_network() -> Iterator[None]:
             _own_networks.discard(_network_of("thread-self"))
             if _libc.setns(before.fileno(), CLONE_NEWNET) != 0:
                 raise OSError(ctypes.get_errno(), "cannot return to the former network namespace")
+
+
+def is_in_own_network() -> bool:
+    return _network_of("thread-self") in _own_networks
 
 
 @contextlib.contextmanager
@@ -68,9 +72,11 @@ def _started_here() -> dict[int, int]:
     for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
         with contextlib.suppress(OSError):
             parents[pid] = int(Path(f"/proc/{pid}/stat").read_bytes().rsplit(b")", 1)[1].split()[1])
+    roots = {os.getpid()}
     # The kernel reuses the number of a namespace that is gone, so only the one that this thread is in can be trusted.
-    network = _own_networks & {_network_of("thread-self")}
-    roots = {os.getpid()} | {pid for pid in parents if _network_of(pid) in network}
+    if is_in_own_network():
+        network = _network_of("thread-self")
+        roots |= {pid for pid in parents if _network_of(pid) == network}
     return {pid: parents[pid] for pid in _with_descendants(roots, parents) - {os.getpid()}}
 
 
