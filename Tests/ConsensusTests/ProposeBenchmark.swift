@@ -6,7 +6,8 @@ import Testing
 @testable import Consensus
 
 /// Not a test: measures durable proposals on the real disk, printed when `PROCONSUL_BENCHMARK` names a directory there.
-@Suite(.enabled(if: getenv("PROCONSUL_BENCHMARK") != nil)) struct ProposeBenchmark {
+@Suite(.enabled(if: getenv("PROCONSUL_BENCHMARK") != nil, "prints figures; set PROCONSUL_BENCHMARK"))
+struct ProposeBenchmark {
   @Test(arguments: [1, 2, 64, 256]) func throughput(proposers: Int) throws {
     guard let directory = getenv("PROCONSUL_BENCHMARK") else { return }
     let path = String(cString: directory) + "/propose-\(proposers)-\(getpid())"

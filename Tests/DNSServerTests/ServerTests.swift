@@ -271,7 +271,7 @@ struct ServerTests {
 
   // MARK: Other people's clients
 
-  @Test(.enabled(if: TestClient.isInstalled("/usr/bin/dig")))
+  @Test(.enabled(if: TestClient.isInstalled("/usr/bin/dig"), "dig is not installed"))
   func digUnderstandsTheAnswers() async throws {
     let host = "127.86.1.20"
     let catalog = exampleCatalog()
@@ -298,7 +298,7 @@ struct ServerTests {
     }
   }
 
-  @Test(.enabled(if: TestClient.isInstalled("/usr/bin/kdig")))
+  @Test(.enabled(if: TestClient.isInstalled("/usr/bin/kdig"), "kdig is not installed"))
   func kdigUnderstandsTheAnswers() async throws {
     let host = "127.86.1.21"
     try await withServer(on: host, exampleCatalog()) { _ async throws in

@@ -127,7 +127,7 @@ import Wire
   }
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: RecordedCall.connections)
   func recordedRequestsNameTheSourceAlike(name: String) throws {
     func check<Request: RPCSourcedRequest>(_ type: Request.Type, _ call: RecordedCall) throws {

@@ -88,7 +88,7 @@ import Testing
   // MARK: Recorded
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: [
       "heartbeat", "lib-chunked", "lib-installsnapshot", "lib-timeoutnow", "lib-transfer-vote", "reelection-1",
       "vote-1", "vote-2",

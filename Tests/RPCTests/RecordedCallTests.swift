@@ -97,7 +97,7 @@ import Wire
     ])
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: RecordedCall.connections)
   func recordedCallsAreReadAndWrittenAgain(name: String) throws {
     var seen = 0
@@ -114,7 +114,7 @@ import Wire
 
   /// Consul's agents show lists as they get them: one that is empty in a recorded answer is not nil in ours.
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: RecordedCall.connections)
   func emptyListsStayLists(name: String) throws {
     for call in try RecordedCall.all(name) where call.error.isEmpty && !Self.isShortened(call.method) {
@@ -167,7 +167,7 @@ import Wire
 
   /// The recorded requests against a server of ours: those that succeeded do so here, with an answer of the same shape.
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: zip(["client-agent", "client-agent-2"], ["127.81.1.1", "127.81.2.1"]))
   func recordedRequestsAreAnswered(name: String, host: String) async throws {
     let server = try await TestServer(1, of: [host])

@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: zip(["vote-1", "vote-2", "reelection-1"], [["dc1", "dc2"], ["dc1"], []]))
   func theLogOfAnotherLeaderIsAppliedWhole(name: String, datacenters: [String]) throws {
     let (store, log) = (StateStore(), LogLines())

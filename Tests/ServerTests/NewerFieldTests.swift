@@ -115,7 +115,7 @@ import Wire
     31: "SystemMetadataRequest", 43: "state.ServiceVirtualIP",
   ]
 
-  @Test(.enabled(if: Recordings.isPresent, "the recordings are not beside the project"))
+  @Test(.needsRecordings)
   func everyFieldOfConsulsCommandsIsKnown() throws {
     let structs = try ConsulStructs()
     for (type, name) in Self.commands {
@@ -126,7 +126,7 @@ import Wire
     }
   }
 
-  @Test(.enabled(if: Recordings.isPresent, "the recordings are not beside the project"))
+  @Test(.needsRecordings)
   func everyFieldOfConsulsCallsIsKnown() async throws {
     let structs = try ConsulStructs()
     let server = try await TestServer(1, of: ["127.90.20.2"], holdTimeout: .zero)

@@ -50,7 +50,7 @@ private func records(_ archive: [UInt8]) throws -> [[UInt8]] {
   }
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"),
+    .needsRecordings,
     arguments: ["basic", "full", "cluster"])
   func whatThisReleaseDoesNotKnowIsKept(name: String) async throws {
     let server = try await LoneServer()

@@ -6,7 +6,8 @@ import Testing
 @testable import State
 
 /// Figures rather than assertions; runs only when `STATE_BENCHMARK` is set.
-@Suite(.enabled(if: getenv("STATE_BENCHMARK") != nil), .serialized) struct Benchmark {
+@Suite(.enabled(if: getenv("STATE_BENCHMARK") != nil, "prints figures; set STATE_BENCHMARK"), .serialized)
+struct Benchmark {
   private func seconds(_ work: () -> Void) -> Double {
     let start = MonotonicClock.now()
     work()

@@ -286,7 +286,7 @@ import Testing
   }
 }
 
-@Suite(.enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"))
+@Suite(.needsRecordings)
 struct RecordedOtherTablesTests {
   @Test(arguments: ["basic", "full", "cluster", "old-1.10"])
   func tablesWithoutAMeaningHereAreWrittenAsTheyWereRead(name: String) throws {

@@ -97,7 +97,7 @@ private func json(_ entries: [ConfigEntry]) -> String { "[" + entries.map(\.reco
   }
 }
 
-@Suite(.enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"))
+@Suite(.needsRecordings)
 struct RecordedConfigEntryTests {
   @Test(arguments: ["full", "cluster"]) func entriesAreWrittenAsTheReferenceWroteThem(name: String) throws {
     let recorded = try Recorded.stream(name)

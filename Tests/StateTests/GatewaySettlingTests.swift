@@ -63,7 +63,7 @@ import Testing
     #expect(changes.isEmpty)
   }
 
-  @Test(.enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"))
+  @Test(.needsRecordings)
   func whatTheReferenceSettledStaysAsItIs() throws {
     let state = try restored(Recorded.stream("full")).current
     let changes = APIGatewayBinding.changes(in: state, datacenter: "dc1", now: Timestamp(unixSeconds: 9))

@@ -89,7 +89,7 @@ private func canonical(_ value: Any) throws -> String {
   return String(decoding: data, as: UTF8.self)
 }
 
-@Suite(.enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"))
+@Suite(.needsRecordings)
 struct RecordedSnapshotTests {
   @Test(arguments: ["basic", "full", "cluster"]) func answersAreThoseThatWereRecorded(name: String) throws {
     let state = try restored(Recorded.stream(name)).current

@@ -1,4 +1,5 @@
 import Foundation
+import Testing
 
 /// What Consul sent, wrote and answered. It lies beside the project.
 enum Recordings {
@@ -26,5 +27,12 @@ enum Recordings {
     let digits = Array(hex.utf8)
     func value(_ digit: UInt8) -> UInt8 { digit <= 0x39 ? digit &- 0x30 : (digit | 0x20) &- 0x57 }
     return stride(from: 0, to: digits.count - 1, by: 2).map { value(digits[$0]) << 4 | value(digits[$0 + 1]) }
+  }
+}
+
+extension Trait where Self == ConditionTrait {
+  /// `.ci/unit_tests.py` knows this reason: it is the only one that CI allows for a skip.
+  static var needsRecordings: Self {
+    .enabled(if: Recordings.isPresent, "../shared is absent: comparisons with packets and snapshots of Consul")
   }
 }

@@ -61,7 +61,7 @@ private func pack(_ state: [UInt8], _ change: (inout SnapshotArchiveMetadata) ->
   }
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded snapshots are not beside the project"),
+    .needsRecordings,
     arguments: ["basic", "full", "cluster", "old-1.10"])
   func recordedArchivesAreRead(name: String) throws {
     let archive = try Data(contentsOf: Recordings.folder.appending(path: "snapshot/\(name).snap"))

@@ -22,7 +22,7 @@ enum Golden {
   }
 }
 
-@Suite(.enabled(if: Recordings.isPresent, "the folder shared/golden is not beside the repository"))
+@Suite(.needsRecordings)
 struct GoldenTests {
   @Test func everyPacketIsDecodedAsRecorded() throws {
     let packets = try Golden.entries("packets.json")

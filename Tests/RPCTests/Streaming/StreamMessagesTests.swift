@@ -10,7 +10,7 @@ import Testing
 @testable import TestSupport
 
 /// The subscription that an agent of Consul made, and what it was told.
-@Suite(.enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"))
+@Suite(.needsRecordings)
 struct RecordedSubscriptionTests {
   static func messages(_ side: String) throws -> [[UInt8]] {
     let decoded = try Recordings.connection("rpc/grpc-2").decoded

@@ -183,7 +183,7 @@ import Testing
   }
 
   /// The recorded agent asks three times, while entries are written.
-  @Test(.enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"))
+  @Test(.needsRecordings)
   func recordedQuestionsHaveTheRecordedAnswers() throws {
     let calls = try RecordedCall.all("client-agent").filter(\.error.isEmpty)
     let written = try calls.filter { $0.method == ConfigEntryApply.method }.map {

@@ -15,7 +15,7 @@ import Testing
     try SigningRequest(subject: SubjectName([]), names: names, key: try PrivateKey.generate(.p256)).pem
   }
 
-  @Test(.enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"))
+  @Test(.needsRecordings)
   func aRecordedRequestIsCertifiedAsConsulDidIt() throws {
     let call = try #require(
       try RecordedCall.all("wan-1").first { $0.method == ConnectCASignIntermediate.method })

@@ -84,7 +84,7 @@ import Testing
   // MARK: Recorded connections
 
   @Test(
-    .enabled(if: Recordings.isPresent, "the recorded connections are not beside the project"),
+    .needsRecordings,
     arguments: ["client-agent", "client-agent-2", "follower-to-leader", "wan-1", "wan-2"])
   func recordedCallsAreDecoded(name: String) throws {
     let recorded = try Recordings.connection("rpc/\(name)")
