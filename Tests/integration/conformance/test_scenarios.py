@@ -14,6 +14,13 @@ FOLDER = SHARED / "conformance"
 SCENARIOS = [line for line in (PROJECT / "Tests/conformance.txt").read_text().splitlines() if line and not line.startswith("#")]
 # The second number of the agents' addresses.
 BLOCK = 40
+# Not loopback, whose addresses some scenarios list.
+INTERFACE = """
+link add private0 type veth peer name private1
+address add 10.0.0.1/32 dev private0
+link set private0 up
+link set private1 up
+"""
 
 pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
 
@@ -40,9 +47,9 @@ def private_address():
         yield
         return
     ip = program("ip", "Debian: iproute2")
-    subprocess.run([ip, "address", "add", "10.0.0.1/32", "dev", "lo"], check=True)
+    subprocess.run([ip, "-batch", "-"], input=INTERFACE, text=True, check=True)
     yield
-    subprocess.run([ip, "address", "delete", "10.0.0.1/32", "dev", "lo"], check=True)
+    subprocess.run([ip, "link", "delete", "private0"], check=True)
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.duration(duration(name))) for name in SCENARIOS])
