@@ -1,18 +1,20 @@
-"""A service that does what a request's path says, and two built-in proxies in front of it."""
-import contextlib
+"""A service that does what a request's path says, and two proxies in front of it."""
 import hashlib
-import pathlib
-import re
-import socket
-import ssl
 import time
+from collections.abc import Mapping
 
-from agent import get
-from mesh import Answering, Mesh, ask, seconds
+from harness import wait_until
+
+from .calls import ask, exchange
+from .mesh import Mesh
+from .services import Answering
 
 
 class Scripted(Answering):
-    def body(self):
+    """Holds requests for /slow until the test releases them."""
+
+    def body(self) -> tuple[bytes, bytes]:
+        """With its trailers."""
         if not self.headers.get("Transfer-Encoding"):
             return self.rfile.read(int(self.headers.get("Content-Length") or 0)), b""
         body = b""
@@ -20,9 +22,11 @@ class Scripted(Answering):
             body += self.rfile.read(size + 2)[:-2]
         return body, b"".join(iter(self.rfile.readline, b"\r\n"))
 
-    def answer(self):
+    def answer(self) -> None:
         self.server.seen.append(self.path)
-        time.sleep(self.server.delay + (2 if self.path == "/slow" else 0))
+        time.sleep(self.server.delay)
+        if self.path == "/slow" or self.server.is_stuck:
+            self.server.release.wait()
         if self.server.is_ill:
             self.body()
             self.wfile.write(b"HTTP/1.1 503 Ill\r\nContent-Length: 0\r\n\r\n")
@@ -51,54 +55,27 @@ class Scripted(Answering):
     do_GET = do_POST = do_HEAD = answer
 
 
-def scripted(mesh, name, port, identifier=None):
-    server = mesh.service(name, port, identifier)
-    server.RequestHandlerClass, server.seen, server.delay = Scripted, [], 0
-    # Proxies give up requests.
-    server.handle_error = lambda *_: None
-    return server
+class Pair:
+    """web calls api at the address `api`; `near` is its proxy, and `far` that of the first of `instances`.
 
+    `options` are the `Config` of that upstream. A second upstream, shadow, is at port 9192.
+    """
 
-@contextlib.contextmanager
-def pair(binary, ip, instances=1, options=None):
-    """web calls api at `mesh.api`; `mesh.near` is its proxy, and `mesh.far` that of the first of `mesh.instances`."""
-    with Mesh(binary, ip) as mesh:
+    def __init__(self, mesh: Mesh, instances: int = 1, options: Mapping[str, object] | None = None) -> None:
+        self.mesh = mesh
+        self.api = mesh.at(9191)
         mesh.speak("api")
         mesh.speak("shadow")
         names = [f"api-{number}" for number in range(instances)]
-        mesh.instances = [scripted(mesh, "api", 9000 + number, name) for number, name in enumerate(names)]
-        mesh.service("web", 8080, proxy={"Upstreams": [
-            {"DestinationName": "api", "LocalBindAddress": ip, "LocalBindPort": 9191, "Config": options or {}},
-            {"DestinationName": "shadow", "LocalBindAddress": ip, "LocalBindPort": 9192}]})
-        mesh.near, mesh.far, *_ = mesh.sidecars("web", *names)
-        mesh.api = f"{ip}:9191"
-        seconds("web reaches api", lambda: ask(mesh.api)[0] == 200, 10)
-        yield mesh
-        assert mesh.near.is_ready() and mesh.far.is_ready()
+        self.instances = [mesh.service("api", 9000 + number, name, Scripted) for number, name in enumerate(names)]
+        upstreams = [mesh.upstream("api", 9191, Config=options or {}), mesh.upstream("shadow", 9192)]
+        mesh.service("web", 8080, proxy={"Upstreams": upstreams})
+        self.near, self.far, *_ = mesh.sidecars("web", *names)
+        wait_until("web reaches api", lambda: ask(self.api)[0] == 200)
 
-
-def connect(mesh, port=9191):
-    return socket.create_connection((mesh.ip, port), 20)
-
-
-def rest(connection):
-    """Everything until the other side closes."""
-    data = b""
-    with connection, contextlib.suppress(ConnectionError, ssl.SSLError):
-        while more := connection.recv(1 << 16):
-            data += more
-    return data
-
-
-def exchange(mesh, request):
-    connection = connect(mesh)
-    connection.sendall(request)
-    return rest(connection)
-
-
-def refused(proxy, reason):
-    return int(re.search(rf'reason="{reason}"}} (\d+)', get(f"http://{proxy.admin}/metrics")[1])[1])
-
-
-def megabytes(proxy, kind="RssAnon"):
-    return int(re.search(rf"{kind}:\s*(\d+)", pathlib.Path(f"/proc/{proxy.process.pid}/status").read_text())[1]) / 1024
+    def route(self, name: str, **destination: object) -> None:
+        """Sets what happens to all requests, and waits until it does."""
+        marked = {"ResponseHeaders": {"Set": {"x-route": name}}, **destination}
+        self.mesh.configure({"Kind": "service-router", "Name": "api", "Routes": [
+            {"Match": {"HTTP": {"PathPrefix": "/"}}, "Destination": marked}]})
+        wait_until(f"the route {name}", lambda: f"x-route: {name}".encode() in exchange(self.api, b"GET / HTTP/1.0\r\n\r\n"))

@@ -1,0 +1,1 @@
+"""Services behind Envoy and the built-in proxy."""
