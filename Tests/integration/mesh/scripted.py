@@ -78,4 +78,5 @@ class Pair:
         marked = {"ResponseHeaders": {"Set": {"x-route": name}}, **destination}
         self.mesh.configure({"Kind": "service-router", "Name": "api", "Routes": [
             {"Match": {"HTTP": {"PathPrefix": "/"}}, "Destination": marked}]})
-        wait_until(f"the route {name}", lambda: f"x-route: {name}".encode() in exchange(self.api, b"GET / HTTP/1.0\r\n\r\n"))
+        request = b"GET / HTTP/1.1\r\nHost: api\r\nConnection: close\r\n\r\n"
+        wait_until(f"the route {name}", lambda: f"x-route: {name}".encode() in exchange(self.api, request))
