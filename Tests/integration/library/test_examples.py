@@ -1,6 +1,7 @@
-"""The examples of the Swift library, as Tests/build-examples has built them, beside a real agent."""
+"""The examples of the Swift library beside a real agent. EXAMPLES names the folder of their programs."""
 import concurrent.futures
 import contextlib
+import os
 import queue
 import socket
 import socketserver
@@ -9,12 +10,13 @@ import threading
 import time
 
 import grpc
-from agent import Agent, eventually, get
-from identities import OwnAuthority
-from scripted import rest
-from tools import PROJECT, api, blocks
+import pytest
+from harness import DEADLINE, PROJECT, Agent, Missing, get, wait_until
+from mesh.calls import rest
+from mesh.certificates import LIFETIME, OwnAuthority
+from operations.tools import blocks
 
-EXAMPLES = PROJECT / ".build-examples/examples/.build/release"
+EXAMPLES = PROJECT / os.environ.get("EXAMPLES", ".build-examples/bin")
 IP = "127.128.1.1"
 TOUR = """color: blue
 color: green
@@ -29,12 +31,20 @@ lock delay: 15s
 """
 
 
+@pytest.fixture
+def agent(binary):
+    with Agent(binary, IP) as agent:
+        yield agent
+
+
 def command(name, *arguments):
+    if not (EXAMPLES / name).exists():
+        raise Missing(f"{EXAMPLES / name} does not exist: run `make library`, or set EXAMPLES")
     return ["env", f"CONSUL_HTTP_ADDR={IP}:8500", "SWIFT_BACKTRACE=enable=no", "stdbuf", "-oL", EXAMPLES / name, *arguments]
 
 
 def run(*arguments):
-    return subprocess.check_output(command(*arguments), text=True, timeout=60)
+    return subprocess.check_output(command(*arguments), text=True, timeout=2 * DEADLINE)
 
 
 @contextlib.contextmanager
@@ -44,7 +54,7 @@ def running(*arguments):
         lines = queue.Queue()
         reader = threading.Thread(target=lambda: [lines.put(line.strip()) for line in process.stdout])
         reader.start()
-        process.line = lambda: lines.get(timeout=30)
+        process.line = lambda: lines.get(timeout=DEADLINE)
         try:
             yield process
         finally:
@@ -52,53 +62,50 @@ def running(*arguments):
             reader.join()
 
 
-def pages(_):
+@pytest.mark.parametrize("page", ["docs/swift.md", "Sources/ConsulClient/ConsulClient.docc/ConsulClient.md"])
+def test_pages_show_only_code_of_the_examples(page):
     lines = {line.strip() for file in PROJECT.glob("examples/swift/Sources/*/*.swift") for line in file.read_text().splitlines()}
-    for page in "docs/swift.md", "Sources/ConsulClient/ConsulClient.docc/ConsulClient.md":
-        shown = {line.strip() for block in blocks(page, "swift") for line in block.splitlines()}
-        assert shown and shown <= lines, shown - lines
+    shown = {line.strip() for block in blocks(page, "swift") for line in block.splitlines()}
+    assert shown and shown <= lines, shown - lines
 
 
-def tour(binary):
-    reference = PROJECT / ".build/consul/consul"
-    for program in [binary] + [reference] * reference.exists():
-        with Agent(program, IP):
-            output = run("Tour")
-            assert output == TOUR, output
+@pytest.mark.parametrize("server", ["binary", "consul"], ids=["proconsul", "consul"])
+def test_the_tour_prints_what_it_should(request, server):
+    with Agent(request.getfixturevalue(server), IP):
+        assert run("Tour") == TOUR
 
 
-def registration(binary):
+@pytest.mark.duration(15)
+def test_a_registration_is_kept_up_and_ends_with_its_program(binary):
     def passes():
-        return api(IP, "GET /v1/health/service/web?passing")
+        return agent.get("/v1/health/service/web?passing")
 
-    # It starts before its agent, and the second agent knows nothing of it.
-    with running("Register") as program:
-        with Agent(binary, IP):
-            eventually("a passing instance", passes)
-        with Agent(binary, IP):
-            eventually("the instance again", passes)
-            api(IP, "PUT /v1/agent/check/fail/service:web:ttl")
-            eventually("the next heartbeat", passes)
-            program.terminate()
-            assert program.wait(10) == 0 and api(IP, "GET /v1/catalog/service/web") == []
+    # It starts before its agent, which knows nothing of it after a restart.
+    with running("Register") as program, Agent(binary, IP) as agent:
+        wait_until("a passing instance", passes)
+        agent.restart()
+        wait_until("the instance again", passes)
+        agent.put("/v1/agent/check/fail/service:web:ttl")
+        wait_until("the next heartbeat", passes)
+        program.terminate()
+        assert program.wait(DEADLINE) == 0
+        assert agent.get("/v1/catalog/service/web") == []
 
 
-def settings(binary):
+def test_settings_follow_their_keys_across_a_restart(agent):
+    with running("Settings") as program:
+        assert program.line() == "timeout: 60"
+        for key, value in ("web/other", "1"), ("webshop/http/timeout", "2"), ("web/http/timeout", "30\n"):
+            agent.put(f"/v1/kv/{key}", value)
+        assert program.line() == "timeout: 30"
+        agent.restart()
+        assert program.line() == "timeout: 60"
+        agent.put("/v1/kv/web/http/timeout", "5")
+        assert program.line() == "timeout: 5"
+
+
+def test_the_grpc_resolver_takes_turns_among_healthy_instances(agent):
     with contextlib.ExitStack() as stack:
-        with Agent(binary, IP):
-            program = stack.enter_context(running("Settings"))
-            assert program.line() == "timeout: 60"
-            for key, value in ("web/other", "1"), ("webshop/http/timeout", "2"), ("web/http/timeout", "30\n"):
-                api(IP, f"PUT /v1/kv/{key}", value)
-            assert program.line() == "timeout: 30"
-        with Agent(binary, IP):
-            assert program.line() == "timeout: 60"
-            api(IP, "PUT /v1/kv/web/http/timeout", "5")
-            assert program.line() == "timeout: 5"
-
-
-def resolver(binary):
-    with Agent(binary, IP) as agent, contextlib.ExitStack() as stack:
         for name, host, tag in ("a", IP, "v2"), ("b", "localhost", "v2"), ("c", IP, "v1"):
             method = grpc.unary_unary_rpc_method_handler(lambda _, __, name=name: name.encode())
             server = grpc.server(concurrent.futures.ThreadPoolExecutor(1), [grpc.method_handlers_generic_handler("hello.Greeter", {"SayHello": method})])
@@ -111,56 +118,52 @@ def resolver(binary):
             print("you\n" * 4, end="", file=program.stdin, flush=True)
             return "".join(sorted(program.line() for _ in range(4)))
 
-        eventually("round robin", lambda: answers() == "aabb")
-        api(IP, "PUT /v1/agent/check/fail/service:a")
-        eventually("only the healthy one", lambda: answers() == "bbbb")
+        wait_until("round robin", lambda: answers() == "aabb")
+        agent.put("/v1/agent/check/fail/service:a")
+        wait_until("only the healthy one", lambda: answers() == "bbbb")
 
 
-def mesh(binary):
+def test_a_native_service_is_a_member_of_the_mesh(agent):
     def greeting(port):
-        with contextlib.suppress(OSError), socket.create_connection((IP, port), 5) as connection:
+        with contextlib.suppress(OSError), socket.create_connection((IP, port), DEADLINE) as connection:
             return connection.recv(100)
 
-    with (Agent(binary, IP) as agent, running("Native", "serve", "api", "19090"),
-          socketserver.TCPServer((IP, 0), lambda connection, *_: connection.sendall(b"hello from db")) as database):
-        api(IP, "PUT /v1/connect/intentions/exact?source=stranger&destination=api", {"Action": "deny"})
-        eventually("the service", lambda: api(IP, "GET /v1/health/connect/api"))
+    with running("Native", "serve", "api", "19090"):
+        agent.put("/v1/connect/intentions/exact?source=stranger&destination=api", {"Action": "deny"})
+        wait_until("the service", lambda: agent.get("/v1/health/connect/api"))
         assert run("Native", "call", "web", "api") == "hello from api\n"
         assert run("Native", "call", "stranger", "api").startswith("refused")
         assert get("http://127.0.0.1:19090")[0] == 0
-        anonymous = subprocess.run(["openssl", "s_client", "-quiet", "-connect", "127.0.0.1:19090"], input="", text=True, capture_output=True, check=False, timeout=10)
+        anonymous = subprocess.run(["openssl", "s_client", "-quiet", "-connect", "127.0.0.1:19090"], input="", text=True, capture_output=True, check=False, timeout=DEADLINE)
         assert "hello" not in anonymous.stdout
         agent.register("bank", "bank", "127.0.0.1", 19090, Connect={"Native": True})
         assert "not the service bank" in run("Native", "call", "web", "bank")
 
-        threading.Thread(target=database.serve_forever, daemon=True).start()
-        agent.servers.append(database)
+        database = agent.host(socketserver.TCPServer((IP, 0), lambda connection, *_: connection.sendall(b"hello from db")))
         proxy = {"LocalServiceAddress": IP, "Upstreams": [{"DestinationName": "api", "LocalBindAddress": IP, "LocalBindPort": 9191}]}
         agent.register("db", "db", IP, database.server_address[1], Connect={"SidecarService": {"Proxy": proxy, "Check": {"TTL": "1h", "Status": "passing"}}})
-        agent.start([binary, "connect", "proxy", f"-http-addr={IP}:8500", "-sidecar-for", "db"])
-        eventually("a sidecar calls it", lambda: greeting(9191) == b"hello from api")
+        agent.spawn([agent.binary, "connect", "proxy", f"-http-addr={IP}:8500", "-sidecar-for", "db"])
+        wait_until("a sidecar calls it", lambda: greeting(9191) == b"hello from api")
         assert run("Native", "call", "web", "db").startswith("hello from db")
 
-        api(IP, "PUT /v1/connect/ca/configuration", {"Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
+        agent.put("/v1/connect/ca/configuration", {"Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
         assert run("Native", "call", "newcomer", "api") == "hello from api\n"
 
 
-def expiry(binary):
-    """A caller cannot resume its session once its certificate has expired."""
-    with OwnAuthority(binary, IP) as agent, running("Native", "serve", "api", "19090"):
-        eventually("the service", lambda: api(IP, "GET /v1/health/connect/api"))
-        lifetime, session = 5, None
-        caller = agent.context(agent.leaf("web")["ServiceURI"], seconds=lifetime)
+@pytest.mark.duration(LIFETIME + 3)
+def test_an_expired_caller_cannot_resume_its_session(binary):
+    authority = OwnAuthority()
+    with Agent(binary, IP, authority.config) as agent, running("Native", "serve", "api", "19090"):
+        wait_until("the service", lambda: agent.get("/v1/health/connect/api"))
+        session = None
+        caller = authority.context(agent, agent.get("/v1/agent/connect/ca/leaf/web")["ServiceURI"], seconds=LIFETIME)
 
         def connect():
-            return caller.wrap_socket(socket.create_connection(("127.0.0.1", 19090), 5), session=session)
+            return caller.wrap_socket(socket.create_connection(("127.0.0.1", 19090), DEADLINE), session=session)
 
         for is_resumed in False, True:
             with connect() as connection:
                 assert connection.recv(100) == b"hello from api" and connection.session_reused == is_resumed
                 session = connection.session
-        time.sleep(lifetime + 1)
+        time.sleep(LIFETIME + 1)
         assert rest(connect()) == b"", "an expired caller is served"
-
-
-TESTS = [pages, tour, registration, settings, resolver, mesh, expiry]

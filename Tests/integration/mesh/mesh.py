@@ -94,5 +94,11 @@ class Mesh:
                        "--", "--concurrency", "1", "--log-level", "warning"]
         return Proxy(admin, self.agent.spawn([*wrapper, self.agent.binary, "connect", *command]))
 
+    def tap(self, *arguments: str) -> Process:
+        """Starts `consul connect tap`, and waits until it listens."""
+        tap = self.agent.spawn([self.agent.binary, "connect", "tap", f"-http-addr={self.agent.url}", *arguments])
+        wait_until("the tap is open", lambda: "Tapping" in tap.output())
+        return tap
+
     def leaf(self, service: str) -> Any:
         return self.agent.get(f"/v1/agent/connect/ca/leaf/{service}")

@@ -39,6 +39,7 @@ class Scripted(Answering):
             self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
             for _ in range(200):
                 self.wfile.write(bytes(1 << 20))
+                self.server.sent += 1
         elif self.path == "/cut":
             self.close_connection = True
             self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n")

@@ -18,8 +18,10 @@ class Service(socketserver.ThreadingTCPServer):
         super().__init__(address, handler)
         self.who = who
         self.is_ill = False
-        # The rest is for `Scripted`: the paths that it was asked for, the seconds it takes, and whether it holds every request.
+        # The rest is for `Scripted`: the paths that it was asked for, and the MiB of /large that it has sent.
         self.seen: list[str] = []
+        self.sent = 0
+        # The seconds that it takes, and whether it holds every request until the release.
         self.delay = 0.0
         self.is_stuck = False
         self.release = threading.Event()

@@ -2,16 +2,18 @@
 import concurrent.futures
 import http.server
 import json
-import threading
 
 import grpc
-from agent import eventually, get
-from mesh import Mesh, WebServer, ask, seconds
+from harness import get, wait_until
 from opentelemetry.proto.collector.trace.v1 import (
     trace_service_pb2,
     trace_service_pb2_grpc,
 )
 
+from .calls import ask
+from .services import Service
+
+COLLECTOR = "127.77.9.1"
 KEY = {"x-api-key": "hush"}
 
 
@@ -41,11 +43,9 @@ class Collecting(http.server.BaseHTTPRequestHandler):
 
 def collect(mesh):
     """The trace and the service of each span that arrives over HTTP."""
-    server = WebServer((mesh.ip, 9411), Collecting)
+    server = Service((COLLECTOR, 9411), Collecting)
     server.spans = []
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    mesh.servers.append(server)
-    return server.spans
+    return mesh.agent.host(server).spans
 
 
 def call(mesh, **more):
@@ -54,25 +54,25 @@ def call(mesh, **more):
     mesh.service("api", 9090)
     mesh.service("web", 8080, upstreams={"api": 9191}, **more)
     mesh.sidecars("api", "web")
-    seconds("web reaches api", lambda: ask(f"{mesh.ip}:9191")[0] == 200, 10)
-    return ask(f"{mesh.ip}:9191")[1]["headers"]
+    wait_until("web reaches api", lambda: ask(mesh.at(9191))[0] == 200)
+    return ask(mesh.at(9191))[1]["headers"]
 
 
 def expect(spans, trace):
-    eventually("a span of each proxy", lambda: {(trace, "web"), (trace, "api")} <= set(spans))
+    wait_until("a span of each proxy", lambda: {(trace, "web"), (trace, "api")} <= set(spans))
 
 
-def zipkin(binary):
-    with Mesh(binary, "127.77.9.1", {"tracing": {"zipkin": {"url": "http://127.77.9.1:9411/api/v2/spans"}}}) as mesh:
-        expect(collect(mesh), call(mesh)["x-b3-traceid"])
+def test_spans_reach_zipkin(start_mesh):
+    mesh = start_mesh({"tracing": {"zipkin": {"url": f"http://{COLLECTOR}:9411/api/v2/spans"}}})
+    expect(collect(mesh), call(mesh)["x-b3-traceid"])
 
 
-def otlp(binary):
-    with Mesh(binary, "127.77.9.2", {"tracing": {"otlp": {"endpoint": "http://127.77.9.2:9411", "headers": KEY}}}) as mesh:
-        expect(collect(mesh), call(mesh)["traceparent"].split("-")[1])
+def test_spans_reach_an_otlp_collector_by_http(start_mesh):
+    mesh = start_mesh({"tracing": {"otlp": {"endpoint": f"http://{COLLECTOR}:9411", "headers": KEY}}})
+    expect(collect(mesh), call(mesh)["traceparent"].split("-")[1])
 
 
-def otlp_grpc(binary):
+def test_spans_reach_an_otlp_collector_by_grpc(start_mesh):
     spans = []
 
     class Collector(trace_service_pb2_grpc.TraceServiceServicer):
@@ -82,20 +82,19 @@ def otlp_grpc(binary):
 
     server = grpc.server(concurrent.futures.ThreadPoolExecutor(2))
     trace_service_pb2_grpc.add_TraceServiceServicer_to_server(Collector(), server)
-    server.add_insecure_port("127.77.9.3:4317")
+    server.add_insecure_port(f"{COLLECTOR}:4317")
     server.start()
     try:
-        settings = {"endpoint": "http://127.77.9.3:4317", "protocol": "grpc", "headers": KEY}
-        with Mesh(binary, "127.77.9.3", {"tracing": {"otlp": settings}}) as mesh:
-            expect(spans, call(mesh)["traceparent"].split("-")[1])
+        settings = {"endpoint": f"http://{COLLECTOR}:4317", "protocol": "grpc", "headers": KEY}
+        mesh = start_mesh({"tracing": {"otlp": settings}})
+        expect(spans, call(mesh)["traceparent"].split("-")[1])
     finally:
-        server.stop(0)
+        server.stop(0).wait()
 
 
-def prometheus(binary):
-    with Mesh(binary, "127.77.9.4") as mesh:
-        call(mesh, proxy={"Config": {"envoy_prometheus_bind_addr": f"{mesh.ip}:9102"}})
-        lines = get(f"http://{mesh.ip}:9102/metrics")[1].splitlines()
-        counted = [line for line in lines if line.startswith("envoy_cluster_upstream_rq_total")
-                   and 'consul_source_service="web"' in line and 'consul_destination_service="api"' in line]
-        assert sum(int(line.split()[-1]) for line in counted) >= 2, counted
+def test_metrics_count_requests_by_source_and_destination(mesh):
+    call(mesh, proxy={"Config": {"envoy_prometheus_bind_addr": mesh.at(9102)}})
+    lines = get(f"http://{mesh.ip}:9102/metrics")[1].splitlines()
+    counted = [line for line in lines if line.startswith("envoy_cluster_upstream_rq_total")
+               and 'consul_source_service="web"' in line and 'consul_destination_service="api"' in line]
+    assert sum(int(line.split()[-1]) for line in counted) >= 2, counted

@@ -1,36 +1,26 @@
 """The agent goes away and comes back: proxies go on with what they have, and hear of changes again."""
-import json
 import signal
 
-from agent import eventually, get
-from mesh import Mesh, Traffic, ask, seconds, who
+import pytest
+from harness import DEADLINE, wait_until
+
+from .calls import Traffic, ask, who
 
 
-class Restartable(Mesh):
-    def begin(self):
-        self.agent = self.start([
-            self.binary, "agent", "-server", "-bootstrap-expect=1", "-node=mesh", f"-data-dir={self.folder}/data",
-            f"-bind={self.ip}", f"-client={self.ip}", "-grpc-port=8502", f"-config-file={self.folder}/agent.json"])
-        eventually("an agent that answers", lambda: "mesh" in get(f"{self.url}/v1/catalog/nodes")[1])
-
-    def __enter__(self):
-        self.write("agent.json", json.dumps({"connect": {"enabled": True}, **self.config}))
-        self.begin()
-        return self
-
-
-def restart(binary):
-    with Restartable(binary, "127.77.4.1") as mesh:
-        mesh.speak("api")
-        mesh.service("api", 9090)
-        mesh.service("web", 8080, upstreams={"api": 9191})
-        mesh.sidecars("api", "web")
-        api = f"{mesh.ip}:9191"
-        seconds("web reaches api", lambda: who(api) == "api", 10)
-        with Traffic(api):
-            for ending in signal.SIGTERM, signal.SIGKILL:
-                mesh.agent.send_signal(ending)
-                mesh.agent.wait(20)
-                mesh.begin()
-        mesh.consul("intention", "create", "-deny", "web", "api")
-        seconds("proxies hear of changes again", lambda: ask(api)[0] == 403, 15)
+@pytest.mark.duration(15)
+def test_proxies_outlive_their_agent_and_follow_the_next(start_mesh):
+    mesh = start_mesh({"connect": {"enabled": True}, "ports": {"grpc": 8502}}, mode="server")
+    mesh.speak("api")
+    mesh.service("api", 9090)
+    mesh.service("web", 8080, upstreams={"api": 9191})
+    mesh.sidecars("api", "web")
+    api = mesh.at(9191)
+    wait_until("web reaches api", lambda: who(api) == "api")
+    with Traffic(api) as traffic:
+        for ending in signal.SIGTERM, signal.SIGKILL:
+            mesh.agent.process.send_signal(ending)
+            mesh.agent.process.wait(DEADLINE)
+            traffic.wait_for_more(10)
+            mesh.agent.start().wait_until_ready()
+    mesh.consul("intention", "create", "-deny", "web", "api")
+    wait_until("proxies hear of changes again", lambda: ask(api)[0] == 403)

@@ -1,23 +1,25 @@
 """Collectors of OTLP and statsd get what agents measure. OpenTelemetry's own classes decode it."""
 import concurrent.futures
-import contextlib
 import http.server
 import pathlib
+import select
 import socket
-import subprocess
-import tempfile
-import threading
 
 import grpc
-from agent import Agent, eventually
+import pytest
+from harness import (
+    server_certificate,
+    wait_until,
+    wait_until_passes,
+)
 from opentelemetry.proto.collector.metrics.v1.metrics_service_pb2 import (
     ExportMetricsServiceRequest,
 )
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import (
     ExportTraceServiceRequest,
 )
-from tools import api, datacenter
 
+COLLECTOR = "127.120.9.1"
 TRACE, CALLER = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 
 
@@ -49,7 +51,7 @@ class Sink:
         return found
 
     def check_metrics(self, node):
-        eventually("metrics", lambda: (node, "consul.kvs.apply") in self.metrics and (node, "consul.version") in self.metrics)
+        wait_until("metrics", lambda: (node, "consul.kvs.apply") in self.metrics and (node, "consul.version") in self.metrics)
         assert self.metrics[node, "consul.kvs.apply"].summary.data_points[0].count >= 1
         assert self.metrics[node, "consul.version"].gauge.data_points[0].as_double == 1
         commands = self.metrics[node, "consul.raft.apply"].sum
@@ -61,12 +63,12 @@ def settings(url, protocol, **tls):
     return {"tracing": {"otlp": otlp, "sample_ratio": 0, **tls}, "telemetry": {"otlp": {**otlp, "interval": "500ms", **tls}}}
 
 
-def traced_write(ip):
-    api(ip, "PUT /v1/kv/untraced", "b")
-    api(ip, "PUT /v1/kv/a", "b", headers={"traceparent": f"00-{TRACE}-{CALLER}-01"})
+def traced_write(agent):
+    agent.put("/v1/kv/untraced", "b")
+    agent.call("PUT", "/v1/kv/a", "b", headers={"traceparent": f"00-{TRACE}-{CALLER}-01"})
 
 
-def otlp_across_servers(binary):
+def test_a_trace_follows_a_write_across_servers(start_datacenter):
     sink = Sink()
 
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -76,54 +78,48 @@ def otlp_across_servers(binary):
             self.send_response_only(200)
             self.end_headers()
 
+    (leader, follower, _), _ = start_datacenter(settings(f"http://{COLLECTOR}:4318", "http/protobuf"))
     # The collector comes late.
-    with (datacenter(binary, "127.121", settings("http://127.121.9.1:4318", "http/protobuf")) as ((leader, follower, _), _),
-          http.server.ThreadingHTTPServer(("127.121.9.1", 4318), Handler) as server):
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        traced_write(follower.ip)
-        path = [(follower.name, "PUT /v1/kv/"), (follower.name, "KVS.Apply"), (leader.name, "KVS.Apply"), (leader.name, "raft.apply")]
-        eventually("the whole trace", lambda: sink.chain() == path)
-        assert len(sink.spans) == 4
-        sink.check_metrics(leader.name)
-        server.shutdown()
+    leader.host(http.server.ThreadingHTTPServer((COLLECTOR, 4318), Handler))
+    traced_write(follower)
+    path = [(follower.name, "PUT /v1/kv/"), (follower.name, "KVS.Apply"), (leader.name, "KVS.Apply"), (leader.name, "raft.apply")]
+    wait_until("the whole trace", lambda: sink.chain() == path)
+    assert len(sink.spans) == 4
+    sink.check_metrics(leader.name)
 
 
-def otlp_by_grpc(binary):
+@pytest.mark.parametrize("url", [f"http://{COLLECTOR}:4317", f"https://{COLLECTOR}:4319"], ids=["plain", "tls"])
+def test_traces_and_metrics_arrive_by_grpc(binary, start_agent, tmp_path, request, url):
+    sink = Sink()
+
     class Handler(grpc.GenericRpcHandler):
         def service(self, call):
             assert call.method.endswith((".trace.v1.TraceService/Export", ".metrics.v1.MetricsService/Export"))
             return grpc.unary_unary_rpc_method_handler(lambda body, _: sink.take(call.method, body, dict(call.invocation_metadata)["x-api-key"]))
 
-    ip = "127.121.8.1"
-    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as ending:
-        for command in "ca create", f"cert create -server -additional-ipaddress={ip}":
-            subprocess.run([binary, "tls", *command.split()], cwd=folder, check=True, capture_output=True)
-        pair = [pathlib.Path(folder, f"dc1-server-consul-0{part}.pem").read_bytes() for part in ("-key", "")]
-        server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [Handler()])
-        server.add_insecure_port(f"{ip}:4317")
-        server.add_secure_port(f"{ip}:4319", grpc.ssl_server_credentials([pair]))
-        server.start()
-        ending.callback(server.stop, 0)
-        for url in f"http://{ip}:4317", f"https://{ip}:4319":
-            sink = Sink()
-            with Agent(binary, ip, settings(url, "grpc", ca_file=f"{folder}/consul-agent-ca.pem")) as agent:
-                traced_write(ip)
-                eventually("the trace", lambda sink=sink: [name for _, name in sink.chain()] == ["PUT /v1/kv/", "raft.apply"])
-                sink.check_metrics(agent.node)
+    files = server_certificate(binary, tmp_path, f"-additional-ipaddress={COLLECTOR}")
+    pair = [pathlib.Path(files[name]).read_bytes() for name in ("key_file", "cert_file")]
+    server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [Handler()])
+    server.add_insecure_port(f"{COLLECTOR}:4317")
+    server.add_secure_port(f"{COLLECTOR}:4319", grpc.ssl_server_credentials([pair]))
+    server.start()
+    request.addfinalizer(lambda: server.stop(0).wait())
+    agent = start_agent(settings(url, "grpc", ca_file=files["ca_file"]))
+    traced_write(agent)
+    wait_until("the trace", lambda: [name for _, name in sink.chain()] == ["PUT /v1/kv/", "raft.apply"])
+    sink.check_metrics(agent.name)
 
 
-def statsd(binary):
+def test_statsd_gets_timers_counters_and_gauges(start_agent):
+    missing = {("consul.kvs.apply", "ms"), ("consul.serf.member.join.lan", "c"), ("consul.memberlist.health.score.lan", "g")}
     with socket.socket(type=socket.SOCK_DGRAM) as server:
-        server.bind(("127.121.7.1", 8125))
-        server.settimeout(15)
-        with Agent(binary, "127.121.7.1", {"telemetry": {"statsd_address": "127.121.7.1:8125", "disable_hostname": True}}) as agent:
-            api(agent.ip, "PUT /v1/kv/a", "b")
-            missing = {("consul.kvs.apply", "ms"), ("consul.serf.member.join.lan", "c"), ("consul.memberlist.health.score.lan", "g")}
+        server.bind((COLLECTOR, 8125))
+        agent = start_agent({"telemetry": {"statsd_address": f"{COLLECTOR}:8125", "disable_hostname": True}})
+        agent.put("/v1/kv/a", "b")
 
-            def receive():
+        def has_all():
+            while select.select([server], [], [], 0)[0]:
                 missing.difference_update((line.split(":")[0], line.split("|")[1]) for line in server.recv(2000).decode().split())
-                return not missing
-            eventually("a metric of each type", receive)
+            assert not missing
 
-
-TESTS = [otlp_across_servers, otlp_by_grpc, statsd]
+        wait_until_passes("a metric of each type", has_all)

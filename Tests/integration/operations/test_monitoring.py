@@ -1,13 +1,19 @@
 """A real Prometheus watches a datacenter with the rules and the dashboard that we ship."""
 import json
-import pathlib
 import re
 import subprocess
 import urllib.parse
 
+import pytest
 import yaml
-from agent import eventually, get, program
-from tools import ACL, PROJECT, ROOT, api, datacenter, send
+from harness import (
+    PROJECT,
+    get,
+    program,
+    wait_until,
+)
+
+from .tools import ACL, QUICK_GOSSIP, ROOT
 
 RULES = PROJECT / "packaging/monitoring/alerts.yml"
 PROMETHEUS = "127.126.9.1:9090"
@@ -31,27 +37,27 @@ def alerts():
     return {series["metric"]["alertname"] for series in query("ALERTS")}
 
 
-def use_everything(ip):
-    api(ip, "PUT /v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}})
-    api(ip, "PUT /v1/catalog/register", {"Node": "n", "Address": "192.0.2.1"})
-    api(ip, "PUT /v1/catalog/deregister", {"Node": "n"})
+def use_everything(agent):
+    agent.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}})
+    agent.put("/v1/catalog/register", {"Node": "n", "Address": "192.0.2.1"})
+    agent.put("/v1/catalog/deregister", {"Node": "n"})
     for number in range(450):
-        api(ip, f"PUT /v1/kv/{number}", "a")
+        agent.put(f"/v1/kv/{number}", "a")
     for verb in "set", "get":
-        api(ip, "PUT /v1/txn", [{"KV": {"Verb": verb, "Key": "a"}}])
+        agent.put("/v1/txn", [{"KV": {"Verb": verb, "Key": "a"}}])
     for ttl in "2s", "1h":
-        api(ip, "PUT /v1/session/renew/" + api(ip, "PUT /v1/session/create", {"TTL": ttl})["ID"])
+        agent.put("/v1/session/renew/" + agent.put("/v1/session/create", {"TTL": ttl})["ID"])
     for kind in "policy", "role":
-        api(ip, f"DELETE /v1/acl/{kind}/" + api(ip, f"PUT /v1/acl/{kind}", {"Name": "a"})["ID"])
-    token = api(ip, "PUT /v1/acl/token", {})["AccessorID"]
-    api(ip, "DELETE /v1/acl/token/" + api(ip, f"PUT /v1/acl/token/{token}/clone", {})["AccessorID"])
-    api(ip, "POST /v1/query", {"Name": "q", "Service": {"Service": "web"}})
-    api(ip, "PUT /v1/connect/intentions/exact?source=a&destination=b", {"Action": "allow"})
+        agent.call("DELETE", f"/v1/acl/{kind}/" + agent.put(f"/v1/acl/{kind}", {"Name": "a"})["ID"])
+    token = agent.put("/v1/acl/token", {})["AccessorID"]
+    agent.call("DELETE", "/v1/acl/token/" + agent.put(f"/v1/acl/token/{token}/clone", {})["AccessorID"])
+    agent.call("POST", "/v1/query", {"Name": "q", "Service": {"Service": "web"}})
+    agent.put("/v1/connect/intentions/exact?source=a&destination=b", {"Action": "allow"})
     lookups = [f"catalog/{kind}/web?{tags}" for kind in ("service", "connect") for tags in ("tag=a", "tag=a&tag=b")]
     for path in *lookups, "query/q/execute", "query/q/explain", "kv/a?consistent", "catalog/services?cached", "health/service/web?cached", "agent/connect/ca/leaf/web":
-        api(ip, f"GET /v1/{path}")
-    send(ip, "PUT /v1/kv/a", "denied", token="")
-    subprocess.run(["dig", f"@{ip}", "-p", "8600", "web.service.consul"], check=True, capture_output=True)
+        agent.get(f"/v1/{path}")
+    agent.request("PUT", "/v1/kv/a", "denied", token="")
+    subprocess.run([program("dig", "Debian: dnsutils"), f"@{agent.ip}", "-p", "8600", "web.service.consul"], check=True, capture_output=True)
 
 
 def still():
@@ -63,44 +69,41 @@ def still():
     return sorted(name for name, has_moved in highest.items() if not has_moved and not QUIET.match(name))
 
 
-def rules_and_dashboard(binary):
-    subprocess.run([program("promtool", "prometheus"), "check", "rules", RULES], check=True, capture_output=True)
-    settings = {**ACL, "telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}}
-    with datacenter(binary, "127.126", settings) as (servers, client):
-        config = pathlib.Path(client.folder, "prometheus.yml")
-        config.write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)],
-            "scrape_configs": [{"job_name": "consul", "metrics_path": "/v1/agent/metrics", "params": {"format": ["prometheus"]},
-                                "bearer_token": ROOT, "static_configs": [{"targets": [f"{agent.ip}:8500" for agent in [*servers, client]]}]}]}))
-        with subprocess.Popen([program("prometheus", "prometheus"), f"--config.file={config}", f"--web.listen-address={PROMETHEUS}",
-                               f"--storage.tsdb.path={client.folder}/prometheus"], stderr=subprocess.DEVNULL) as prometheus:
-            try:
-                watch(servers, client)
-            finally:
-                prometheus.kill()
+def start_prometheus(agents):
+    host = agents[-1]
+    config = host.write("prometheus.yml", json.dumps({
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)],
+        "scrape_configs": [{"job_name": "consul", "metrics_path": "/v1/agent/metrics", "params": {"format": ["prometheus"]},
+                            "bearer_token": ROOT, "static_configs": [{"targets": [f"{agent.ip}:8500" for agent in agents]}]}]}))
+    host.spawn([program("prometheus", "Debian: prometheus"), f"--config.file={config}", f"--web.listen-address={PROMETHEUS}",
+                "--storage.tsdb.path=prometheus"])
 
 
-def watch(servers, client):
-    use_everything(client.ip)
-    eventually("gauges of the leader", lambda: query('consul_catalog_service_count{service="web"} == 1'), 30)
-    eventually("no alarm in a healthy datacenter", lambda: not {name for name in alerts() if "Slow" not in name}, 30)
+def test_promtool_accepts_the_rules():
+    subprocess.run([program("promtool", "Debian: prometheus"), "check", "rules", RULES], check=True)
+
+
+@pytest.mark.duration(70)
+def test_panels_have_data_alerts_fire_and_every_metric_moves(start_datacenter):
+    servers, client = start_datacenter({**ACL, **QUICK_GOSSIP, "telemetry": {"prometheus_retention_time": "10m", "disable_hostname": True}})
+    start_prometheus([*servers, client])
+    use_everything(client)
+    wait_until("gauges of the leader", lambda: query('consul_catalog_service_count{service="web"} == 1'))
+    wait_until("no alarm in a healthy datacenter", lambda: not {name for name in alerts() if "Slow" not in name})
     panels = json.loads((PROJECT / "packaging/monitoring/dashboard.json").read_text())["panels"]
     for expression in (target["expr"] for panel in panels for target in panel.get("targets", [])):
-        eventually(expression, lambda it=expression: query(it.replace("$job", "consul").replace("$__rate_interval", "1m")), 15)
+        wait_until(expression, lambda it=expression: query(it.replace("$job", "consul").replace("$__rate_interval", "1m")))
     for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
         for name in set(re.findall(r"(?:consul|process)_\w+", rule["expr"])) - {"consul_serf_member_flap"}:
-            assert query(name), f"{rule['alert']} needs {name}"
+            wait_until(f"{name}, which {rule['alert']} needs", lambda name=name: query(name))
 
-    api(client.ip, "PUT /v1/agent/service/deregister/web")
+    client.put("/v1/agent/service/deregister/web")
     servers[0].kill()
-    eventually("alerts", lambda: {"ConsulServerUnhealthy", "ConsulMemberFailed", "ConsulAgentDown"} <= alerts(), 40)
-    api(client.ip, "PUT /v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
+    wait_until("alerts", lambda: {"ConsulServerUnhealthy", "ConsulMemberFailed", "ConsulAgentDown"} <= alerts())
+    client.put("/v1/agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
     servers[0].start()
-    eventually("a service that is down, and a flap", lambda: "ConsulServiceDown" in alerts() and query("consul_serf_member_flap > 0"), 30)
+    wait_until("a service that is down, and a flap", lambda: "ConsulServiceDown" in alerts() and query("consul_serf_member_flap > 0"))
     for server in servers[1:]:
         server.kill()
-    eventually("no leader", lambda: "ConsulNoLeader" in alerts(), 30)
+    wait_until("no leader", lambda: "ConsulNoLeader" in alerts())
     assert not still(), still()
-
-
-TESTS = [rules_and_dashboard]

@@ -1,76 +1,106 @@
 """A tab in which no script may fail, no policy may be violated, and nothing may be asked of another host."""
-import pathlib
+import contextlib
+import os
 import re
-import urllib.parse
+from collections.abc import Iterator
+from typing import Self
 
-from datacenter import MANAGEMENT
-from playwright.sync_api import expect
+from harness import DEADLINE, PROJECT, program
+from playwright import sync_api
+from playwright.sync_api import ConsoleMessage, Locator, Route, expect, sync_playwright
 
-PROJECT = pathlib.Path(__file__).resolve().parents[2]
-expect.set_options(timeout=15_000)
+from .datacenter import MANAGEMENT
+
+expect.set_options(timeout=DEADLINE * 1000)
+
+# The agents of these tests are in 127.79.0.0/16.
+FOREIGN = re.compile(r"^(?!http://127\.79\.[\d.]+[:/])")
+BUNDLE = PROJECT / "Sources/WebUI/embedded/.bundle"
+
+
+@contextlib.contextmanager
+def running_chromium() -> Iterator[sync_api.Browser]:
+    path = program("chromium", "Debian: chromium")
+    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=path, args=["--no-sandbox"]) as chromium:
+        yield chromium
 
 
 class Browser:
-    def __init__(self, chromium, datacenter, options):
-        self.datacenter, self.options, self.problems = datacenter, options, []
+    """Logged in with the management token at the agent at `url`.
+
+    With UI_FRESH=1, script and styles are those that Sources/WebUI/bundle left, instead of those in the binary. UI_PICTURES names
+    a folder for a picture of every view.
+    """
+
+    def __init__(self, chromium: sync_api.Browser, url: str, renews_screenshots: bool = False) -> None:
+        self.url = url
+        self.renews_screenshots = renews_screenshots
+        self.problems: list[str] = []
         self.context = chromium.new_context(viewport={"width": 1440, "height": 800}, locale="en-US")
-        self.context.set_default_timeout(15_000)
+        self.context.set_default_timeout(DEADLINE * 1000)
         self.page = self.context.new_page()
         self.page.on("pageerror", lambda error: self.problems.append(str(error)))
-        self.page.on("console", lambda line: "Content Security" in line.text and self.problems.append(line.text))
-        self.context.route(lambda url: not urllib.parse.urlsplit(url).hostname.startswith("127.79."), self.refuse)
-        if options.fresh:
-            self.context.route(re.compile(r"/app\.(js|css)"), lambda route: route.fulfill(
-                path=PROJECT / "Sources/WebUI/embedded/.bundle" / re.search(r"app\.\w+", route.request.url)[0]))
+        self.page.on("console", self._note_violation)
+        self.context.route(FOREIGN, self._refuse)
+        if os.environ.get("UI_FRESH"):
+            for name in "app.js", "app.css":
+                self._replace(name)
 
-    def refuse(self, route):
-        if self.page.url.startswith(self.datacenter.url):
+    def _replace(self, name: str) -> None:
+        self.context.route(re.compile(re.escape(f"/{name}")), lambda route: route.fulfill(path=BUNDLE / name))
+
+    def _note_violation(self, line: ConsoleMessage) -> None:
+        if "Content Security" in line.text:
+            self.problems.append(line.text)
+
+    def _refuse(self, route: Route) -> None:
+        if self.page.url.startswith(self.url):
             self.problems.append(f"a request to {route.request.url}")
         route.abort()
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         self.use(MANAGEMENT)
         return self
 
-    def __exit__(self, kind, *_):
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         self.context.close()
         assert kind or not self.problems, self.problems
 
-    def use(self, token):
-        self.page.goto(f"{self.datacenter.url}/robots.txt")
+    def use(self, token: str) -> None:
+        self.page.goto(f"{self.url}/robots.txt")
         self.page.evaluate("token => localStorage.setItem('proconsul.token', token)", token)
 
-    def open(self, path, text=None):
-        self.page.goto(f"{self.datacenter.url}/ui/dc1/{path}")
+    def open(self, path: str, text: str | None = None) -> None:
+        self.page.goto(f"{self.url}/ui/dc1/{path}")
         if text:
             self.sees(text)
 
-    def sees(self, text, where="main"):
+    def sees(self, text: str, where: str = "main") -> None:
         expect(self.page.locator(where).first).to_contain_text(text)
 
-    def misses(self, text, where="main"):
+    def misses(self, text: str, where: str = "main") -> None:
         expect(self.page.locator(where).first).not_to_contain_text(text)
 
-    def control(self, name):
+    def control(self, name: str) -> Locator:
         return self.page.get_by_role("button", name=name, exact=True).or_(self.page.get_by_role("link", name=name, exact=True))
 
-    def press(self, *names):
+    def press(self, *names: str) -> None:
         for name in names:
             self.control(name).click()
 
-    def fill(self, label, text):
+    def fill(self, label: str, text: str) -> None:
         self.page.get_by_label(label, exact=True).fill(text)
 
-    def type_code(self, text):
+    def type_code(self, text: str) -> None:
         self.page.locator(".code.editable .CodeMirror").evaluate(
             "(element, text) => { element.CodeMirror.execCommand('selectAll'); element.CodeMirror.replaceSelection(text) }", text)
 
-    def save(self):
+    def save(self) -> None:
         self.press("Review and save…", "Save")
         expect(self.control("Edit")).to_be_visible()
 
-    def picture(self, name, is_documented=False):
-        if self.options.all_pictures:
-            self.page.screenshot(path=f"{self.options.all_pictures}/{name}.png")
-        if self.options.screenshots and is_documented:
+    def picture(self, name: str, is_documented: bool = False) -> None:
+        if folder := os.environ.get("UI_PICTURES"):
+            self.page.screenshot(path=f"{folder}/{name}.png")
+        if self.renews_screenshots and is_documented:
             self.page.screenshot(path=PROJECT / f"docs/ui/{name}.png")

@@ -1,20 +1,24 @@
 """An agent with access control and a small shop in its catalog. Nothing runs at the addresses, and nothing connects to them."""
+import contextlib
 import http.server
 import json
-import pathlib
-import sys
-import threading
-import urllib.error
-import urllib.request
+import socketserver
+from collections.abc import Iterator, Sequence
+from email.message import Message
+from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Peers"))
-
-from agent import Agent, eventually, get, program
-
-__all__ = ["MANAGEMENT", "Agent", "Datacenter", "eventually", "get", "program"]
+from harness import Agent
 
 MANAGEMENT = "e8a1c0de-5eed-4a11-9b00-0000000000a1"
 IP = "127.79.0.1"
+CONFIG = {
+    "acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": MANAGEMENT, "agent": MANAGEMENT}},
+    "log_level": "warn",
+    "ui_config": {
+        "metrics_provider": "prometheus",
+        "metrics_proxy": {"base_url": f"http://{IP}:9090", "add_headers": [{"name": "X-Scope", "value": "shop"}]},
+        "dashboard_url_templates": {"service": "https://grafana.example/d?service={{Service.Name}}&dc={{Datacenter}}"}},
+}
 READING = """service_prefix "" {
   policy     = "read"
   intentions = "read"
@@ -24,8 +28,20 @@ key_prefix "" { policy = "read" }
 """
 
 
-class Prometheus(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
+class Prometheus(socketserver.ThreadingTCPServer):
+    """Has the same figures for every query, and keeps the path and the headers of each."""
+    allow_reuse_address = True
+    daemon_threads = True
+
+    def __init__(self) -> None:
+        super().__init__((IP, 9090), Query)
+        self.requests: list[tuple[str, Message]] = []
+
+
+class Query(http.server.BaseHTTPRequestHandler):
+    server: Prometheus
+
+    def do_GET(self) -> None:
         self.server.requests.append((self.path, self.headers))
         value = "38" if "quantile" in self.path else "0.6" if "rq_xx" in self.path else "120"
         sample = {"metric": {"consul_source_service": "web", "consul_destination_service": "api"}, "value": [0, value]}
@@ -33,40 +49,40 @@ class Prometheus(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(json.dumps({"data": {"result": [sample]}}).encode())
 
-    def log_message(self, *_):
+    def log_message(self, *_: object) -> None:
         pass
 
 
-class Datacenter(Agent):
-    def __init__(self, binary):
-        super().__init__(binary, IP, {
-            "acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": MANAGEMENT, "agent": MANAGEMENT}},
-            "log_level": "warn",
-            "ui_config": {
-                "metrics_provider": "prometheus",
-                "metrics_proxy": {"base_url": f"http://{IP}:9090", "add_headers": [{"name": "X-Scope", "value": "shop"}]},
-                "dashboard_url_templates": {"service": "https://grafana.example/d?service={{Service.Name}}&dc={{Datacenter}}"}}},
-            node="server-1", token=MANAGEMENT)
+class Datacenter:
+    """Fills the catalog of a running agent."""
 
-    def call(self, method, path, value=None):
+    def __init__(self, agent: Agent) -> None:
+        self.agent = agent
+        self.url = agent.url
+        self.put = agent.put
+        self.prometheus = agent.host(Prometheus())
+        self._register_services()
+        self._write_config_entries()
+        for key in "config/api/database", "config/api/features", "config/web/theme", "locks/nightly", "motd":
+            self.put(f"/v1/kv/{key}", json.dumps({"host": "postgres.service.consul", "pool": 20, "tls": True}, indent=2))
+        self.session = self.put("/v1/session/create", {"Name": "nightly job"})["ID"]
+        self.policy = self.put("/v1/acl/policy", {"Name": "read-only", "Description": "For dashboards", "Rules": READING})["ID"]
+        self.role = self.put("/v1/acl/role", {"Name": "observer", "Policies": [{"Name": "read-only"}]})["ID"]
+        self.reader = self.put("/v1/acl/token", {"Description": "Wall dashboard", "Policies": [{"Name": "read-only"}]})
+
+    def find(self, path: str) -> Any:
         """What the agent answers; None for what does not exist."""
-        data = value if value is None or isinstance(value, bytes) else json.dumps(value).encode()
-        request = urllib.request.Request(self.url + path, data, {"X-Consul-Token": MANAGEMENT}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=30) as answer:
-                body = answer.read()
-                return body if path.endswith("?raw") or not body else json.loads(body)
-        except urllib.error.HTTPError as error:
-            assert error.code == 404, f"{method} {path}: {error.read()}"
+        response = self.agent.request("GET", path)
+        assert response.status in (200, 404), f"{path}: {response.text}"
+        if response.status == 404:
             return None
+        return response.body if path.endswith("?raw") else response.json()
 
-    def put(self, path, value=None):
-        return self.call("PUT", path, value)
+    def value(self, key: str) -> Any:
+        return self.find(f"/v1/kv/{key}?raw")
 
-    def value(self, key):
-        return self.call("GET", f"/v1/kv/{key}?raw")
-
-    def instance(self, name, number=1, status="passing", output="HTTP GET /health: 200 OK", tags=(), upstreams=None):
+    def instance(self, name: str, number: int = 1, status: str = "passing", output: str = "HTTP GET /health: 200 OK",
+                 tags: Sequence[str] = (), upstreams: Sequence[str] | None = None) -> None:
         node, identifier = {"Node": f"app-{number}", "Address": f"192.0.2.{number}"}, f"{name}-{number}"
         self.put("/v1/catalog/register", {
             **node, "Service": {"Service": name, "ID": identifier, "Port": 8080, "Tags": list(tags), "Meta": {"version": "v1"}},
@@ -77,11 +93,7 @@ class Datacenter(Agent):
                 "Kind": "connect-proxy", "Service": f"{name}-sidecar-proxy", "ID": f"{identifier}-sidecar-proxy", "Port": 21000,
                 "Proxy": {"DestinationServiceName": name, "DestinationServiceID": identifier, "Upstreams": listed}}})
 
-    def seed(self):
-        self.prometheus = http.server.ThreadingHTTPServer((IP, 9090), Prometheus)
-        self.prometheus.requests = []
-        self.servers.append(self.prometheus)
-        threading.Thread(target=self.prometheus.serve_forever, daemon=True).start()
+    def _register_services(self) -> None:
         for number in 1, 2, 3:
             self.instance("web", number, tags=["v3", "public"], upstreams=["api"])
             self.instance("api", number, tags=["v1"], upstreams=["payments", "search", "accounts"])
@@ -94,6 +106,8 @@ class Datacenter(Agent):
         self.instance("reports", upstreams=["api"])
         for name in "postgres", "redis", "mailer", "grafana":
             self.instance(name, tags=["primary"])
+
+    def _write_config_entries(self) -> None:
         for entry in (
             {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}},
             {"Kind": "service-resolver", "Name": "api", "Failover": {"v1": {"Datacenters": ["dc2"]}},
@@ -108,9 +122,9 @@ class Datacenter(Agent):
             {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "search", "Consumers": [{"Peer": "east"}]}]},
         ):
             self.put("/v1/config", entry)
-        for key in "config/api/database", "config/api/features", "config/web/theme", "locks/nightly", "motd":
-            self.put(f"/v1/kv/{key}", json.dumps({"host": "postgres.service.consul", "pool": 20, "tls": True}, indent=2).encode())
-        self.session = self.put("/v1/session/create", {"Name": "nightly job"})["ID"]
-        self.policy = self.put("/v1/acl/policy", {"Name": "read-only", "Description": "For dashboards", "Rules": READING})["ID"]
-        self.role = self.put("/v1/acl/role", {"Name": "observer", "Policies": [{"Name": "read-only"}]})["ID"]
-        self.reader = self.put("/v1/acl/token", {"Description": "Wall dashboard", "Policies": [{"Name": "read-only"}]})
+
+
+@contextlib.contextmanager
+def seeded_datacenter(binary: str) -> Iterator[Datacenter]:
+    with Agent(binary, IP, CONFIG, name="server-1", token=MANAGEMENT) as agent:
+        yield Datacenter(agent)

@@ -4,19 +4,21 @@ import os
 import subprocess
 import urllib.parse
 
-from datacenter import MANAGEMENT, eventually
+from harness import wait_until
 from playwright.sync_api import expect
+
+from .datacenter import MANAGEMENT
 
 
 def run_line(browser, dc, tool):
     """Runs the command line that the open dialog offers."""
     line = browser.page.locator("dialog .copyable pre", has_text=f"{tool} ").first.text_content()
     variables = {**os.environ, "CONSUL_HTTP_ADDR": dc.url, "CONSUL_HTTP_TOKEN": MANAGEMENT}
-    result = subprocess.run(["sh", "-c", f'consul() {{ "{dc.binary}" "$@"; }}; {line}'], env=variables, capture_output=True, check=False)
+    result = subprocess.run(["sh", "-c", f'consul() {{ "{dc.agent.binary}" "$@"; }}; {line}'], env=variables, capture_output=True, check=False)
     assert result.returncode == 0, (line, result.stderr)
 
 
-def keys(browser, dc):
+def test_keys_are_created_changed_and_deleted(browser, dc):
     page = browser.page
     browser.open("kv")
     browser.press("New key")
@@ -58,11 +60,11 @@ def keys(browser, dc):
     browser.press("web/", "Delete folder…")
     browser.sees("deletes 1 key", "dialog")
     browser.press("Delete folder")
-    eventually("the folder is gone", lambda: dc.value("config/web/theme") is None)
+    wait_until("the folder is gone", lambda: dc.value("config/web/theme") is None)
     assert dc.value("config/api/database")
 
 
-def concurrent_edit(browser, dc):
+def test_a_concurrent_edit_is_shown_and_never_overwritten(browser, dc):
     key = "config/api/database"
     before = dc.value(key).decode()
     browser.page.emulate_media(color_scheme="dark")
@@ -91,7 +93,7 @@ def concurrent_edit(browser, dc):
     assert b"50" in dc.value(key)
 
 
-def odd_keys(browser, dc):
+def test_odd_names_line_ends_and_flags_survive_an_edit(browser, dc):
     key, value = urllib.parse.quote("odd/a b?#%ü/edit"), "\ufeffone\r\ntwo\r\n"
     dc.put(f"/v1/kv/{key}?flags=3304740253564472344", value.encode())
     browser.open(f"kv/{key}/edit")
@@ -101,7 +103,7 @@ def odd_keys(browser, dc):
     browser.page.keyboard.type("three", delay=30)
     browser.save()
     assert dc.value(key) == f"{value}three".encode(), dc.value(key)
-    assert dc.call("GET", f"/v1/kv/{key}")[0]["Flags"] == 3304740253564472344
+    assert dc.find(f"/v1/kv/{key}")[0]["Flags"] == 3304740253564472344
     dc.put("/v1/kv/odd/bytes", b"\xff\x00")
     browser.press("bytes")
     browser.sees("not text")
@@ -109,7 +111,7 @@ def odd_keys(browser, dc):
     expect(browser.control("Edit")).to_have_count(0)
 
 
-def intentions(browser, dc):
+def test_intentions_are_created_changed_and_deleted(browser, dc):
     path = "/v1/connect/intentions/exact?source=web&destination=search"
     browser.open("intentions/test")
     browser.fill("Source", "web")
@@ -117,24 +119,24 @@ def intentions(browser, dc):
     browser.sees("Denied by default")
     browser.press("Write an intention for these two")
     browser.save()
-    assert dc.call("GET", path)["Action"] == "allow"
+    assert dc.find(path)["Action"] == "allow"
     browser.press("Edit")
     browser.page.get_by_label("Action").select_option("by request")
     browser.save()
-    assert dc.call("GET", path)["Permissions"][0]["HTTP"]["Methods"] == ["GET"]
+    assert dc.find(path)["Permissions"][0]["HTTP"]["Methods"] == ["GET"]
     browser.press("Delete…", "Delete")
     browser.misses("web → search")
-    assert dc.call("GET", path) is None
-    older = dc.call("POST", "/v1/connect/intentions", {"SourceName": "web", "DestinationName": "redis", "Action": "allow", "Meta": {"a": "b"}})
+    assert dc.find(path) is None
+    older = dc.agent.call("POST", "/v1/connect/intentions", {"SourceName": "web", "DestinationName": "redis", "Action": "allow", "Meta": {"a": "b"}})
     browser.open("intentions/exact/redis/web")
     browser.press("Edit")
     browser.page.get_by_label("Action").select_option("deny")
     browser.save()
-    stored = dc.call("GET", f"/v1/connect/intentions/{older['ID']}")
+    stored = dc.find(f"/v1/connect/intentions/{older['ID']}")
     assert (stored["Action"], stored["Meta"]) == ("deny", {"a": "b"}), stored
 
 
-def config_entries(browser, dc):
+def test_config_entries_are_created_changed_and_deleted(browser, dc):
     path, entry = "/v1/config/service-defaults/mailer", {"Kind": "service-defaults", "Name": "mailer", "Protocol": "grpc"}
     browser.open("config/create")
     browser.type_code(json.dumps(entry))
@@ -145,7 +147,7 @@ def config_entries(browser, dc):
     browser.sees("cannot change")
     browser.type_code(json.dumps({**entry, "Protocol": "http2"}))
     browser.save()
-    assert dc.call("GET", path)["Protocol"] == "http2"
+    assert dc.find(path)["Protocol"] == "http2"
     browser.press("Delete…")
     run_line(browser, dc, "consul")
     browser.sees("No such config entry")
@@ -161,7 +163,7 @@ def config_entries(browser, dc):
     browser.sees("subset", "dialog .banner")
 
 
-def access(browser, dc):
+def test_policies_roles_and_tokens_are_made_and_explained(browser, dc):
     browser.open("acls/policies/create")
     browser.fill("Name", "shop")
     browser.type_code('key_prefix "shop/" {\n  policy = = "write"\n}\n')
@@ -184,7 +186,7 @@ def access(browser, dc):
     browser.fill("Name of the role", "shopkeeper")
     browser.press("Add")
     browser.save()
-    secret = dc.call("GET", f"/v1/acl/token/{accessor}")["SecretID"]
+    secret = dc.find(f"/v1/acl/token/{accessor}")["SecretID"]
     browser.misses(secret)
     browser.press("Reveal")
     browser.sees(secret)
@@ -196,19 +198,19 @@ def access(browser, dc):
     browser.press("shop", "Delete…")
     browser.sees("1 role will lose it: shopkeeper", "dialog")
     browser.press("Delete")
-    eventually("the policy is gone", lambda: dc.call("GET", "/v1/acl/policy/name/shop") is None)
+    wait_until("the policy is gone", lambda: dc.find("/v1/acl/policy/name/shop") is None)
 
 
-def removals(browser, dc):
+def test_instances_nodes_and_sessions_are_removed(browser, dc):
     dc.instance("dead", 7, "critical")
     browser.open("services/dead")
     browser.press("Deregister…", "Deregister")
     browser.sees("No instances")
-    assert dc.call("GET", "/v1/catalog/service/dead") == []
+    assert dc.find("/v1/catalog/service/dead") == []
     browser.open("nodes/app-7")
     browser.press("Deregister…", "Deregister")
-    eventually("the node is gone", lambda: dc.call("GET", "/v1/catalog/node/app-7") is None)
+    wait_until("the node is gone", lambda: dc.find("/v1/catalog/node/app-7") is None)
     session = dc.put("/v1/session/create", {})["ID"]
     browser.open(f"sessions/{session}")
     browser.press("Invalidate…", "Invalidate")
-    eventually("the session is gone", lambda: not dc.call("GET", f"/v1/session/info/{session}"))
+    wait_until("the session is gone", lambda: not dc.find(f"/v1/session/info/{session}"))

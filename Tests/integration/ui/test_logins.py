@@ -1,11 +1,13 @@
 """Who sees and may do what."""
 import json
 
-from datacenter import MANAGEMENT, eventually, get, program
+from harness import get, program, wait_until
 from playwright.sync_api import expect
 
+from .datacenter import MANAGEMENT
 
-def with_token(browser, _):
+
+def test_a_token_logs_in_and_out(browser):
     browser.use("")
     browser.open("services", "without a token")
     browser.press("Log in")
@@ -20,7 +22,7 @@ def with_token(browser, _):
     browser.misses("payments")
 
 
-def read_only(browser, dc):
+def test_a_reader_is_told_which_right_is_missing(browser, dc):
     browser.use(dc.reader["SecretID"])
     for path, right in {
         "kv/motd/edit": "key:write on motd", "intentions/exact/api/web": "intention:write on api",
@@ -33,10 +35,10 @@ def read_only(browser, dc):
     browser.open("acls/tokens", "acl:read")
 
 
-def with_provider(browser, dc):
-    issuer = f"http://{dc.ip}:29500"
-    dc.start([program("oidc-provider-mock", ".ci/install-python-peers"), "--host", dc.ip, "--port", "29500"])
-    eventually("the provider answers", lambda: get(f"{issuer}/.well-known/openid-configuration")[0] == 200, 60)
+def test_an_openid_provider_logs_in_and_its_token_ends_with_the_logout(browser, dc):
+    issuer = f"http://{dc.agent.ip}:29500"
+    dc.agent.spawn([program("oidc-provider-mock", "PyPI: oidc-provider-mock"), "--host", dc.agent.ip, "--port", "29500"])
+    wait_until("the provider answers", lambda: get(f"{issuer}/.well-known/openid-configuration")[0] == 200)
     browser.open("acls/auth-methods/create")
     browser.type_code(json.dumps({"Name": "company", "Type": "oidc", "Config": {
         "OIDCDiscoveryURL": issuer, "OIDCClientID": "consul", "OIDCClientSecret": "hush", "AllowedRedirectURIs": [f"{dc.url}/ui/oidc/callback"]}}))
@@ -51,6 +53,6 @@ def with_provider(browser, dc):
     browser.page.locator("input[name=sub]").fill("operator")
     browser.page.keyboard.press("Enter")
     browser.sees("192.0.2.1")
-    assert len(dc.call("GET", "/v1/acl/tokens?authmethod=company")) == 1
+    assert len(dc.find("/v1/acl/tokens?authmethod=company")) == 1
     browser.press("Log out")
-    eventually("the token is destroyed", lambda: not dc.call("GET", "/v1/acl/tokens?authmethod=company"))
+    wait_until("the token is destroyed", lambda: not dc.find("/v1/acl/tokens?authmethod=company"))

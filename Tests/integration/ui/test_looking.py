@@ -2,10 +2,36 @@
 import re
 import urllib.parse
 
-from axe_playwright_python.sync_playwright import Axe
-from datacenter import MANAGEMENT, Agent, get
+import pytest
+from axe_playwright_python.base import AXE_SCRIPT
+from harness import Agent, get
 from playwright.sync_api import expect
 
+from .datacenter import MANAGEMENT
+
+# The path of each view, and a text that it shows.
+VIEWS = {
+    "services": {
+        "overview": "connection refused", "services": "disk 91%", "services/payments/instances": "connection refused",
+        "services/api/topology": "p99", "services/api/routing": "90%", "services/api/upstreams": "127.0.0.1:9000",
+        "services/api/intentions": "web → api", "services/api/tags": "version = v1", "config/service-splitter/api": "Splits",
+        "peers": "to east",
+    },
+    "nodes_and_keys": {
+        "nodes": "192.0.2.3", "nodes/app-3": "connection refused", "nodes/app-3/service-instances": "payments-3",
+        "nodes/app-3/round-trip-time": "0.52 ms", "nodes/server-1/lock-sessions": "nightly job",
+        "nodes/server-1/metadata": "consul-version", "cluster": "alive", "sessions/{session}": "Lock delay",
+        "kv/config/api/database/edit": "postgres.service", "kv/config/create": "Review",
+    },
+    "access": {
+        "intentions/exact/payments/api": "/charge", "intentions/test/api/reports": "Denied by", "intentions/create": "Review",
+        "acls/tokens/{token}": "Reveal", "acls/tokens/create": "Expires", "acls/policies/{policy}": "node_prefix",
+        "acls/roles/{role}": "Grants", "acls/auth-methods": "No auth methods", "acls/binding-rules/create": "BindType",
+        "acls/explain": "Right or request",
+    },
+}
+# The rest of axe's report is large, and slow to bring over.
+VIOLATIONS = "axe.run({resultTypes: ['violations']}).then(report => report.violations)"
 DOCUMENTED = {"services-1440", "services-api-topology-1440", "services-api-routing-1440", "overview-320"}
 
 
@@ -13,35 +39,28 @@ def fits(page):
     return page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
-def every_view(browser, dc):
+@pytest.mark.duration(40)
+@pytest.mark.parametrize("section", VIEWS)
+def test_every_view_is_accessible_and_fits_the_screen(browser, dc, section):
     """Wide and light, narrow and dark."""
     page, findings = browser.page, []
-    for path, text in {
-        "overview": "connection refused", "services": "disk 91%", "services/payments/instances": "connection refused",
-        "services/api/topology": "p99", "services/api/routing": "90%", "services/api/upstreams": "127.0.0.1:9000",
-        "services/api/intentions": "web → api", "services/api/tags": "version = v1", "nodes": "192.0.2.3",
-        "nodes/app-3": "connection refused", "nodes/app-3/service-instances": "payments-3", "nodes/app-3/round-trip-time": "0.52 ms",
-        "nodes/server-1/lock-sessions": "nightly job", "nodes/server-1/metadata": "consul-version",
-        "kv/config/api/database/edit": "postgres.service", "kv/config/create": "Review", "intentions/exact/payments/api": "/charge",
-        "intentions/test/api/reports": "Denied by", "intentions/create": "Review", f"acls/tokens/{dc.reader['AccessorID']}": "Reveal",
-        "acls/tokens/create": "Expires", f"acls/policies/{dc.policy}": "node_prefix", f"acls/roles/{dc.role}": "Grants",
-        "acls/auth-methods": "No auth methods", "acls/binding-rules/create": "BindType", "acls/explain": "Right or request",
-        "config/service-splitter/api": "Splits", f"sessions/{dc.session}": "Lock delay", "peers": "to east", "cluster": "alive",
-    }.items():
-        browser.open(path, text)
+    identifiers = {"token": dc.reader["AccessorID"], "policy": dc.policy, "role": dc.role, "session": dc.session}
+    for path, text in VIEWS[section].items():
+        browser.open(path.format(**identifiers), text)
         browser.misses("Loading…")
+        page.evaluate(AXE_SCRIPT)
         for width, scheme in (1440, "light"), (320, "dark"):
             page.set_viewport_size({"width": width, "height": 640})
             page.emulate_media(color_scheme=scheme)
-            name = re.sub(r"/[0-9a-f-]{36}", "", path).replace("/", "-") + f"-{width}"
+            name = re.sub(r"/{\w+}", "", path).replace("/", "-") + f"-{width}"
             findings += [f"{name}: {found['id']} {found['nodes'][0]['html'][:90]}"
-                         for found in Axe().run(page).response["violations"] if found["impact"] in ("serious", "critical")]
+                         for found in page.evaluate(VIOLATIONS) if found["impact"] in ("serious", "critical")]
             findings += [] if fits(page) else [f"{name} is wider than the screen"]
             browser.picture(name, name in DOCUMENTED)
     assert not findings, "\n".join(findings)
 
 
-def failing_check(browser, _):
+def test_a_failing_check_is_one_click_away(browser):
     browser.open("services")
     browser.page.locator(".status.critical").click()
     browser.sees("connection refused", ".detail .checks li")
@@ -52,7 +71,7 @@ def failing_check(browser, _):
     expect(browser.control("Dashboard")).to_have_attribute("href", "https://grafana.example/d?service=postgres&dc=dc1")
 
 
-def live_update(browser, dc):
+def test_changes_appear_but_rows_stay_put_under_the_pointer(browser, dc):
     browser.open("overview", "Recent changes")
     dc.instance("redis", status="critical", output="out of memory")
     browser.sees("out of memory")
@@ -66,7 +85,7 @@ def live_update(browser, dc):
     expect(second).to_contain_text("search")
 
 
-def keyboard(browser, _):
+def test_the_keyboard_navigates_and_searches(browser):
     keys = browser.page.keyboard
     browser.open("overview", "Needs attention")
     keys.type("gn")
@@ -82,13 +101,14 @@ def keyboard(browser, _):
     browser.sees("Next and previous row", "dialog")
 
 
-def topology(browser, _):
+def test_the_topology_shows_figures_and_leads_to_a_denial(browser):
     browser.open("services/api/topology", "120/s · 0.5% errors")
     browser.press("✕ denied")
     browser.sees("reports → api", ".detail")
 
 
-def metrics_proxy(_, dc):
+def test_the_metrics_proxy_passes_on_only_queries_and_no_token(browser, dc):
+    browser.open("services/api/topology", "120/s")
     proxy = f"{dc.url}/v1/internal/ui/metrics-proxy"
     assert get(f"{proxy}/api/v1/query?query=up")[0] == 403
     for path in "/api/v1/admin/tsdb/snapshot", "/api/v1/query/%2e%2e/status", "/api/v1/query%3F":
@@ -99,7 +119,8 @@ def metrics_proxy(_, dc):
         assert headers["X-Scope"] == "shop" and MANAGEMENT not in f"{path}{headers}"
 
 
-def markup(browser, dc):
+@pytest.mark.duration(20)
+def test_markup_in_any_field_is_shown_as_text(browser, dc):
     """Markup and 200 characters in every field that clients can set."""
     text = "\"'><img src=x class=planted onerror=alert(1)>" + "Donaudampfschifffahrtsgesellschaftskapitän" * 4
     name = urllib.parse.quote(text, safe="")
@@ -133,10 +154,10 @@ def markup(browser, dc):
         assert browser.page.locator(".planted").count() == 0 and fits(browser.page), path
 
 
-def agent_gone(browser, dc):
+def test_the_page_says_that_its_agent_is_gone_and_recovers(browser, binary):
     """At another path, and without access control."""
     settings = {"ui_config": {"content_path": "/my/console"}}
-    with Agent(dc.binary, "127.79.0.2", settings) as agent:
+    with Agent(binary, "127.79.0.2", settings) as agent:
         agent.register("before", "before", agent.ip, 80)
         browser.page.goto(agent.url)
         browser.press("Keys")
@@ -146,10 +167,11 @@ def agent_gone(browser, dc):
         browser.press("Services")
         browser.sees("before")
         assert browser.page.url == f"{agent.url}/my/console/dc1/services"
-    browser.sees("has not answered since")
-    browser.sees("before")
-    browser.picture("gone")
-    with Agent(dc.binary, "127.79.0.2", settings) as agent:
+        agent.stop()
+        browser.sees("has not answered since")
+        browser.sees("before")
+        browser.picture("gone")
+        agent.start().wait_until_ready()
         agent.register("after", "after", agent.ip, 80)
         browser.sees("after")
         browser.misses("has not answered")
