@@ -2,10 +2,7 @@
 import pytest
 
 from .calls import Traffic, who
-from .certificates import (
-    rotate_root,
-    wait_for_new_leaf,
-)
+from .certificates import rotate_root, wait_for_new_leaf
 
 
 @pytest.mark.duration(20)

@@ -5,11 +5,7 @@ import pytest
 from harness import get, wait_until
 
 from .calls import Traffic, ask, greeting, who
-from .certificates import (
-    active_root,
-    rotate_root,
-    wait_for_new_leaf,
-)
+from .certificates import active_root, rotate_root, wait_for_new_leaf
 from .services import Greeting
 
 

@@ -14,10 +14,7 @@ from harness import DEADLINE, get, wait_until
 from joserfc import jwk, jwt
 
 from .calls import ask, connect, greeting, rest, who
-from .certificates import (
-    context_of,
-    self_signed,
-)
+from .certificates import context_of, self_signed
 from .marks import builtin_only
 from .services import Greeting
 

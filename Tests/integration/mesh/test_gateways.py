@@ -5,9 +5,7 @@ import subprocess
 from harness import wait_until
 
 from .calls import ask, greeting, who
-from .certificates import (
-    self_signed,
-)
+from .certificates import self_signed
 from .services import Answering, Greeting, Service
 
 

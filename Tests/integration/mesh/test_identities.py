@@ -9,10 +9,7 @@ import pytest
 from harness import wait_until
 
 from .calls import connect, rest
-from .certificates import (
-    LIFETIME,
-    OwnAuthority,
-)
+from .certificates import LIFETIME, OwnAuthority
 from .marks import builtin_only
 from .services import Greeting
 

@@ -62,6 +62,13 @@ def test_managed_proxies_survive_kills_and_restarts_of_the_agent(start_mesh):
     mesh.agent.register("api", "api", mesh.ip, 9090, Connect={"Proxy": {"Config": {"local_service_address": mesh.at(9090)}}})
     mesh.agent.register("web", "web", mesh.ip, 8080, Connect={"Proxy": {"Config": {"upstreams": [upstream]}}})
     api = mesh.at(9191)
+
+    def has_passed():
+        """The check of a managed proxy passes at first, and fails for a second if it runs before the proxy listens."""
+        checks = mesh.agent.get("/v1/health/checks/api-sidecar-proxy")
+        return checks and all(check["Status"] == "passing" and check["Output"] for check in checks)
+
+    wait_until("the proxy of api has passed its checks", has_passed)
     wait_until("web reaches api", lambda: who(api) == "api")
     with Traffic(api):
         for ending in signal.SIGTERM, signal.SIGKILL:

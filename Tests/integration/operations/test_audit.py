@@ -3,12 +3,7 @@ import base64
 import json
 
 import pytest
-from harness import (
-    DEADLINE,
-    Agent,
-    NoAnswer,
-    wait_until,
-)
+from harness import DEADLINE, Agent, NoAnswer, wait_until
 
 from .tools import ACL, ROOT, command
 

@@ -7,11 +7,7 @@ import socket
 
 import grpc
 import pytest
-from harness import (
-    server_certificate,
-    wait_until,
-    wait_until_passes,
-)
+from harness import server_certificate, wait_until, wait_until_passes
 from opentelemetry.proto.collector.metrics.v1.metrics_service_pb2 import (
     ExportMetricsServiceRequest,
 )

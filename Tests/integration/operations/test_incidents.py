@@ -4,13 +4,7 @@ import http.client
 import time
 
 import pytest
-from harness import (
-    DEADLINE,
-    Agent,
-    server_certificate,
-    wait_until,
-    wait_until_passes,
-)
+from harness import DEADLINE, Agent, server_certificate, wait_until, wait_until_passes
 
 from .tools import ACL, QUICK_GOSSIP, ROOT, command, finds
 

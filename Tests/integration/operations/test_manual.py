@@ -7,11 +7,7 @@ import tarfile
 
 import pytest
 import yaml
-from harness import (
-    PROJECT,
-    Process,
-    wait_until,
-)
+from harness import PROJECT, Process, wait_until
 
 from .tools import blocks
 

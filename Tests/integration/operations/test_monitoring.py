@@ -6,12 +6,7 @@ import urllib.parse
 
 import pytest
 import yaml
-from harness import (
-    PROJECT,
-    get,
-    program,
-    wait_until,
-)
+from harness import PROJECT, get, program, wait_until
 
 from .tools import ACL, QUICK_GOSSIP, ROOT
 

@@ -2,16 +2,14 @@
 import collections
 import contextlib
 import http.client
+import select
 import socket
 import threading
 import time
 
 import grpc
 import pytest
-from harness import (
-    DEADLINE,
-    wait_until,
-)
+from harness import DEADLINE, wait_until
 
 from .tools import command
 
@@ -50,7 +48,7 @@ def test_a_flood_of_reads_is_refused_and_others_are_served(start_datacenter):
     leader.put("/v1/catalog/register", {"Node": "n", "Address": "192.0.2.1"})
     for batch in range(50):
         leader.put("/v1/txn", [{"Service": {"Verb": "set", "Node": "n", "Service": {"Service": "web", "ID": f"web-{batch}-{number}"}}}
-                                for number in range(100)])
+                               for number in range(100)])
     term = leader.get("/v1/agent/self")["Stats"]["raft"]["term"]
     with flood(leader.ip, EXPENSIVE, 300) as answers:
         wait_until("refusals", lambda: answers[429, "1"])
@@ -102,10 +100,12 @@ def test_watches_beyond_the_limit_are_refused(start_agent):
         return agent.request("GET", "/v1/kv/a?index=99999&wait=1ms").status
 
     with contextlib.ExitStack() as waiting:
-        for _ in range(25):
-            connection = waiting.enter_context(socket.create_connection((agent.ip, 8500)))
+        connections = [waiting.enter_context(socket.create_connection((agent.ip, 8500))) for _ in range(25)]
+        for connection in connections:
             connection.sendall(b"GET /v1/kv/a?index=99999 HTTP/1.1\r\nHost: a\r\n\r\n")
-        wait_until("a refusal", lambda: status() == 429)
+        # A watch that came earlier would take the place of one of these, and leave it free.
+        wait_until("five are answered", lambda: len(select.select(connections, [], [], 0)[0]) == 5)
+        assert status() == 429
         assert agent.request("GET", "/v1/kv/a").status == 404
     wait_until("room again", lambda: all(status() == 404 for _ in range(30)))
 

@@ -9,11 +9,7 @@ import time
 import dns.message
 import dns.query
 import pytest
-from harness import (
-    DEADLINE,
-    server_certificate,
-    wait_until,
-)
+from harness import DEADLINE, server_certificate, wait_until
 
 from .faults import cut, hanging
 from .tools import ACL, ROOT, finds

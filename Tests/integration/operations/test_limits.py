@@ -5,10 +5,7 @@ import socket
 import urllib.parse
 
 import pytest
-from harness import (
-    DEADLINE,
-    wait_until,
-)
+from harness import DEADLINE, wait_until
 
 from .tools import ACL, command
 

@@ -10,10 +10,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from harness import (
-    DEADLINE,
-    wait_until,
-)
+from harness import DEADLINE, wait_until
 from mesh.certificates import LIFETIME, pem
 
 from .tools import ACL, ROOT, command
@@ -35,7 +32,7 @@ def token(agent, name, rules, **more):
 
 @pytest.mark.duration(10)
 def test_a_local_token_works_in_its_own_datacenter_only(start):
-    """A local token of the primary works at no agent of a secondary, whether that replicates tokens or not."""
+    """Whether a secondary replicates tokens or not."""
     first = start("127.129.1.1", {**ACL, "primary_datacenter": "dc1"})
     local = token(first, "local", 'key_prefix "" { policy = "write" } agent_prefix "" { policy = "read" }', Local=True)
     everywhere = first.put("/v1/acl/token", {"Policies": [{"Name": "local"}]})["SecretID"]
@@ -143,7 +140,7 @@ def registrations(name, proxy):
 
 
 def test_code_for_a_proxy_takes_mesh_write(start):
-    """Bringing code into a proxy takes mesh:write, at a server and through a client agent."""
+    """At a server and through a client agent."""
     server = start("127.129.5.1", MESH)
     client = start("127.129.5.2", MESH, joins=server)
     service, mesh = token(server, "service", SERVICE_RULES), token(server, "mesh", SERVICE_RULES + ' mesh = "write"')
