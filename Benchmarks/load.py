@@ -1,0 +1,98 @@
+"""Programs that generate load, and what they report."""
+import functools
+import re
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from harness import program
+
+from .measure import Figures, percentile
+
+MILLISECONDS = {"us": 0.001, "ms": 1, "s": 1000}
+
+# Removed when this process ends.
+_folder = tempfile.TemporaryDirectory(prefix="bench-")
+
+
+class Load(NamedTuple):
+    per_s: float
+    p99_ms: float
+
+    def figures(self, prefix: str = "") -> Figures:
+        return {f"{prefix}per_s": self.per_s, f"{prefix}p99_ms": self.p99_ms}
+
+
+def output_of(*command: str) -> str:
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, f"{Path(command[0]).name} ended with status {result.returncode}: {result.stdout}{result.stderr}"
+    return result.stdout
+
+
+def find(pattern: str, text: str) -> re.Match[str]:
+    match = re.search(pattern, text)
+    assert match, f"no {pattern} in {text}"
+    return match
+
+
+@functools.cache
+def compiled(name: str) -> str:
+    """The path of one of the C programs of this folder."""
+    path = f"{_folder.name}/{name}"
+    output_of(program("gcc", "Debian: gcc"), "-O2", "-o", path, str(Path(__file__).with_name(f"{name}.c")))
+    return path
+
+
+def _file(name: str, text: str) -> str:
+    path = Path(_folder.name, name)
+    path.write_text(text)
+    return str(path)
+
+
+def wrk(url: str, seconds: int, *, connections: int = 64, threads: int = 2, script: str = "", header: str = "") -> Load:
+    """HTTP/1.1 requests, which all have to succeed. `script` is Lua."""
+    command = [program("wrk", "Debian: wrk"), f"-t{threads}", f"-c{connections}", f"-d{seconds}s", "--latency", "--timeout=10s"]
+    if script:
+        command += ["-s", _file("script.lua", script)]
+    if header:
+        command += ["-H", header]
+    text = output_of(*command, url)
+    assert "Non-2xx" not in text and "Socket errors" not in text, text
+    p99 = find(r" 99%\s+([\d.]+)(us|ms|s)", text)
+    return Load(float(find(r"Requests/sec:\s+([\d.]+)", text)[1]), float(p99[1]) * MILLISECONDS[p99[2]])
+
+
+def writes(folder: str, keys: int, size: int) -> str:
+    """A script for `wrk` that writes `size` bytes to each of so many keys in turn."""
+    return f"""
+local number = 0
+request = function()
+  number = number + 1
+  return wrk.format("PUT", "/v1/kv/{folder}/" .. (number % {keys}), nil, string.rep("x", {size}))
+end"""
+
+
+def grpc_calls(url: str, seconds: int, calls: int) -> Load:
+    """So many calls at a time over at most four connections, with 100 bytes each way."""
+    log = _file("times", "")
+    message = _file("message", "\0\0\0\0\x64" + "x" * 100)
+    text = output_of(program("h2load", "Debian: nghttp2-client"), f"-D{seconds}", f"-c{min(calls, 4)}", f"-m{max(calls // 4, 1)}",
+                     "-d", message, f"--log-file={log}", "-H", "content-type: application/grpc", "-H", "te: trailers", url)
+    microseconds = [int(line.split()[2]) for line in Path(log).read_text().splitlines()]
+    # A proxy reports errors of gRPC with status 200, but without a message.
+    assert " 0 failed" in text and int(find(r"\((\d+)\) data", text)[1]) >= 100 * len(microseconds), text
+    return Load(len(microseconds) / seconds, percentile(microseconds, 99) / 1000)
+
+
+def dnsperf(ip: str, questions: Sequence[str], seconds: int, outstanding: int = 200) -> Figures:
+    """Asks the questions in turn on port 8600. At least 99 % of the answers have to be free of errors."""
+    path = _file("questions", "".join(f"{question}\n" for question in questions))
+    text = output_of(program("dnsperf", "Debian: dnsperf"), "-s", ip, "-p", "8600", "-d", path, "-l", str(seconds),
+                     "-c", "8", "-q", str(outstanding))
+    assert float(find(r"NOERROR \d+ \(([\d.]+)%\)", text)[1]) >= 99, text
+    return {
+        "per_s": float(find(r"Queries per second:\s+([\d.]+)", text)[1]),
+        "lost_pct": float(find(r"Queries lost:\s+\d+ \(([\d.]+)%\)", text)[1]),
+    }

@@ -1,0 +1,37 @@
+"""The benchmark still runs and yields figures. How good they are is for `make bench` to say."""
+import json
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+from harness import PROJECT, program
+
+
+def benchmark(binary, *arguments):
+    return subprocess.run([sys.executable, "-B", "-m", "Benchmarks", "--quick", "--binary", binary, *arguments], cwd=PROJECT,
+                          env=os.environ | {"PYTHONPATH": "Tests/integration"}, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.duration(8)
+def test_cheap_measures_yield_figures(binary, tmp_path):
+    program("wrk", "Debian: wrk")
+    program("gcc", "Debian: gcc")
+    expected = {"startup": "idle_mb", "kv_put_one": "per_s", "fanout": "p99_ms", "snapshot": "restore_s", "large_folders": "ms"}
+    result = benchmark(binary, "--json", tmp_path / "figures.json", *expected)
+    assert result.returncode == 0, result.stdout + result.stderr
+    figures = json.loads((tmp_path / "figures.json").read_text())
+    assert figures.keys() == expected.keys()
+    for measure, figure in expected.items():
+        assert figures[measure][figure]["ours"][0] > 0, measure
+    writes = figures["kv_put_one"]["per_s"]
+    printed = float(re.search(r"([\d.]+) × fdatasync", result.stdout)[1])
+    assert printed == pytest.approx(writes["ours"][0] / writes["fdatasync"][0], abs=0.01)
+
+
+def test_a_peer_that_fails_is_named_and_costs_no_other_figure(binary):
+    result = benchmark(binary, "--peer", f"broken={program('false', 'Debian: coreutils')}", "startup")
+    assert result.returncode == 1
+    assert "startup, broken: AssertionError: the agent did not start" in result.stderr
+    assert re.search(r"idle_mb +\d", result.stdout)
