@@ -11,6 +11,7 @@ from . import (
     replication,
     snapshot,
     startup,
+    ui,
     watchers,
     xds,
 )
@@ -52,6 +53,9 @@ GROUPS = {
         Measure("proxy_http", "HTTP/1.1", proxy.Traffic(protocol="http").compare),
         Measure("proxy_grpc", "gRPC", proxy.Traffic(protocol="grpc").compare),
         Measure("proxy_slow", "one slow instance of eleven", proxy.slow_instance),
+    ],
+    "ui": [
+        Measure("ui_list", "the web interface with 5,000 services of 10 instances", ui.large_list),
     ],
     "cluster": [
         Measure("agent_watchers", "2,000 watchers at an agent without a server", watchers.at_a_client_agent),
