@@ -1,10 +1,9 @@
 """Where requests go: canaries, headers, failover, and instances that come and go."""
 import collections
-import http.client
-import json
+import concurrent.futures
 
 import pytest
-from harness import DEADLINE, wait_until
+from harness import Client, wait_until
 
 from .calls import Traffic, ask, who
 
@@ -39,12 +38,14 @@ def test_a_splitter_sends_its_share_to_the_canary(mesh, api):
         Name = "api"
         Splits = [{ Weight = 90, ServiceSubset = "v1" }, { Weight = 10, ServiceSubset = "v2" }]""")
     wait_until("some requests reach the new version", lambda: "api-2" in {who(api) for _ in range(30)})
-    connection = http.client.HTTPConnection(api, timeout=DEADLINE)
-    counts = collections.Counter()
+
+    def answers(requests):
+        with Client(mesh.ip, port=9191) as client:
+            return [client.call("GET", "/").json()["who"] for _ in range(requests)]
+
     # Proxies draw lots. With 2,000 requests, one run in 300 would be two points off by chance.
-    for _ in range(5000):
-        connection.request("GET", "/")
-        counts[json.loads(connection.getresponse().read())["who"]] += 1
+    with concurrent.futures.ThreadPoolExecutor(10) as threads:
+        counts = collections.Counter(name for names in threads.map(answers, [500] * 10) for name in names)
     share = counts["api-2"] / 50
     assert 8 <= share <= 12, counts
     mesh.configure("""
