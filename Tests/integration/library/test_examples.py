@@ -1,10 +1,10 @@
-"""The examples of the Swift library beside a real agent. EXAMPLES names the folder of their programs."""
+"""The examples of the Swift library beside a real agent."""
 import concurrent.futures
 import contextlib
-import os
 import queue
 import socket
 import socketserver
+import ssl
 import subprocess
 import threading
 import time
@@ -12,11 +12,10 @@ import time
 import grpc
 import pytest
 from harness import DEADLINE, PROJECT, Agent, Missing, get, wait_until
-from mesh.calls import rest
 from mesh.certificates import LIFETIME, OwnAuthority
 from operations.tools import blocks
 
-EXAMPLES = PROJECT / os.environ.get("EXAMPLES", ".build-examples/bin")
+EXAMPLES = PROJECT / ".build/release"
 IP = "127.128.1.1"
 TOUR = """color: blue
 color: green
@@ -39,8 +38,16 @@ def agent(binary):
 
 def command(name, *arguments):
     if not (EXAMPLES / name).exists():
-        raise Missing(f"{EXAMPLES / name} does not exist: run `make library`, or set EXAMPLES")
+        raise Missing(f"{EXAMPLES / name} does not exist: run `make library`")
     return ["env", f"CONSUL_HTTP_ADDR={IP}:8500", "SWIFT_BACKTRACE=enable=no", "stdbuf", "-oL", EXAMPLES / name, *arguments]
+
+
+def is_refused(connect):
+    try:
+        with connect() as connection:
+            return connection.recv(100) == b""
+    except (ssl.SSLError, ConnectionError):
+        return True
 
 
 def run(*arguments):
@@ -151,19 +158,26 @@ def test_a_native_service_is_a_member_of_the_mesh(agent):
 
 
 @pytest.mark.duration(LIFETIME + 3)
-def test_an_expired_caller_cannot_resume_its_session(binary):
+def test_a_native_service_refuses_forged_denied_and_expired_callers_also_with_a_session(binary):
     authority = OwnAuthority()
     with Agent(binary, IP, authority.config) as agent, running("Native", "serve", "api", "19090"):
         wait_until("the service", lambda: agent.get("/v1/health/connect/api"))
         session = None
-        caller = authority.context(agent, agent.get("/v1/agent/connect/ca/leaf/web")["ServiceURI"], seconds=LIFETIME)
+        identity = agent.get("/v1/agent/connect/ca/leaf/web")["ServiceURI"]
+        caller = authority.context(agent, identity, seconds=LIFETIME)
 
         def connect():
             return caller.wrap_socket(socket.create_connection(("127.0.0.1", 19090), DEADLINE), session=session)
 
-        for is_resumed in False, True:
+        forger = authority.context(agent, identity, signer=OwnAuthority().root_key)
+        assert is_refused(lambda: forger.wrap_socket(socket.create_connection(("127.0.0.1", 19090), DEADLINE)))
+        for _ in range(2):
             with connect() as connection:
-                assert connection.recv(100) == b"hello from api" and connection.session_reused == is_resumed
+                assert connection.recv(100) == b"hello from api" and not connection.session_reused
                 session = connection.session
+        intention = "/v1/connect/intentions/exact?source=web&destination=api"
+        agent.put(intention, {"Action": "deny"})
+        wait_until("a denied caller is refused", lambda: is_refused(connect))
+        agent.put(intention, {"Action": "allow"})
         time.sleep(LIFETIME + 1)
-        assert rest(connect()) == b"", "an expired caller is served"
+        assert is_refused(connect), "an expired caller is served"

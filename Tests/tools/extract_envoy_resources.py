@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """extract_envoy_resources.py FOLDER: what Consul sent Envoy in recorded scenarios, for EnvoyTests.
 
-FOLDER holds the answers of the scenarios (golden). Writes envoy-resources.json beside this script."""
+FOLDER holds the answers of the scenarios (golden). Writes Tests/envoy-resources.json."""
 import json
 import pathlib
 import re
@@ -52,4 +52,4 @@ for place, names in WANTED.items():
             name = resource.get('name') or resource['clusterName']
             if any(name.startswith(n) for n in names):
                 lines.append(f'{json.dumps(f"{place} {kind} {name}")}: {json.dumps(resource)}')
-(pathlib.Path(__file__).parent / 'envoy-resources.json').write_text('{\n' + ',\n'.join(lines) + '\n}\n')
+(pathlib.Path(__file__).parent.parent / 'envoy-resources.json').write_text('{\n' + ',\n'.join(lines) + '\n}\n')
