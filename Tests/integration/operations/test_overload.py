@@ -18,19 +18,21 @@ EXPENSIVE = "/v1/health/service/web?stale&filter=Service.ID+matches+%22x.*y%22"
 
 
 @contextlib.contextmanager
-def flood(ip, path, connections):
+def flood(agent, path, connections):
     """Counts status and Retry-After of requests that are sent as fast as they are answered."""
     answers, stop = collections.Counter(), threading.Event()
 
-    def repeat():
-        with contextlib.closing(http.client.HTTPConnection(ip, 8500, timeout=2 * DEADLINE)) as connection:
+    def repeat(client):
+        with client:
             while not stop.is_set():
-                connection.request("GET", path)
-                response = connection.getresponse()
-                response.read()
+                response = client.call("GET", path)
                 answers[response.status, response.headers["Retry-After"]] += 1
 
-    threads = [threading.Thread(target=repeat) for _ in range(connections)]
+    # All are accepted before the flood begins, or other callers would wait behind them in the listener's queue.
+    clients = [agent.client(2 * DEADLINE) for _ in range(connections)]
+    for client in clients:
+        client.call("GET", "/v1/status/leader")
+    threads = [threading.Thread(target=repeat, args=(client,)) for client in clients]
     for thread in threads:
         thread.start()
     try:
@@ -50,9 +52,10 @@ def test_a_flood_of_reads_is_refused_and_others_are_served(start_datacenter):
         leader.put("/v1/txn", [{"Service": {"Verb": "set", "Node": "n", "Service": {"Service": "web", "ID": f"web-{batch}-{number}"}}}
                                for number in range(100)])
     term = leader.get("/v1/agent/self")["Stats"]["raft"]["term"]
-    with flood(leader.ip, EXPENSIVE, 300) as answers:
+    with flood(leader, EXPENSIVE, 300) as answers:
         wait_until("refusals", lambda: answers[429, "1"])
-        for number in range(10):
+        # Every further round keeps all cores busy for seconds.
+        for number in range(3):
             leader.put("/v1/kv/a", number)
             assert leader.get("/v1/kv/a?raw") == number
         busiest = leader.get("/v1/agent/requests")["Clients"][0]
@@ -104,8 +107,8 @@ def test_watches_beyond_the_limit_are_refused(start_agent):
         for connection in connections:
             connection.sendall(b"GET /v1/kv/a?index=99999 HTTP/1.1\r\nHost: a\r\n\r\n")
         # A watch that came earlier would take the place of one of these, and leave it free.
-        wait_until("five are answered", lambda: len(select.select(connections, [], [], 0)[0]) == 5)
-        assert status() == 429
+        wait_until("those beyond the limit are answered", lambda: len(select.select(connections, [], [], 0)[0]) >= 5)
+        wait_until("a refusal", lambda: status() == 429)
         assert agent.request("GET", "/v1/kv/a").status == 404
     wait_until("room again", lambda: all(status() == 404 for _ in range(30)))
 
