@@ -43,7 +43,13 @@ def api(mesh):
 
 
 @pytest.fixture
-def start_pair(mesh):
+def patient_sidecars(mesh):
+    """Sidecars would otherwise end a request to their own service after 15 s."""
+    mesh.configure({"Kind": "proxy-defaults", "Name": "global", "Config": {"local_request_timeout_ms": 3_600_000}})
+
+
+@pytest.fixture
+def start_pair(mesh, patient_sidecars):
     """Takes the arguments of `Pair`. Whatever the test does, both proxies have to be ready afterwards."""
     pairs = []
 
@@ -64,7 +70,7 @@ def pair(start_pair):
 
 
 @pytest.fixture
-def echo_channel(mesh):
+def echo_channel(mesh, patient_sidecars):
     """A channel to web's upstream api, whose gRPC methods /shop/Plain and /shop/Secret return what they get.
 
     The test starts the two sidecars.
@@ -78,6 +84,7 @@ def echo_channel(mesh):
     server.add_insecure_port(mesh.at(9000))
     server.start()
     mesh.speak("api", "grpc")
+    mesh.configure({"Kind": "service-resolver", "Name": "api", "RequestTimeout": "1h"})
     mesh.service("api", 9090, proxy={"LocalServicePort": 9000})
     mesh.service("web", 8080, upstreams={"api": 9191})
     with grpc.insecure_channel(mesh.at(9191)) as channel:

@@ -242,8 +242,6 @@ def test_a_denial_and_a_closed_listener_hold_for_open_connections(mesh):
 
 @builtin_only
 def test_a_denial_ends_the_grpc_streams_that_it_concerns(mesh, echo_channel):
-    # Nothing but the denial may end them.
-    mesh.configure({"Kind": "service-resolver", "Name": "api", "RequestTimeout": "1h"})
     mesh.sidecars("api", "web")
     wait_until("web reaches api", lambda: echo_channel.stream_stream("/shop/Plain")(iter([]), timeout=DEADLINE).code() == grpc.StatusCode.OK)
     outboxes = {name: queue.Queue() for name in ("Secret", "Plain")}

@@ -80,6 +80,7 @@ def test_a_user_stays_with_one_instance(mesh, start_pair, policy):
 def test_the_caller_does_not_wait_for_a_mirror(mesh, start_pair):
     pair = start_pair(options={"mirror_to": "shadow"})
     pair.route("patient", RequestTimeout="1h")
+    mesh.configure({"Kind": "service-resolver", "Name": "shadow", "RequestTimeout": "1h"})
     shadow = mesh.service("shadow", 9100, handler=Scripted)
     mesh.sidecars("shadow")
     wait_until("web reaches shadow", lambda: who(mesh.at(9192)) == "shadow")

@@ -31,7 +31,7 @@ def api(mesh):
     return api
 
 
-@pytest.mark.duration(15)
+@pytest.mark.duration(45)
 def test_a_splitter_sends_its_share_to_the_canary(mesh, api):
     mesh.configure("""
         Kind = "service-splitter"
