@@ -68,8 +68,9 @@ test: sources
 	.ci/swift test --product proconsul-test
 	.ci/unit_tests.py $(TESTS) $(TEST_ARGUMENTS)
 
-# What schemas build once is never freed, so leaks are not looked for.
-sanitize fuzz: export ASAN_OPTIONS = detect_leaks=0
+# What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of
+# the time: set ASAN_OPTIONS to repeat a finding with that.
+sanitize fuzz: export ASAN_OPTIONS ?= detect_leaks=0:malloc_context_size=0:quarantine_size_mb=32
 
 # The tests of the code that handles raw memory, and the fuzzer's corpus, under AddressSanitizer.
 sanitize: fuzzer

@@ -371,12 +371,16 @@ let warningsAsErrors: [SwiftSetting] = [
 ]
 
 func flags(of name: String) -> [String] {
-  switch variant {
-  case nil where cold.contains(name): ["-Onone", "-assert-config", "Release"]
+  // Without the second flag, each unoptimised module would be parsed and type-checked twice.
+  let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
+  return switch variant {
+  case nil where cold.contains(name): unoptimised + ["-assert-config", "Release"]
   case nil where lukewarm.contains(name): ["-Osize"]
   case nil: []
-  case .test: ["-enable-testing", simulated.contains(name) ? "-Osize" : "-Onone"]
-  case .sanitized: ["-enable-testing", "-Onone", "-sanitize=address,fuzzer"]
+  case .test where simulated.contains(name): ["-Osize", "-enable-testing"]
+  case .test: unoptimised + ["-enable-testing"]
+  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing"]
+  case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
   }
 }
 
@@ -384,8 +388,8 @@ for target in swiftTargets {
   let flags = flags(of: target.name)
   if !flags.isEmpty { target.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release))) }
   if variant != nil { target.swiftSettings? += warningsAsErrors }
-  if variant == .sanitized, target.type != .regular { target.linkerSettings = [.unsafeFlags(["-sanitize=address"])] }
-  if target.name == "fuzz" { target.linkerSettings = [.unsafeFlags(["-sanitize=address,fuzzer"])] }
+  if variant == .sanitized, target.type != .regular { target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])] }
+  if target.name == "fuzz" { target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])] }
 }
 if variant == .sanitized { package.targets.removeAll { $0.isTest && !sanitizedTests.contains($0.name) } }
 if variant != .sanitized { package.targets.removeAll { $0.name == "fuzz" } }

@@ -23,6 +23,7 @@ def main() -> int:
     bundle, *arguments = sys.argv[1:]
     # More than two tests for each core only wait for each other until their deadlines are over.
     os.environ.setdefault("SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH", str(2 * len(os.sched_getaffinity(0))))
+    os.environ["NO_COLOR"] = "1"
     failures: list[str] = []
     skips: collections.Counter[str] = collections.Counter()
     command = [bundle, "--testing-library", "swift-testing", *arguments]

@@ -7,11 +7,14 @@ import statistics
 import time
 
 import grpc  # type: ignore[import-untyped]
+from envoy.service.discovery.v3.discovery_pb2 import (  # type: ignore[import-untyped]
+    DeltaDiscoveryRequest,
+    DeltaDiscoveryResponse,
+)
 from harness import DEADLINE, Agent
 
 from .agents import single_agent
 from .measure import Figures, Run, percentile
-from .xds_messages import DeltaDiscoveryRequest, DeltaDiscoveryResponse
 
 METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
 CLUSTERS = "type.googleapis.com/envoy.config.cluster.v3.Cluster"

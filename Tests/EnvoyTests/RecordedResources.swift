@@ -6,7 +6,7 @@ import Testing
 
 @testable import Envoy
 
-/// What Consul sent Envoy, by scenario, step, kind and name, as `Tests/extract_envoy_resources.py` wrote it down.
+/// What Consul sent Envoy, by scenario, step, kind and name, as `Tests/tools/extract_envoy_resources.py` wrote it down.
 private let recordings: Result<Dynamic, any Error> = Result {
   let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "envoy-resources.json")

@@ -19,7 +19,7 @@ FINDINGS = CORPUS.parents[2] / ".build/fuzz-findings"
 LIMITS = ["-timeout=60", "-rss_limit_mb=3000"]
 # Bytes. Inputs up to the first length are tried, and those up to the second are kept in the repository.
 LONGEST_TRIED = 256 << 10
-LONGEST_KEPT = 4096
+LONGEST_KEPT = 16 << 10
 
 
 class Target:

@@ -90,9 +90,10 @@ final class Cluster {
     func begin(_ channel: any Channel) throws {
       let connection = try Connection(channel, worker)
       opened = connection
-      connection.onClose.append { [breakers] in
+      connection.onClose.append { [breakers, worker] in
         breakers.connections.remove()
         timer.cancel()
+        if waiting != nil, case .handshakeFailed? = connection.error as? NIOSSLError { worker.count(.handshake) }
         fail(connection.error.map { "\($0)" } ?? "closed")
       }
       guard let wanted = settings.tls, waiting != nil else { return succeed(connection) }
