@@ -163,6 +163,7 @@ bundle: system
 # Libraries that the build needs, and the tools that the tests talk to.
 system:
 	@.ci/install-system-packages
+	@.ci/link-cache
 
 python: system
 	@.ci/install-system-packages python

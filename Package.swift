@@ -350,11 +350,6 @@ let swiftTargets = package.targets.filter { $0.swiftSettings != nil }
 /// What runs once or rarely, and leaves the heavy work to other modules.
 let cold: Set = ["CommandLineInterface", "Agent", "AgentConfiguration", "Certificates"]
 
-/// What is not on the path of each request. Optimising for size takes less time than optimising for speed.
-let lukewarm: Set = [
-  "HCL", "Mesh", "Gossip", "Checks", "LocalAgent", "Authentication", "ProxyConfiguration", "Envoy", "ControlPlane",
-]
-
 /// What simulations spend their time in. For everything else, optimising takes longer than running the tests.
 let simulated: Set = [
   "Basics", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "Simulation", "SimulatedDatacenter",
@@ -375,9 +370,8 @@ func flags(of name: String) -> [String] {
   let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
   return switch variant {
   case nil where cold.contains(name): unoptimised + ["-assert-config", "Release"]
-  case nil where lukewarm.contains(name): ["-Osize"]
   case nil: []
-  case .test where simulated.contains(name): ["-Osize", "-enable-testing"]
+  case .test where simulated.contains(name): ["-enable-testing"]
   case .test: unoptimised + ["-enable-testing"]
   case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing"]
   case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
@@ -388,7 +382,9 @@ for target in swiftTargets {
   let flags = flags(of: target.name)
   if !flags.isEmpty { target.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release))) }
   if variant != nil { target.swiftSettings? += warningsAsErrors }
-  if variant == .sanitized, target.type != .regular { target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])] }
+  if variant == .sanitized, target.type != .regular {
+    target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])]
+  }
   if target.name == "fuzz" { target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])] }
 }
 if variant == .sanitized { package.targets.removeAll { $0.isTest && !sanitizedTests.contains($0.name) } }

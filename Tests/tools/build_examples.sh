@@ -29,5 +29,5 @@ let package = Package(
   targets: [.executableTarget(name: "Server", dependencies: [.product(name: "ConsulClient", package: "proconsul")])])
 END
 # SwiftPM remembers the commit of each version that it has seen; this one is to be forgotten.
-swift build --security-path "$work/security" --print-manifest-job-graph > /dev/null
+swift build --security-path "$work/security" --print-manifest-job-graph > /dev/null 2> log || { cat log; exit 1; }
 echo 'A package can depend on this one by version.'

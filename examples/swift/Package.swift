@@ -10,7 +10,7 @@ func example(_ name: String, _ product: String, _ others: Target.Dependency...) 
 let package = Package(
   name: "examples",
   dependencies: [
-    .package(name: "proconsul", path: "../..", traits: [.defaults, "GRPC"]),
+    .package(name: "proconsul", path: "../..", traits: ["TLS", "GRPC"]),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
   ],
