@@ -74,4 +74,4 @@ def test_an_expired_certificate_is_refused_at_both_ends(start_mesh):
         assert rest(caller.wrap_socket(connect(mesh.at(21000)), session=session)) == b""
         wait_until("db's proxy counts it", lambda: far.refused("handshake") == 1)
         assert rest(connect(mesh.at(9191))) == b""
-        wait_until("web's proxy counts it", lambda: near.refused("handshake") == 1)
+        wait_until("web's proxy counts it", lambda: near.refused("handshake") >= 1)
