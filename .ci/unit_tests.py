@@ -9,13 +9,16 @@ import collections
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 
 SHARED = pathlib.Path(__file__).resolve().parent.parent.parent / "shared"
-SKIP = re.compile(r'\S+ Test .+? skipped(?:: "(.*)"|\.)$')
+SKIP = re.compile(r'➜ Test .+? skipped(?:: "(.*)"|\.)$')
 # Measurements that live among the tests and run only on request.
 MEASUREMENT = "prints figures"
+# A time limit cannot end a test that waits for a future of SwiftNIO.
+SECONDS_MAX = 1500
 NEEDS_SHARED = "../shared is absent"
 
 
@@ -26,14 +29,21 @@ def main() -> int:
     os.environ["NO_COLOR"] = "1"
     failures: list[str] = []
     skips: collections.Counter[str] = collections.Counter()
-    command = [bundle, "--testing-library", "swift-testing", *arguments]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as tests:
-        for line in tests.stdout or []:
-            print(line, end="", flush=True)
-            if line.startswith("✘"):
-                failures.append(line)
-            if (skip := SKIP.match(line)) and not (skip[1] or "").startswith(MEASUREMENT):
-                skips[skip[1] or "no reason was given"] += 1
+    # Tests that fail may leave programs behind, which must neither keep the pipe open nor outlive the run.
+    script = f'timeout --foreground --verbose {SECONDS_MAX} "$@"; status=$?; trap "" TERM; kill 0; exit $status'
+    command = ["sh", "-c", script, "sh", bundle, "--testing-library", "swift-testing", *arguments]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          errors="replace", process_group=0) as tests:
+        try:
+            for line in tests.stdout or []:
+                print(line, end="", flush=True)
+                if line.startswith("✘"):
+                    failures.append(line)
+                if (skip := SKIP.search(line)) and not (skip[1] or "").startswith(MEASUREMENT):
+                    skips[skip[1] or "no reason was given"] += 1
+        except KeyboardInterrupt:
+            os.killpg(tests.pid, signal.SIGKILL)
+            raise
 
     if tests.returncode:
         print("\nWhat failed:", "".join(failures[:40]) or f"the tests ended with status {tests.returncode}", sep="\n")
