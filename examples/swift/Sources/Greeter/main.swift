@@ -18,11 +18,16 @@ let transport = try HTTP2ClientTransport.Posix(
 
 try await withGRPCClient(transport: transport) { client in
   while let name = readLine() {
-    let greeting = try await client.unary(
-      request: ClientRequest(message: name),
-      descriptor: MethodDescriptor(fullyQualifiedService: "hello.Greeter", method: "SayHello"),
-      serializer: Text(), deserializer: Text(), options: .defaults
-    ) { try $0.message }
-    print(greeting)
+    do {
+      let greeting = try await client.unary(
+        request: ClientRequest(message: name),
+        descriptor: MethodDescriptor(fullyQualifiedService: "hello.Greeter", method: "SayHello"),
+        serializer: Text(), deserializer: Text(), options: .defaults
+      ) { try $0.message }
+      print(greeting)
+    } catch let error as RPCError where error.code == .unavailable {
+      // This can happen to a call that begins just as its instance leaves the list.
+      print("unavailable")
+    }
   }
 }
