@@ -1,59 +1,151 @@
 #!/usr/bin/env python3
 """Runs a bundle of Swift tests, and ends with what failed and what did not run.
 
-    .ci/unit_tests.py BUNDLE [ARGUMENT OF SWIFT TESTING…]
+    .ci/unit_tests.py BUNDLE                 all tests
+    .ci/unit_tests.py BUNDLE ARGUMENT…       one process with these arguments of Swift Testing, such as `--filter NAME`
+
+Each module gets a process, in which its tests run one after the other. Run at the same time in one process, a few tests that
+compute for a long time would occupy all threads of Swift's concurrency while the deadlines of the others pass.
 
 With CI=true a skip is a failure, except for tests that need ../shared where that folder is absent.
 """
 import collections
+import concurrent.futures
+import contextlib
+import dataclasses
 import os
 import pathlib
 import re
 import signal
 import subprocess
 import sys
+import tempfile
+import time
 
 SHARED = pathlib.Path(__file__).resolve().parent.parent.parent / "shared"
-SKIP = re.compile(r'➜ Test .+? skipped(?:: "(.*)"|\.)$')
+SKIP = re.compile(r'➜ Test .+? skipped(?:: "(.*)"|\.)$', re.MULTILINE)
+COUNT = re.compile(r"Test run with (\d+) tests? ")
+DURATION = re.compile(r"^✔ Test (?!run with)(.+) passed after ([\d.]+) seconds", re.MULTILINE)
 # Measurements that live among the tests and run only on request.
 MEASUREMENT = "prints figures"
-# A time limit cannot end a test that waits for a future of SwiftNIO.
-SECONDS_MAX = 1500
 NEEDS_SHARED = "../shared is absent"
+# For a module. The time limit of a test cannot end one that waits for a future of SwiftNIO.
+SECONDS_MAX = 1200
+# Many tests wait for timers.
+PROCESSES = 3 * len(os.sched_getaffinity(0))
+# The modules that take longest begin first.
+LONGEST = ["ClusterTests", "ConsensusTests", "GossipTests", "ServerTests", "RPCTests", "AgentTests", "StateTests"]
 
 
-def main() -> int:
-    bundle, *arguments = sys.argv[1:]
-    # More than two tests for each core only wait for each other until their deadlines are over.
-    os.environ.setdefault("SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH", str(2 * len(os.sched_getaffinity(0))))
-    os.environ["NO_COLOR"] = "1"
-    failures: list[str] = []
-    skips: collections.Counter[str] = collections.Counter()
-    # Tests that fail may leave programs behind, which must neither keep the pipe open nor outlive the run.
-    script = f'timeout --foreground --verbose {SECONDS_MAX} "$@"; status=$?; trap "" TERM; kill 0; exit $status'
-    command = ["sh", "-c", script, "sh", bundle, "--testing-library", "swift-testing", *arguments]
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          errors="replace", process_group=0) as tests:
-        try:
-            for line in tests.stdout or []:
-                print(line, end="", flush=True)
-                if line.startswith("✘"):
-                    failures.append(line)
-                if (skip := SKIP.search(line)) and not (skip[1] or "").startswith(MEASUREMENT):
-                    skips[skip[1] or "no reason was given"] += 1
-        except KeyboardInterrupt:
-            os.killpg(tests.pid, signal.SIGKILL)
-            raise
+@dataclasses.dataclass
+class Result:
+    name: str
+    status: int
+    output: str
+    seconds: float
 
-    if tests.returncode:
-        print("\nWhat failed:", "".join(failures[:40]) or f"the tests ended with status {tests.returncode}", sep="\n")
+    @property
+    def count(self) -> int:
+        match = COUNT.search(self.output)
+        return int(match[1]) if match else 0
+
+    @property
+    def has_passed(self) -> bool:
+        return self.status == 0 and self.count > 0
+
+    @property
+    def causes(self) -> list[str]:
+        """After a crash or a hang, the last test that began is the cause."""
+        lines = self.output.splitlines()
+        causes = [line for line in lines if line.startswith("✘") and "recorded an issue" in line][:6]
+        if not self.count:
+            causes += [line for line in lines if line.startswith("◇ Test")][-1:]
+            causes += [line for line in lines if "Fatal error" in line or "ERROR: AddressSanitizer" in line]
+        return [*causes, f"The process ended with status {self.status}."]
+
+
+def end_group(leader: int) -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(leader, signal.SIGKILL)
+
+
+class Runner:
+    def __init__(self, bundle: str) -> None:
+        self.command = [bundle, "--testing-library", "swift-testing"]
+        self.groups: set[int] = set()
+
+    def modules(self) -> list[str]:
+        tests = subprocess.check_output([*self.command, "--list-tests"], text=True).splitlines()
+        modules = {test.split(".")[0] for test in tests}
+        return [module for module in LONGEST if module in modules] + sorted(modules.difference(LONGEST))
+
+    def run(self, name: str, arguments: list[str]) -> Result:
+        command = ["timeout", "--foreground", "--verbose", str(SECONDS_MAX), *self.command, "--no-parallel", *arguments]
+        begin = time.monotonic()
+        with tempfile.TemporaryFile("w+", errors="replace") as output:
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
+            self.groups.add(process.pid)
+            status = process.wait()
+            # A test that fails may leave programs behind.
+            end_group(process.pid)
+            self.groups.remove(process.pid)
+            output.seek(0)
+            return Result(name, status, output.read(), time.monotonic() - begin)
+
+    def run_all(self, jobs: dict[str, list[str]]) -> list[Result]:
+        with concurrent.futures.ThreadPoolExecutor(PROCESSES) as pool:
+            futures = [pool.submit(self.run, name, arguments) for name, arguments in jobs.items()]
+            try:
+                for future in concurrent.futures.as_completed(futures):
+                    result = future.result()
+                    if len(jobs) == 1 or not result.has_passed:
+                        print(result.output, end="")
+                    verdict = "passed" if result.has_passed else "FAILED"
+                    print(f"{verdict} {result.seconds:6.1f} s {result.count:5} tests  {result.name}", flush=True)
+            except KeyboardInterrupt:
+                pool.shutdown(wait=False, cancel_futures=True)
+                for leader in list(self.groups):
+                    end_group(leader)
+                raise
+        return [future.result() for future in futures]
+
+
+def print_slowest(results: list[Result]) -> None:
+    durations = [(float(seconds), result.name, test) for result in results for test, seconds in DURATION.findall(result.output)]
+    print("\nThe slowest tests:")
+    for seconds, name, test in sorted(durations, reverse=True)[:10]:
+        print(f"{seconds:6.1f} s  {name}: {test}")
+
+
+def report_skips(results: list[Result]) -> bool:
+    """Whether the run may still pass."""
+    reasons = (skip[1] or "no reason was given" for result in results for skip in SKIP.finditer(result.output))
+    skips = collections.Counter(reason for reason in reasons if not reason.startswith(MEASUREMENT))
     for reason, count in sorted(skips.items()):
         print(f"NOT RUN: {count} tests: {reason}")
     forbidden = [reason for reason in skips if SHARED.is_dir() or not reason.startswith(NEEDS_SHARED)]
     if forbidden and os.environ.get("CI") == "true":
         print("In CI a skip is a failure.")
-        return 1
-    return 1 if tests.returncode else 0
+        return False
+    return True
+
+
+def main() -> int:
+    bundle, *arguments = sys.argv[1:]
+    os.environ["NO_COLOR"] = "1"
+    runner = Runner(bundle)
+    if arguments:
+        results = runner.run_all({" ".join(arguments): arguments})
+    else:
+        results = runner.run_all({module: ["--filter", rf"^{module}\."] for module in runner.modules()})
+        print_slowest(results)
+
+    failed = [result for result in results if not result.has_passed]
+    for result in failed:
+        print(f"\nFAILED {result.name}", *result.causes, sep="\n")
+    print(f"\n{sum(result.count for result in results)} tests in {len(results)} processes, of which {len(failed)} failed")
+    are_skips_allowed = report_skips(results)
+    return 0 if results and not failed and are_skips_allowed else 1
 
 
 if __name__ == "__main__":
