@@ -5,13 +5,14 @@ public final class FileSystemDisk: Disk {
   public init() {}
 
   public func createDirectory(_ path: String) throws(DiskError) {
-    if mkdir(path, 0o700) == 0 || errno == EEXIST { return }
-    guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
-      throw .current(.createDirectory, path)
+    let parent = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
+    if mkdir(path, 0o700) != 0 {
+      if errno == EEXIST { return }
+      guard errno == ENOENT, parent != path else { throw .current(.createDirectory, path) }
+      try createDirectory(parent)
+      guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .current(.createDirectory, path) }
     }
-    let parent = String(path[..<slash])
-    try createDirectory(parent)
-    guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .current(.createDirectory, path) }
+    // Otherwise a power failure could take the new directory away, with all files that were synced in it.
     try synchronizeDirectory(parent)
   }
 
