@@ -9,4 +9,10 @@ public enum Release {
   public static let buildMarker = "proconsul"
   /// What an agent tells the others in gossip. Consul looks at what is in front of the colon, this program at its own release, too.
   public static let build = "\(version):\(buildMarker)-\(productVersion)"
+
+  @available(*, deprecated, renamed: "buildMarker")
+  public static let revision = buildMarker
+  /// That of release 0.1, in RFC 3339.
+  @available(*, deprecated, message: "The library has no date. An agent reports its own at /v1/agent/version.")
+  public static let buildDate = "2026-11-21T00:00:00Z"
 }
