@@ -65,8 +65,10 @@ def test_managed_proxies_survive_kills_and_restarts_of_the_agent(start_mesh):
 
     def has_passed():
         """The check of a managed proxy passes at first, and fails for a second if it runs before the proxy listens."""
-        checks = mesh.agent.get("/v1/health/checks/api-sidecar-proxy")
-        return checks and all(check["Status"] == "passing" and check["Output"] for check in checks)
+        # The output shows that a check has run. The catalog learns of new output only after minutes.
+        local = [check for check in mesh.agent.get("/v1/agent/checks").values() if check["ServiceID"] == "api-sidecar-proxy"]
+        has_run = local and all(check["Status"] == "passing" and check["Output"] for check in local)
+        return has_run and mesh.agent.get("/v1/health/connect/api?passing")
 
     wait_until("the proxy of api has passed its checks", has_passed)
     wait_until("web reaches api", lambda: who(api) == "api")
