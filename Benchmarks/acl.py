@@ -1,7 +1,8 @@
 """What access control adds to a read. Instructions are counted, because times vary by more than the difference."""
 from harness import Agent, program
+from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token
 
-from .agents import ACCESS_CONTROL, METRICS, ROOT_TOKEN, create_token, single_agent
+from .agents import METRICS, single_agent
 from .data import KEY, VALUE
 from .load import find, output_of
 from .measure import Figures, Run

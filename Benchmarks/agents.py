@@ -13,13 +13,6 @@ COMMON: Config = {"log_level": "WARN", "disable_update_check": True, "limits": {
 METRICS: Config = {"telemetry": {"prometheus_retention_time": "60s", "disable_hostname": True}}
 FAST_RAFT: Config = {"performance": {"raft_multiplier": 1}}
 
-ROOT_TOKEN = "b0b0b0b0-0000-4000-8000-000000000001"
-# `master` is the name that Consul 1.8 knows, too.
-ACCESS_CONTROL: Config = {
-    "primary_datacenter": "dc1",
-    "acl": {"enabled": True, "default_policy": "deny", "tokens": {"master": ROOT_TOKEN, "agent": ROOT_TOKEN}},
-}
-
 
 def single_agent(run: Run, mode: Mode = "dev", config: Config = METRICS) -> Agent:
     """A server on its own. In mode `dev` it writes nothing to disk."""
@@ -28,8 +21,3 @@ def single_agent(run: Run, mode: Mode = "dev", config: Config = METRICS) -> Agen
 
 def cluster(run: Run, servers: int = 3, clients: int = 0) -> Cluster:
     return Cluster(run.binary, PREFIX, {**COMMON, **FAST_RAFT}, servers=servers, clients=clients, tuned=False)
-
-
-def create_token(agent: Agent, rules: str) -> str:
-    agent.put("/v1/acl/policy", {"Name": "app", "Rules": rules})
-    return str(agent.put("/v1/acl/token", {"Policies": [{"Name": "app"}]})["SecretID"])

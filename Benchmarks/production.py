@@ -3,14 +3,13 @@
 Three durable servers and the client agent use mutual TLS, a gossip key, and access control that denies by default. A token that may
 do little asks at random for 1,000 services of 10 instances and for 10,000 keys. CPU time is that of all four agents together.
 """
-import base64
-import subprocess
 import tempfile
 from pathlib import Path
 
-from harness import Agent, Cluster, server_certificate
+from harness import Agent
+from harness.secured import create_token, secured_cluster
 
-from .agents import ACCESS_CONTROL, COMMON, FAST_RAFT, PREFIX, ROOT_TOKEN, create_token
+from .agents import COMMON, FAST_RAFT, PREFIX
 from .data import LABELS, address, set_key, transact
 from .load import dnsperf, wrk
 from .measure import Figures, Run
@@ -20,17 +19,6 @@ key_prefix "bench/" { policy = "write" }
 service_prefix "svc-" { policy = "read" }
 node_prefix "" { policy = "read" }
 """
-
-
-def _secured_cluster(run: Run, folder: Path) -> Cluster:
-    config = {
-        **COMMON, **FAST_RAFT, **ACCESS_CONTROL, **server_certificate(run.binary, folder),
-        "encrypt": base64.b64encode(b"k" * 32).decode(),
-        "verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True,
-    }
-    subprocess.run([run.binary, "tls", "cert", "create", "-client"], cwd=folder, check=True, capture_output=True)
-    client_config = config | {"cert_file": f"{folder}/dc1-client-consul-0.pem", "key_file": f"{folder}/dc1-client-consul-0-key.pem"}
-    return Cluster(run.binary, PREFIX, config, clients=1, client_config=client_config, token=ROOT_TOKEN, tuned=False)
 
 
 def _fill(server: Agent, services: int) -> None:
@@ -66,7 +54,10 @@ def _scripts(services: int, token: str) -> dict[str, str]:
 def datacenter(run: Run) -> Figures:
     services = run.size(1000)
     figures: Figures = {}
-    with tempfile.TemporaryDirectory(prefix="certificates-") as folder, _secured_cluster(run, Path(folder)) as cluster:
+    with (
+        tempfile.TemporaryDirectory(prefix="certificates-") as folder,
+        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT}, tuned=False) as cluster,
+    ):
         def cpu_us() -> float:
             return sum(agent.process.cpu_seconds() for agent in cluster.agents) * 1e6
 

@@ -12,6 +12,7 @@ import time
 import grpc
 import pytest
 from harness import DEADLINE, PROJECT, Agent, Missing, get, wait_until
+from harness.secured import create_token, secured_cluster
 from mesh.certificates import LIFETIME, OwnAuthority
 from operations.tools import blocks
 
@@ -36,10 +37,10 @@ def agent(binary):
         yield agent
 
 
-def command(name, *arguments):
+def command(name, *arguments, environment=()):
     if not (EXAMPLES / name).exists():
         raise Missing(f"{EXAMPLES / name} does not exist: run `make library`")
-    return ["env", f"CONSUL_HTTP_ADDR={IP}:8500", "SWIFT_BACKTRACE=enable=no", "stdbuf", "-oL", EXAMPLES / name, *arguments]
+    return ["env", f"CONSUL_HTTP_ADDR={IP}:8500", *environment, "SWIFT_BACKTRACE=enable=no", "stdbuf", "-oL", EXAMPLES / name, *arguments]
 
 
 def is_refused(connect):
@@ -50,14 +51,14 @@ def is_refused(connect):
         return True
 
 
-def run(*arguments):
-    return subprocess.check_output(command(*arguments), text=True, timeout=2 * DEADLINE)
+def run(*arguments, **options):
+    return subprocess.check_output(command(*arguments, **options), text=True, timeout=2 * DEADLINE)
 
 
 @contextlib.contextmanager
-def running(*arguments):
+def running(*arguments, **options):
     """The process; `line()` waits for what it prints next."""
-    with subprocess.Popen(command(*arguments), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
+    with subprocess.Popen(command(*arguments, **options), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
         lines = queue.Queue()
         reader = threading.Thread(target=lambda: [lines.put(line.strip()) for line in process.stdout])
         reader.start()
@@ -155,6 +156,27 @@ def test_a_native_service_is_a_member_of_the_mesh(agent):
 
         agent.put("/v1/connect/ca/configuration", {"Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
         assert run("Native", "call", "newcomer", "api") == "hello from api\n"
+
+
+def test_native_services_work_through_a_client_agent_with_tokens_and_https(binary, tmp_path):
+    with secured_cluster(binary, tmp_path, "127.128", {"connect": {"enabled": True}, "ports": {"https": 8501}}, servers=1) as cluster:
+        agent = cluster.clients[0]
+
+        def environment(service):
+            rules = f'service "{service}" {{ policy = "write" }} service_prefix "" {{ policy = "read" }} node_prefix "" {{ policy = "read" }}'
+            return [
+                f"CONSUL_HTTP_ADDR=https://{agent.ip}:8501", f"CONSUL_HTTP_TOKEN={create_token(agent, rules)}",
+                f"CONSUL_CACERT={agent.config['ca_file']}",
+                f"CONSUL_CLIENT_CERT={agent.config['cert_file']}", f"CONSUL_CLIENT_KEY={agent.config['key_file']}",
+            ]
+
+        web = environment("web")
+        with running("Native", "serve", "api", "19090", environment=environment("api")):
+            wait_until("the service", lambda: agent.get("/v1/health/connect/api"))
+            assert run("Native", "call", "web", "api", environment=web).startswith("refused")
+            agent.put("/v1/connect/intentions/exact?source=web&destination=api", {"Action": "allow"})
+            wait_until("the intention", lambda: run("Native", "call", "web", "api", environment=web) == "hello from api\n")
+            assert run("Native", "call", "stranger", "api", environment=environment("stranger")).startswith("refused")
 
 
 @pytest.mark.duration(LIFETIME + 3)
