@@ -85,10 +85,10 @@ fuzz: fuzzer
 fuzzer: system
 	.ci/swift sanitized --product fuzz
 
-# Whole datacenters in virtual time, while machines crash and lose each other.
+# Whole datacenters in virtual time, while machines crash and lose each other. It takes the processor that builds leave idle.
 simulation: system
 	.ci/swift test --product simulate
-	nice .build/release/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
+	nice -n 19 .build/release/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
 integration: build

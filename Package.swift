@@ -373,7 +373,7 @@ func flags(of name: String) -> [String] {
   case nil: []
   case .test where simulated.contains(name): ["-enable-testing"]
   case .test: unoptimised + ["-enable-testing"]
-  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing"]
+  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing", "-DSANITIZED"]
   case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
   }
 }

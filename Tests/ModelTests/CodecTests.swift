@@ -177,8 +177,15 @@ func malformedBase64IsRefused(text: String) {
   if case .success = Base64.decode(text) { Issue.record("accepted \(text)") }
 }
 
+// The sanitizer makes each seed many times slower. `make test` runs them all.
+#if SANITIZED
+  private let decoderSeeds = UInt64(1)...1
+#else
+  private let decoderSeeds = UInt64(1)...4
+#endif
+
 /// Random bytes and mutated records must be decoded or refused, never crash.
-@Test(arguments: [UInt64(1), 2, 3, 4])
+@Test(arguments: decoderSeeds)
 func decodersSurviveAnything(seed: UInt64) {
   var generator = SeededRandom(seed: seed)
   var check = HealthCheck()

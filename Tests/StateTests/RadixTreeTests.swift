@@ -73,7 +73,14 @@ private func randomKey(_ generator: inout SeededGenerator) -> Key {
   }
 }
 
-@Test(arguments: 1...20) func treeBehavesLikeASortedDictionary(seed: Int) {
+// The sanitizer makes each seed many times slower. `make test` runs them all.
+#if SANITIZED
+  private let treeSeeds = 1...4
+#else
+  private let treeSeeds = 1...20
+#endif
+
+@Test(arguments: treeSeeds) func treeBehavesLikeASortedDictionary(seed: Int) {
   var generator = SeededGenerator(seed: UInt64(seed))
   var tree = RadixTree<Item>(indexOf: { UInt64($0.number) })
   var naive = NaiveMap()

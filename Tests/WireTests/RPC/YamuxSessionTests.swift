@@ -5,6 +5,13 @@ import Testing
 @testable import TestSupport
 @testable import Wire
 
+// The sanitizer makes each seed many times slower. `make test` runs them all.
+#if SANITIZED
+  private let exchangeSeeds = UInt64(0)..<2
+#else
+  private let exchangeSeeds = UInt64(0)..<20
+#endif
+
 private let second: UInt64 = 1_000_000_000
 
 private func frame(
@@ -221,7 +228,7 @@ extension YamuxSession {
   // MARK: Any order, any segmentation
 
   /// Two sessions exchange their bytes in random pieces: all data arrives in order, whatever the readers' speed.
-  @Test(arguments: 0..<20 as Range<UInt64>) func everythingArrives(seed: UInt64) throws {
+  @Test(arguments: exchangeSeeds) func everythingArrives(seed: UInt64) throws {
     var random = SeededRandom(seed: seed)
     var link = EchoLink()
     var closed: Set<UInt32> = []
