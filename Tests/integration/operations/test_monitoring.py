@@ -92,6 +92,8 @@ def test_panels_have_data_alerts_fire_and_every_metric_moves(start_datacenter):
         for name in set(re.findall(r"(?:consul|process)_\w+", rule["expr"])) - {"consul_serf_member_flap"}:
             wait_until(f"{name}, which {rule['alert']} needs", lambda name=name: query(name))
 
+    # Only the leader has this metric, and would take it along when it is killed.
+    wait_until("the end of a session", lambda: query("consul_session_ttl_invalidate_count > 0"))
     client.put("/v1/agent/service/deregister/web")
     servers[0].kill()
     wait_until("alerts", lambda: {"ConsulServerUnhealthy", "ConsulMemberFailed", "ConsulAgentDown"} <= alerts())
