@@ -10,7 +10,15 @@ from pathlib import Path
 
 import pytest
 import summary
-from harness import PROJECT, SHARED, Agent, Missing, enter_own_network, namespaces
+from harness import (
+    PROJECT,
+    SHARED,
+    Agent,
+    Missing,
+    Process,
+    enter_own_network,
+    namespaces,
+)
 
 HERE = Path(__file__).parent
 NO_NAMESPACE = pytest.StashKey[str]()
@@ -26,6 +34,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/ui.md")
 
 
+# Last, so that other plugins of a worker have reached the controller before the worker leaves its network.
+@pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(summary.Summary())
     is_controller = config.getoption("dist", "no") != "no" and not hasattr(config, "workerinput")
@@ -67,7 +77,10 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """A test has the marker of its folder."""
-    item.add_marker(item.path.relative_to(HERE).parts[0])
+    path = item.path.relative_to(HERE)
+    item.add_marker(path.parts[0])
+    if summary.may_retry(path):
+        item.add_marker(pytest.mark.flaky(reruns=1))
 
 
 @pytest.hookimpl(trylast=True)
@@ -111,13 +124,14 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
 
 
 @pytest.fixture(autouse=True)
-def _nothing_outlives_the_test() -> Iterator[None]:
+def _nothing_outlives_the_test(request: pytest.FixtureRequest) -> Iterator[None]:
     """What fixtures of a wider scope have started stays."""
     earlier = list(Agent.unclosed)
     with namespaces.ending_processes():
         yield
         for agent in [agent for agent in Agent.unclosed if agent not in earlier]:
             agent.close()
+    request.node.user_properties += [(summary.CRASH, crash) for crash in Process.new_crashes()]
 
 
 @pytest.fixture

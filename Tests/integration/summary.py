@@ -1,13 +1,20 @@
-"""What a green run did not prove: tests that were left out or skipped, and those that needed a retry."""
+"""What a green run did not prove: tests that were left out or skipped, and those that needed a retry. Crashes fail the run."""
 import collections
 import os
+from pathlib import Path
 
 import pytest
 
 # The beginning of the reason for the only kind of skip that CI allows.
 LEFT_OUT = "../shared is absent: "
-# The name of a property of a report.
+# The names of properties of a report.
 RETRY = "retry"
+CRASH = "crash"
+# Where data is lost or access is granted once in many runs, a second try would hide the fault. Conformance has retries of its own.
+NEVER_RETRIED = (
+    "cluster/", "conformance/", "library/", "mesh/test_access", "mesh/test_certificates", "mesh/test_enforcement",
+    "mesh/test_identities", "operations/test_security", "ui/test_logins",
+)
 
 Report = pytest.TestReport | pytest.CollectReport
 
@@ -15,6 +22,11 @@ Report = pytest.TestReport | pytest.CollectReport
 def _reason(report: Report) -> str:
     text = report.longrepr[2] if isinstance(report.longrepr, tuple) else str(report.longrepr)
     return text.removeprefix("Skipped: ")
+
+
+def may_retry(path: Path) -> bool:
+    """In CI, tests share two cores with compilers. pyproject.toml limits the retries of a run."""
+    return os.environ.get("CI") == "true" and not str(path).startswith(NEVER_RETRIED)
 
 
 def forbid_skip_in_ci(report: Report) -> None:
@@ -26,7 +38,8 @@ def forbid_skip_in_ci(report: Report) -> None:
 class Summary:
     def __init__(self) -> None:
         self.skips: collections.Counter[str] = collections.Counter()
-        self.retries: list[str] = []
+        self.retries: set[str] = set()
+        self.crashes: set[str] = set()
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         if report.skipped:
@@ -35,14 +48,23 @@ class Summary:
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.skipped:
             self.skips[_reason(report)] += 1
-        if report.when == "teardown":
-            self.retries += [str(value) for name, value in report.user_properties if name == RETRY]
+        if str(report.outcome) == "rerun":
+            cause = next((line for line in report.longreprtext.splitlines() if line.startswith("E ")), "")
+            self.retries.add(f"{report.nodeid}: {cause.removeprefix('E ').strip()[:300]}")
+        self.retries |= {str(value) for name, value in report.user_properties if name == RETRY}
+        self.crashes |= {f"{report.nodeid}: {value}" for name, value in report.user_properties if name == CRASH}
+
+    def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        if self.crashes:
+            session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
     @pytest.hookimpl(trylast=True)
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.section(f"retries: {len(self.retries)}", yellow=bool(self.retries))
         for retry in sorted(self.retries):
-            terminalreporter.line(retry)
+            terminalreporter.line(f"RETRIED {retry}")
+        for crash in sorted(self.crashes):
+            terminalreporter.line(f"CRASHED {crash}", red=True)
         if self.skips:
             terminalreporter.section(f"NOT RUN: {self.skips.total()} tests", "!", red=True, bold=True)
         for reason, count in sorted(self.skips.items()):

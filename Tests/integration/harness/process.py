@@ -4,13 +4,18 @@ import signal
 import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import ClassVar
 
 from .waiting import DEADLINE
 
 Command = Sequence[str | Path]
+CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGTRAP}
 
 
 class Process(subprocess.Popen[bytes]):
+    # Agents and built-in proxies whose end `new_crashes` has not seen.
+    _watched: ClassVar[list["Process"]] = []
+
     def __init__(self, command: Command, log: Path, folder: Path | None = None,
                  environment: Mapping[str, str] | None = None) -> None:
         """Appends to `log`, runs in `folder`, and adds `environment` to that of this process."""
@@ -18,6 +23,17 @@ class Process(subprocess.Popen[bytes]):
         with log.open("ab") as output:
             super().__init__(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, cwd=folder,
                              env={**os.environ, **(environment or {})})
+        if "agent" in command or "proxy" in command:
+            Process._watched.append(self)
+
+    @classmethod
+    def new_crashes(cls) -> list[str]:
+        """Describes the agents and built-in proxies that have crashed since the last call."""
+        ended = [process for process in cls._watched if not process.is_running]
+        for process in ended:
+            cls._watched.remove(process)
+        return [f"{process.args!r} ended with {signal.Signals(-process.returncode).name}"
+                for process in ended if -process.returncode in CRASH_SIGNALS]
 
     @property
     def is_running(self) -> bool:
