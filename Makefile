@@ -4,8 +4,8 @@ PREFIX ?= /usr/local
 # The kinds of build: .ci/swift.
 QUICK_BINARY = .build-quick/release/proconsul
 BINARY = .build/release/proconsul
-TESTS = .build/release/proconsul-testPackageTests.xctest
-SANITIZED_TESTS = .build/release/proconsul-sanitizedPackageTests.xctest
+TEST_PRODUCTS = .build/$(if $(ONE_BUILD_FOLDER),,test/)release
+SANITIZED_PRODUCTS = .build/$(if $(ONE_BUILD_FOLDER),,sanitized/)release
 ARGUMENTS ?= -dev -ui
 
 PYTHON = .build/venv/bin/python -B
@@ -50,7 +50,7 @@ install: build
 	install -m 0755 -s $(BINARY) $(DESTDIR)$(PREFIX)/bin/proconsul
 	ln -sf proconsul $(DESTDIR)$(PREFIX)/bin/consul
 
-# A tarball and a Debian package: docs/installing.md.
+# A tarball and a Debian package: docs/start/installing.md.
 dist: build
 	packaging/build $(BINARY) .build/dist
 
@@ -60,13 +60,12 @@ example: build
 	[ "$(PROXY)" = builtin ] || $(MAKE) python
 	examples/start $(NAME)
 
-# MARK: Testing. See docs/testing.md.
+# MARK: Testing. See docs/internals/testing.md.
 
 # TEST_ARGUMENTS='--filter NAME' runs some.
 test: sources
-	.ci/swift test --product proconsul-testPackageTests
-	.ci/swift test --product proconsul-test
-	.ci/unit_tests.py $(TESTS) $(TEST_ARGUMENTS)
+	.ci/swift test --product proconsulPackageTests
+	.ci/unit_tests.py $(TEST_PRODUCTS)/proconsulPackageTests.xctest $(TEST_ARGUMENTS)
 
 # What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of
 # the time: set ASAN_OPTIONS to repeat a finding with that.
@@ -74,13 +73,13 @@ sanitize fuzz: export ASAN_OPTIONS ?= detect_leaks=0:malloc_context_size=0:quara
 
 # The tests of the code that handles raw memory, and the fuzzer's corpus, under AddressSanitizer.
 sanitize: fuzzer
-	.ci/swift sanitized --product proconsul-sanitizedPackageTests
-	.ci/unit_tests.py $(SANITIZED_TESTS)
-	Tests/Fuzz/corpus.py .build/release/fuzz
+	.ci/swift sanitized --product proconsulPackageTests
+	.ci/unit_tests.py $(SANITIZED_PRODUCTS)/proconsulPackageTests.xctest
+	Tests/Fuzz/corpus.py $(SANITIZED_PRODUCTS)/fuzz
 
 # Searches for inputs that break whatever reads bytes from outside.
 fuzz: fuzzer
-	Tests/Fuzz/corpus.py .build/release/fuzz $(FUZZ_TARGETS) --seconds $(FUZZ_SECONDS)
+	Tests/Fuzz/corpus.py $(SANITIZED_PRODUCTS)/fuzz $(FUZZ_TARGETS) --seconds $(FUZZ_SECONDS)
 
 fuzzer: system
 	.ci/swift sanitized --product fuzz
@@ -88,7 +87,7 @@ fuzzer: system
 # Whole datacenters in virtual time, while machines crash and lose each other. It takes the processor that builds leave idle.
 simulation: system
 	.ci/swift test --product simulate
-	nice -n 19 .build/release/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
+	nice -n 19 $(TEST_PRODUCTS)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
 integration: build
@@ -119,7 +118,7 @@ dist-test: build python .build/debian-$(DEBIAN)
 	  $$(apt-get indextargets --format '$$(REPO_URI)' 'Label: Debian' | head -1) > /dev/null
 	mv $@.new $@
 
-# The figures of docs/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
+# The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
 bench: build programs
 	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) $(BENCH_ARGUMENTS)
 
@@ -146,7 +145,7 @@ library-docs: build
 	mkdir -p .build/symbols
 	swift symbolgraph-extract -module-name ConsulClient -target $$(uname -m)-unknown-linux-gnu -output-dir .build/symbols \
 	  -I .build/release/Modules $$(find .build/release/ .build/checkouts -name module.modulemap | grep -E '/(CNIO|_Atomics)' | sed 's/^/-Xcc -fmodule-map-file=/')
-	docc convert Sources/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs \
+	docc convert Sources/Client/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs \
 	  --disable-parameters-and-returns-validation
 
 # MARK: What the rest needs

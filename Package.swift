@@ -1,9 +1,64 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// One target per room; dependencies point downwards only. See docs/architecture.md.
+// docs/architecture.md describes the modules, and docs/internals/builds.md the flags.
+//
+// The names of targets must be unique among all packages of a build. So that a program with a target called `Server` can use the
+// client library, the modules that it does not import begin with `Proconsul`.
 
-let strict: [SwiftSetting] = [.swiftLanguageMode(.v6)]
+// MARK: Compiler flags
+
+/// The kinds of build for tests, which `.ci/swift` asks for.
+enum Variant: String {
+  /// For `@testable` imports, with warnings as errors.
+  case test
+  /// The same under AddressSanitizer, with the counters that guide libFuzzer.
+  case sanitized
+}
+
+let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
+
+/// Modules that run once or rarely, and leave the heavy work to others.
+let cold: Set = ["ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates"]
+
+/// Modules in which simulations spend their time. For all others, optimising takes longer than running the tests.
+let simulated: Set = [
+  "Basics", "ProconsulCodec", "Model", "ProconsulState", "ProconsulRaft", "ProconsulGossip", "ProconsulRequests",
+  "ProconsulServer", "ProconsulSimulation", "ProconsulSimulatedDatacenter", "ProconsulRaftTests",
+  "ProconsulGossipTests",
+]
+
+/// The tests of the code that handles raw memory.
+let sanitizedTests: Set = [
+  "BasicsTests", "ModelTests", "ProconsulCodecTests", "ProconsulDNSTests", "ProconsulHTTPServerTests",
+  "ProconsulRPCFramingTests",
+  "ProconsulSnapshotArchiveTests", "ProconsulStateTests",
+]
+
+func optimisationFlags(of name: String) -> [String] {
+  // Without the second flag, each unoptimised module would be parsed and type-checked twice.
+  let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
+  return switch variant {
+  case nil where cold.contains(name): unoptimised + ["-assert-config", "Release"]
+  case nil: []
+  case .test where simulated.contains(name): ["-enable-testing"]
+  case .test: unoptimised + ["-enable-testing"]
+  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing", "-DSANITIZED"]
+  case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
+  }
+}
+
+func settings(of name: String) -> [SwiftSetting] {
+  var settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]
+  let flags = optimisationFlags(of: name)
+  if !flags.isEmpty { settings.append(.unsafeFlags(flags, .when(configuration: .release))) }
+  if variant != nil {
+    // A library's next release may deprecate something. That is for CI to notice, and must not break anybody's clone.
+    let isCI = Context.environment["CI"] != nil
+    settings += [.treatAllWarnings(as: .error), .treatWarning("DeprecatedDeclaration", as: isCI ? .error : .warning)]
+  }
+  return settings
+}
 
 /// The executable carries the Swift runtime and Foundation inside, so that it runs on a machine without a toolchain.
 /// (`--static-swift-stdlib` would do the same for every product, but the test runner needs the dynamic Testing library.)
@@ -18,32 +73,414 @@ let staticRuntime: [LinkerSetting] = [
       + ["-Xlinker", "--end-group"])
 ]
 
-func nio(_ names: String...) -> [Target.Dependency] {
-  names.map { .product(name: $0, package: "swift-nio") }
+// MARK: Declaring targets
+
+/// The products of other packages that modules import, by package.
+let libraries = [
+  "async-http-client": ["AsyncHTTPClient"],
+  "grpc-swift-2": ["GRPCCore"],
+  "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2Posix"],
+  "swift-asn1": ["SwiftASN1"],
+  "swift-async-algorithms": ["AsyncAlgorithms"],
+  "swift-certificates": ["X509"],
+  "swift-collections": ["HeapModule"],
+  "swift-configuration": ["Configuration"],
+  "swift-crypto": ["Crypto", "CryptoExtras"],
+  "swift-log": ["Logging"],
+  "swift-metrics": ["CoreMetrics"],
+  "swift-nio": ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"],
+  "swift-nio-extras": ["NIOHTTPCompression"],
+  "swift-nio-http2": ["NIOHPACK", "NIOHTTP2"],
+  "swift-nio-ssl": ["NIOSSL"],
+  "swift-service-lifecycle": ["ServiceLifecycle", "UnixSignals"],
+  "swift-subprocess": ["Subprocess"],
+  "swift-system": ["SystemPackage"],
+]
+
+func dependencies(_ imports: [String], trait: String? = nil) -> [Target.Dependency] {
+  let condition = trait.flatMap { TargetDependencyCondition.when(traits: [$0]) }
+  return imports.map { name in
+    guard let package = libraries.first(where: { $0.value.contains(name) })?.key else {
+      return .target(name: name, condition: condition)
+    }
+    return .product(name: name, package: package, condition: condition)
+  }
 }
 
-let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
-let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
-let httpClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client")
-let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
-let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1")
-let ssl = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
-
-/// `Basics` stands below all rooms.
-func room(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .target(name: name, dependencies: ["Basics"] + dependencies, swiftSettings: strict)
+func module(_ name: String, at folder: String, _ imports: [String], optional: [Target.Dependency] = []) -> Target {
+  .target(name: name, dependencies: dependencies(imports) + optional, path: folder, swiftSettings: settings(of: name))
 }
 
-func tests(_ room: String, _ dependencies: [Target.Dependency] = []) -> Target {
+func tests(_ name: String, at folder: String, _ imports: [String]) -> Target {
   .testTarget(
-    name: "\(room)Tests", dependencies: ["Basics", .init(stringLiteral: room)] + dependencies,
-    swiftSettings: strict)
+    name: name, dependencies: dependencies(imports), path: folder, swiftSettings: settings(of: name),
+    linkerSettings: variant == .sanitized ? [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])] : nil)
 }
 
-/// What tests of several rooms share.
-func support(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-  .target(name: name, dependencies: ["Basics"] + dependencies, path: "Tests/\(name)", swiftSettings: strict)
+func program(
+  _ name: String, at folder: String, _ imports: [String], exclude: [String] = [], linking: [LinkerSetting] = []
+) -> Target {
+  .executableTarget(
+    name: name, dependencies: dependencies(imports), path: folder, exclude: exclude, swiftSettings: settings(of: name),
+    linkerSettings: linking)
 }
+
+// MARK: Modules
+
+/// What knows nothing of Consul's records.
+let support: [Target] = [
+  module("Basics", at: "Sources/Support/Basics", []),
+  module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics"]),
+  module("ProconsulHCL", at: "Sources/Support/HCL", ["ProconsulCodec"]),
+  module(
+    "ProconsulTelemetry", at: "Sources/Support/Telemetry", ["Basics", "CoreMetrics", "Logging", "ProconsulCodec"]),
+  module("ProconsulCertificates", at: "Sources/Support/Certificates", ["Crypto", "CryptoExtras", "SwiftASN1", "X509"]),
+  module(
+    "TransportSecurity", at: "Sources/Support/TransportSecurity",
+    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "SwiftASN1"]),
+  module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Logging", "NIOCore"]),
+  module(
+    "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
+    [
+      "Basics", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulZlib",
+      "TransportSecurity",
+    ]),
+  module(
+    "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
+  .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
+]
+
+/// The records of the API, shared by the agent and the client library.
+let records: [Target] = [
+  module("Model", at: "Sources/Records", ["Basics", "ProconsulCodec"])
+]
+
+/// What makes several agents one datacenter.
+let cluster: [Target] = [
+  module("ProconsulRaft", at: "Sources/Cluster/Raft", ["Basics", "Logging", "ProconsulTelemetry"]),
+  module(
+    "ProconsulGossip", at: "Sources/Cluster/Gossip",
+    ["Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulTelemetry"]),
+  module("ProconsulRPCFraming", at: "Sources/Cluster/RPCFraming", ["Model", "NIOCore"]),
+  module(
+    "ProconsulSnapshotArchive", at: "Sources/Cluster/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
+  module("ProconsulAuthorization", at: "Sources/Cluster/Authorization", ["Basics", "Model", "ProconsulHCL"]),
+  module(
+    "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
+    ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthorization", "X509"]),
+  module("ProconsulState", at: "Sources/Cluster/State", ["Basics", "Model", "ProconsulMeshRules"]),
+  module(
+    "ProconsulRequests", at: "Sources/Cluster/Requests",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRaft", "ProconsulState", "ProconsulTelemetry",
+      "TransportSecurity",
+    ]),
+  module(
+    "ProconsulServer", at: "Sources/Cluster/Server",
+    [
+      "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRaft", "ProconsulRequests",
+      "ProconsulSnapshotArchive", "ProconsulState", "ProconsulTelemetry", "TransportSecurity",
+    ]),
+  module(
+    "ProconsulRPC", at: "Sources/Cluster/RPC",
+    [
+      "Basics", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC",
+      "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulSnapshotArchive",
+      "ProconsulState", "ProconsulTelemetry", "TransportSecurity",
+    ]),
+]
+
+/// The service mesh: its rules, the control plane for Envoy, and the built-in proxy.
+let mesh: [Target] = [
+  module("ProconsulProxySpec", at: "Sources/Mesh/ProxySpec", ["Basics", "Model", "ProconsulMeshRules"]),
+  module("ProconsulMeshRules", at: "Sources/Mesh/Rules", ["Model"]),
+  module(
+    "ProconsulProxyConfiguration", at: "Sources/Mesh/ProxyConfiguration",
+    ["Basics", "Model", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests", "ProconsulState"]),
+  module("ProconsulEnvoyMessages", at: "Sources/Mesh/EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
+  module(
+    "ProconsulXDS", at: "Sources/Mesh/XDS",
+    ["Basics", "Crypto", "Model", "ProconsulEnvoyMessages", "ProconsulMeshRules", "ProconsulProxySpec"]),
+  module(
+    "ProconsulControlPlane", at: "Sources/Mesh/ControlPlane",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulGRPC",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRequests", "ProconsulState", "ProconsulTelemetry",
+      "ProconsulXDS",
+    ]),
+  module(
+    "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
+      "NIOTLS", "ProconsulAuthentication", "ProconsulFileDescriptors", "ProconsulMeshRules", "ProconsulProxySpec",
+      "ProconsulTelemetry", "TransportSecurity",
+    ]),
+  .target(
+    name: "ProconsulEnvoyDescriptors", path: "Sources/Mesh/EnvoyDescriptors",
+    exclude: ["README.md", "sets", "sets.inc"]),
+]
+
+/// What runs on every node.
+let agent: [Target] = [
+  module(
+    "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
+    ["Basics", "Model", "ProconsulHCL", "ProconsulMeshRules"]),
+  module(
+    "ProconsulChecks", at: "Sources/Agent/Checks",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
+      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "Subprocess", "SystemPackage", "TransportSecurity",
+    ]),
+  module(
+    "ProconsulLocalAgent", at: "Sources/Agent/Local",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks",
+      "ProconsulRequests", "ProconsulState", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulDNS", at: "Sources/Agent/DNS",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulRequests",
+      "ProconsulState", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulHTTPAPI", at: "Sources/Agent/HTTPAPI",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulHTTPServer", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests",
+      "ProconsulState", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulAgent", at: "Sources/Agent/Main",
+    [
+      "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
+      "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulCertificates", "ProconsulChecks", "ProconsulCommit", "ProconsulControlPlane", "ProconsulDNS",
+      "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer",
+      "ProconsulLocalAgent", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulRequests", "ProconsulServer", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
+      "TransportSecurity", "UnixSignals",
+    ]),
+  .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
+  .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
+]
+
+/// The client library, and its adapters to other libraries.
+let client: [Target] = [
+  module(
+    "ConsulClient", at: "Sources/Client/ConsulClient",
+    ["Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS"],
+    optional: dependencies(["NIOSSL", "SwiftASN1", "TransportSecurity", "X509"], trait: "TLS")),
+  module(
+    "ConsulLifecycle", at: "Sources/Client/ConsulLifecycle", ["ConsulClient", "Logging", "Model", "ServiceLifecycle"]),
+  module(
+    "ConsulConfiguration", at: "Sources/Client/ConsulConfiguration",
+    ["AsyncAlgorithms", "Configuration", "ConsulClient", "Model"]),
+  module(
+    "ConsulGRPC", at: "Sources/Client/ConsulGRPC", ["Basics", "ConsulClient"],
+    optional: dependencies(["GRPCCore", "GRPCNIOTransportHTTP2Posix"], trait: "GRPC")),
+]
+
+/// The command line, and the executable.
+let commandLine: [Target] = [
+  module(
+    "ProconsulCLI", at: "Sources/CLI",
+    [
+      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
+      "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
+      "ProconsulHCL", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests", "ProconsulSnapshotArchive",
+      "ProconsulTelemetry", "Subprocess", "SystemPackage",
+    ]),
+  program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
+]
+
+// MARK: Tests
+
+/// What the tests of several modules share.
+let testSupport: [Target] = [
+  module(
+    "ProconsulTestSupport", at: "Tests/Support/Common",
+    ["Basics", "Logging", "Model", "NIOCore", "ProconsulRPCFraming"]),
+  module(
+    "ProconsulServerTestSupport", at: "Tests/Support/Server",
+    [
+      "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulCertificates",
+      "ProconsulGRPC", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulState",
+      "ProconsulTestSupport", "TransportSecurity",
+    ]),
+  module("ProconsulSimulation", at: "Tests/Simulation/Network", ["Basics", "Logging", "ProconsulRaft"]),
+  module(
+    "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGossip", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulRequests", "ProconsulServer", "ProconsulSimulation", "ProconsulState",
+    ]),
+]
+
+/// `Tests/Unit` mirrors `Sources`.
+let unitTests: [Target] = [
+  tests("BasicsTests", at: "Tests/Unit/Support/Basics", ["Basics"]),
+  tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
+  tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
+  tests("ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry", ["Model", "ProconsulTelemetry"]),
+  tests(
+    "ProconsulCertificatesTests", at: "Tests/Unit/Support/Certificates",
+    ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1"]),
+  tests(
+    "TransportSecurityTests", at: "Tests/Unit/Support/TransportSecurity",
+    ["NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCertificates", "TransportSecurity"]),
+  tests(
+    "ProconsulFileDescriptorsTests", at: "Tests/Unit/Support/FileDescriptors",
+    ["Logging", "NIOCore", "NIOEmbedded", "ProconsulFileDescriptors"]),
+  tests(
+    "ProconsulHTTPServerTests", at: "Tests/Unit/Support/HTTPServer",
+    ["Basics", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOTLS", "ProconsulHTTPServer"]),
+  tests("ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC", ["NIOCore", "NIOPosix", "ProconsulGRPC"]),
+  tests("ModelTests", at: "Tests/Unit/Records", ["Model", "ProconsulCodec"]),
+  tests(
+    "ProconsulRaftTests", at: "Tests/Unit/Cluster/Raft", ["Basics", "Logging", "ProconsulRaft", "ProconsulSimulation"]),
+  tests(
+    "ProconsulGossipTests", at: "Tests/Unit/Cluster/Gossip",
+    ["Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulGossip", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulRPCFramingTests", at: "Tests/Unit/Cluster/RPCFraming",
+    ["Basics", "Model", "NIOCore", "ProconsulRPCFraming", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulSnapshotArchiveTests", at: "Tests/Unit/Cluster/SnapshotArchive",
+    ["Basics", "Model", "ProconsulSnapshotArchive", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulAuthorizationTests", at: "Tests/Unit/Cluster/Authorization",
+    ["Basics", "Model", "ProconsulAuthorization", "ProconsulHCL"]),
+  tests(
+    "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
+    ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthentication", "X509"]),
+  tests(
+    "ProconsulStateTests", at: "Tests/Unit/Cluster/State",
+    ["Basics", "Model", "ProconsulMeshRules", "ProconsulState", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulRequestsTests", at: "Tests/Unit/Cluster/Requests",
+    [
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRequests", "ProconsulState", "ProconsulTestSupport",
+    ]),
+  tests(
+    "ProconsulServerTests", at: "Tests/Unit/Cluster/Server",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests",
+      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulSnapshotArchive", "ProconsulState",
+      "ProconsulTestSupport", "TransportSecurity",
+    ]),
+  tests(
+    "ProconsulRPCTests", at: "Tests/Unit/Cluster/RPC",
+    [
+      "Basics", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulGRPC",
+      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
+      "ProconsulServerTestSupport", "ProconsulState", "ProconsulTestSupport", "TransportSecurity",
+    ]),
+  tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
+  tests(
+    "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
+    [
+      "Model", "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRequests",
+      "ProconsulState",
+    ]),
+  tests(
+    "ProconsulEnvoyMessagesTests", at: "Tests/Unit/Mesh/EnvoyMessages",
+    ["Basics", "Model", "ProconsulEnvoyMessages", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulXDSTests", at: "Tests/Unit/Mesh/XDS",
+    ["Model", "ProconsulEnvoyMessages", "ProconsulProxySpec", "ProconsulTestSupport", "ProconsulXDS"]),
+  tests(
+    "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
+    [
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulProxySpec", "ProconsulRequests",
+      "ProconsulXDS",
+    ]),
+  tests(
+    "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
+    ["Basics", "Model", "NIOCore", "ProconsulDataPlane", "ProconsulProxySpec", "ProconsulTelemetry"]),
+  tests(
+    "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",
+    ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),
+  tests(
+    "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix",
+      "NIOSSL", "ProconsulChecks",
+    ]),
+  tests(
+    "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulChecks",
+      "ProconsulLocalAgent", "ProconsulRPC", "ProconsulRequests", "ProconsulServer", "ProconsulState",
+      "ProconsulTestSupport",
+    ]),
+  tests(
+    "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulDNS", "ProconsulRequests",
+      "ProconsulSnapshotArchive", "ProconsulState",
+    ]),
+  tests(
+    "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulChecks",
+      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC",
+      "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulState", "ProconsulZlib",
+    ]),
+  tests(
+    "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",
+    [
+      "Basics", "ConsulClient", "Crypto", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgent",
+      "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulLocalAgent",
+      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
+      "ProconsulTelemetry", "ProconsulTestSupport", "TransportSecurity",
+    ]),
+  tests(
+    "ConsulClientTests", at: "Tests/Unit/Client/ConsulClient",
+    [
+      "Basics", "Configuration", "ConsulClient", "ConsulConfiguration", "Model", "NIOCore", "NIOHTTP1", "NIOPosix",
+      "NIOSSL", "ProconsulCertificates",
+    ]),
+  tests(
+    "ProconsulCLITests", at: "Tests/Unit/CLI",
+    [
+      "Basics", "ConsulClient", "Model", "ProconsulAgent", "ProconsulAuthentication", "ProconsulCLI",
+      "ProconsulCertificates", "ProconsulSnapshotArchive",
+    ]),
+  tests(
+    "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",
+    [
+      "Basics", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulSimulatedDatacenter",
+      "ProconsulSimulation",
+    ]),
+]
+
+let simulator = program(
+  "simulate", at: "Tests/Simulation/Main", ["ProconsulSimulatedDatacenter", "ProconsulSimulation"])
+
+let fuzzer: [Target] = [
+  program(
+    "fuzz", at: "Tests/Fuzz",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAgentConfiguration", "ProconsulAuthentication",
+      "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip",
+      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulLibFuzzer", "ProconsulProxySpec",
+      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
+      "ProconsulSnapshotArchive", "ProconsulState",
+    ], exclude: ["Corpus", "LibFuzzer", "corpus.py"],
+    linking: [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])]),
+  .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
+]
+
+let checks =
+  variant == .sanitized ? unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer : unitTests + [simulator]
+
+// MARK: The package
 
 let package = Package(
   name: "proconsul",
@@ -79,343 +516,4 @@ let package = Package(
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
-  targets: [
-    .target(name: "Basics", swiftSettings: strict),
-    room("Model"),
-    room("HCL", ["Model"]),
-    room("Telemetry", ["Model", logging, metrics]),
-    room(
-      "Certificates",
-      [
-        crypto,
-        .product(name: "CryptoExtras", package: "swift-crypto"),
-        asn1,
-        .product(name: "X509", package: "swift-certificates"),
-      ]),
-    room("TransportSecurity", ["Model", ssl, asn1] + nio("NIOCore", "NIOTLS")),
-    room("Descriptors", [logging] + nio("NIOCore")),
-    room("AgentConfiguration", ["Model", "HCL", "Mesh"]),
-    .systemLibrary(name: "ProconsulZlib", path: "Sources/Zlib", providers: [.apt(["zlib1g-dev"])]),
-    room("Wire", ["Model", "ProconsulZlib", crypto] + nio("NIOCore")),
-    room("Consensus", ["Telemetry", logging]),
-    room("Gossip", ["Model", "Descriptors", "Telemetry", logging, crypto] + nio("NIOCore", "NIOPosix")),
-    room("Mesh", ["Model"]),
-    room("State", ["Model", "Mesh"]),
-    room("AccessControl", ["Model", "HCL"]),
-    room(
-      "Authentication",
-      [
-        "Model", "AccessControl", crypto,
-        .product(name: "CryptoExtras", package: "swift-crypto"),
-        .product(name: "X509", package: "swift-certificates"),
-      ]),
-    room(
-      "GRPC",
-      [
-        "Telemetry",
-        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-        .product(name: "NIOHPACK", package: "swift-nio-http2"),
-      ] + nio("NIOCore")),
-    room(
-      "Requests",
-      [
-        "Model", "Mesh", "State", "Consensus", "AccessControl", "Authentication", "Telemetry", "TransportSecurity",
-        "Certificates", logging,
-      ] + nio("NIOCore", "NIOPosix")),
-    room("ProxyConfiguration", ["Model", "Mesh", "State", "Requests"]),
-    room(
-      "Proxy",
-      [
-        "Model", "Mesh", "ProxyConfiguration", "Authentication", "TransportSecurity", "Descriptors", "Telemetry",
-        "Requests", logging, crypto, ssl,
-        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-        .product(name: "NIOHPACK", package: "swift-nio-http2"),
-      ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
-    .target(
-      name: "ProconsulEnvoyDescriptors", path: "Sources/EnvoyDescriptors", exclude: ["README.md", "sets", "sets.inc"]),
-    room("EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
-    room("Envoy", ["Model", "Mesh", "ProxyConfiguration", "EnvoyMessages", crypto]),
-    room(
-      "ControlPlane",
-      [
-        "Model", "Mesh", "State", "AccessControl", "Telemetry", "GRPC", "Requests", "ProxyConfiguration",
-        "EnvoyMessages", "Envoy", logging,
-      ] + nio("NIOCore", "NIOPosix")),
-    room(
-      "Server",
-      [
-        "Model", "Mesh", "Wire", "State", "Consensus", "AccessControl", "Authentication", "Telemetry",
-        "TransportSecurity", "Certificates", "Requests", logging, crypto,
-        .product(name: "HeapModule", package: "swift-collections"),
-      ] + nio("NIOCore")),
-    room(
-      "RPC",
-      [
-        "Model", "Wire", "State", "Consensus", "AccessControl", "TransportSecurity", "Descriptors", "Certificates",
-        "GRPC", "Requests", "Server", "Telemetry", logging, ssl, .product(name: "NIOHPACK", package: "swift-nio-http2"),
-      ] + nio("NIOCore", "NIOPosix", "NIOTLS", "NIOConcurrencyHelpers")),
-    room(
-      "Checks",
-      [
-        "Model", "TransportSecurity", "Descriptors", logging,
-        .product(name: "SystemPackage", package: "swift-system"),
-        .product(name: "Subprocess", package: "swift-subprocess"),
-        ssl,
-        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-        .product(name: "NIOHPACK", package: "swift-nio-http2"),
-        .product(name: "NIOHTTPCompression", package: "swift-nio-extras"),
-      ] + nio("NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS")),
-    room(
-      "LocalAgent",
-      ["Model", "Wire", "State", "Requests", "Checks", "AccessControl", "Telemetry", logging, crypto] + nio("NIOCore")),
-    room(
-      "HTTPEngine",
-      ["Descriptors", "TransportSecurity", "ProconsulZlib", ssl] + nio("NIOCore", "NIOPosix", "NIOTLS")),
-    room(
-      "HTTPAPI",
-      [
-        "Model", "Mesh", "State", "Requests", "LocalAgent", "AccessControl", "Authentication", "Telemetry",
-        "HTTPEngine", logging, crypto,
-      ] + nio("NIOCore", "NIOPosix")),
-    .target(name: "ProconsulCommit", path: "Sources/Commit"),
-    .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
-    room(
-      "DNSServer",
-      ["Model", "State", "Wire", "Requests", "AccessControl", "Descriptors", "Telemetry", logging]
-        + nio("NIOCore", "NIOPosix")),
-    room(
-      "ConsulClient",
-      [
-        "Model", .target(name: "TransportSecurity", condition: .when(traits: ["TLS"])),
-        .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
-        .product(name: "SwiftASN1", package: "swift-asn1", condition: .when(traits: ["TLS"])),
-        .product(name: "X509", package: "swift-certificates", condition: .when(traits: ["TLS"])),
-      ] + nio("NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS")),
-    room(
-      "ConsulLifecycle",
-      ["ConsulClient", "Model", logging, .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]),
-    room(
-      "ConsulConfiguration",
-      [
-        "ConsulClient", "Model", .product(name: "Configuration", package: "swift-configuration"),
-        .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
-      ]),
-    room(
-      "ConsulGRPC",
-      [
-        "ConsulClient", .product(name: "GRPCCore", package: "grpc-swift-2", condition: .when(traits: ["GRPC"])),
-        .product(
-          name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport", condition: .when(traits: ["GRPC"])),
-      ]),
-    room(
-      "Agent",
-      [
-        "Model", "AgentConfiguration", "Gossip", "GRPC", "Requests", "Server", "RPC", "State", "Consensus",
-        "LocalAgent", "Checks",
-        "ControlPlane", "HTTPAPI", "HTTPEngine", "Descriptors", "DNSServer", "AccessControl", "Authentication",
-        "Telemetry",
-        "TransportSecurity", "Wire", "ConsulClient", "ProconsulWebUI", "ProconsulCommit", "Certificates",
-        "ProxyConfiguration", .product(name: "NIOHPACK", package: "swift-nio-http2"),
-        logging,
-        metrics, httpClient, crypto,
-        .product(name: "Subprocess", package: "swift-subprocess"),
-        .product(name: "SystemPackage", package: "swift-system"),
-        .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-        ssl,
-      ] + nio("NIOCore", "NIOPosix", "NIOConcurrencyHelpers")),
-    room(
-      "CommandLineInterface",
-      [
-        "Model", "Mesh", "HCL", "Wire", "AccessControl", "Authentication", "AgentConfiguration", "Agent",
-        "Certificates", "ConsulClient", "Proxy", "ProxyConfiguration", "Requests", "Telemetry", logging, crypto,
-        .product(name: "Subprocess", package: "swift-subprocess"),
-        .product(name: "SystemPackage", package: "swift-system"),
-      ]),
-    .executableTarget(
-      name: "proconsul", dependencies: ["CommandLineInterface"], swiftSettings: strict, linkerSettings: staticRuntime),
-    .executableTarget(
-      name: "fuzz",
-      dependencies: [
-        "Basics", "Model", "HCL", "AgentConfiguration", "Wire", "State", "Consensus", "Gossip", "Authentication",
-        "GRPC",
-        "Requests", "Server", "RPC", "HTTPAPI", "HTTPEngine", "EnvoyMessages", "Proxy", "ProxyConfiguration", logging,
-        "ProconsulLibFuzzer",
-      ]
-        + nio("NIOCore", "NIOEmbedded"),
-      path: "Tests/Fuzz", exclude: ["Corpus", "LibFuzzer", "corpus.py"], swiftSettings: strict),
-    .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
-    // Recordings of Consul, log lines to look at.
-    support("TestSupport", ["Model", "Wire", logging] + nio("NIOCore")),
-    .testTarget(name: "BasicsTests", dependencies: ["Basics"], swiftSettings: strict),
-    tests("Model"),
-    tests("Mesh", ["Model"]),
-    tests("Telemetry", ["Model"]),
-    tests("HCL", ["Model"]),
-    tests("Certificates", [crypto, asn1]),
-    tests("TransportSecurity", ["Certificates", ssl] + nio("NIOCore", "NIOEmbedded", "NIOTLS")),
-    tests("Descriptors", [logging] + nio("NIOCore", "NIOEmbedded")),
-    tests("AgentConfiguration", ["Model", "HCL"]),
-    tests("Wire", ["TestSupport", "Model"] + nio("NIOCore")),
-    // A virtual network, disks that fail, the checker of consensus.
-    support("Simulation", ["Consensus", logging]),
-    tests("Consensus", ["Simulation"]),
-    support(
-      "SimulatedDatacenter",
-      ["Simulation", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "RPC", logging]
-        + nio("NIOCore", "NIOEmbedded")),
-    .executableTarget(
-      name: "simulate", dependencies: ["SimulatedDatacenter", "Simulation"], path: "Tests/Simulate",
-      swiftSettings: strict),
-    .testTarget(
-      name: "ClusterTests",
-      dependencies: [
-        "Basics", "SimulatedDatacenter", "Simulation", "Model", "State", "Consensus", "Requests", "Server", "RPC",
-      ],
-      swiftSettings: strict),
-    tests("Gossip", ["TestSupport", "Model"]),
-    tests("State", ["TestSupport", "Model", "Mesh"]),
-    tests("AccessControl", ["Model"]),
-    tests("GRPC", nio("NIOCore", "NIOPosix")),
-    tests(
-      "Authentication",
-      [
-        "Model", "AccessControl", crypto, .product(name: "CryptoExtras", package: "swift-crypto"),
-        .product(name: "X509", package: "swift-certificates"),
-      ]),
-    tests(
-      "Requests",
-      ["TestSupport", "Model", "Mesh", "State", "AccessControl", "Authentication", "Certificates"]
-        + nio("NIOCore", "NIOEmbedded")),
-    tests("ProxyConfiguration", ["TestSupport", "Model", "Mesh", "State", "Requests"]),
-    tests("Proxy", ["Model", "ProxyConfiguration"] + nio("NIOCore")),
-    tests("EnvoyMessages", ["Model"]),
-    tests("Envoy", ["TestSupport", "Model", "Mesh", "State", "Requests", "ProxyConfiguration", "EnvoyMessages"]),
-    tests(
-      "ControlPlane",
-      ["TestSupport", "Model", "State", "Requests", "ProxyConfiguration", "EnvoyMessages", "Envoy", "GRPC"]
-        + nio("NIOCore", "NIOEmbedded", "NIOPosix")),
-    // A server with its port, as an agent runs it; certificates and tokens for it.
-    support(
-      "ServerTestSupport",
-      [
-        "TestSupport", "Model", "State", "Consensus", "AccessControl", "TransportSecurity", "Certificates", "GRPC",
-        "Requests", "Server", "RPC", logging, ssl,
-      ] + nio("NIOCore", "NIOPosix")),
-    tests(
-      "Server",
-      [
-        "ServerTestSupport", "TestSupport", "Requests", "RPC", "Model", "State", "Consensus", "AccessControl",
-        "Authentication", "Wire", "TransportSecurity", "Certificates", logging, crypto,
-      ] + nio("NIOCore", "NIOPosix", "NIOEmbedded")),
-    tests(
-      "RPC",
-      [
-        "ServerTestSupport", "TestSupport", "Requests", "Server", "Model", "State", "Consensus", "AccessControl",
-        "Wire", "TransportSecurity", "GRPC", ssl,
-      ] + nio("NIOCore", "NIOPosix")),
-    tests("Checks", ["Model", crypto] + nio("NIOEmbedded")),
-    tests("LocalAgent", ["TestSupport", "Model", "Requests", "Server", "RPC", "Checks"]),
-    tests("HTTPEngine", nio("NIOCore", "NIOEmbedded", "NIOPosix", "NIOTLS")),
-    tests(
-      "HTTPAPI",
-      ["Model", "State", "Requests", "Server", "RPC", "LocalAgent", "Checks", "AccessControl", "HTTPEngine"]
-        + nio("NIOCore", "NIOEmbedded", "NIOPosix")),
-    tests("DNSServer", ["Model", "Wire", "Requests", "Server"]),
-    tests(
-      "ConsulClient",
-      ["ConsulConfiguration", "ConsulLifecycle", "Model", "Certificates", ssl] + nio("NIOCore", "NIOPosix", "NIOHTTP1")),
-    tests(
-      "Agent",
-      [
-        "Model", "AgentConfiguration", "Certificates", "ConsulClient", "Requests", "Server", "RPC", "LocalAgent",
-        "HTTPAPI", "DNSServer", "Telemetry", "TransportSecurity", crypto, ssl,
-      ] + nio("NIOCore", "NIOPosix", "NIOTLS")),
-    tests("CommandLineInterface", ["Model", "Wire", "Certificates", "ConsulClient", "Agent"]),
-  ])
-
-// MARK: Variants
-
-/// Builds for tests, which `.ci/swift` asks for. Their targets have other names, so that they lie in one folder with the binary
-/// that ships and share its compiled dependencies. See docs/decisions/0007-builds.md.
-enum Variant: String {
-  /// For `@testable` imports, with warnings as errors.
-  case test
-  /// The same under AddressSanitizer, with the counters that guide libFuzzer.
-  case sanitized
-}
-
-let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
-let swiftTargets = package.targets.filter { $0.swiftSettings != nil }
-
-/// What runs once or rarely, and leaves the heavy work to other modules.
-let cold: Set = ["CommandLineInterface", "Agent", "AgentConfiguration", "Certificates"]
-
-/// What simulations spend their time in. For everything else, optimising takes longer than running the tests.
-let simulated: Set = [
-  "Basics", "Model", "State", "Consensus", "Gossip", "Requests", "Server", "Simulation", "SimulatedDatacenter",
-  "ConsensusTests", "GossipTests",
-]
-
-/// The tests of the code that handles raw memory.
-let sanitizedTests: Set = ["BasicsTests", "ModelTests", "WireTests", "StateTests", "HTTPEngineTests"]
-
-/// A library's next release may deprecate something. That is for CI to notice, and must not break anybody's clone.
-let warningsAsErrors: [SwiftSetting] = [
-  .treatAllWarnings(as: .error),
-  .treatWarning("DeprecatedDeclaration", as: Context.environment["CI"] == nil ? .warning : .error),
-]
-
-func flags(of name: String) -> [String] {
-  // Without the second flag, each unoptimised module would be parsed and type-checked twice.
-  let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
-  return switch variant {
-  case nil where cold.contains(name): unoptimised + ["-assert-config", "Release"]
-  case nil: []
-  case .test where simulated.contains(name): ["-enable-testing"]
-  case .test: unoptimised + ["-enable-testing"]
-  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing", "-DSANITIZED"]
-  case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
-  }
-}
-
-for target in swiftTargets {
-  let flags = flags(of: target.name)
-  if !flags.isEmpty { target.swiftSettings?.append(.unsafeFlags(flags, .when(configuration: .release))) }
-  if variant != nil { target.swiftSettings? += warningsAsErrors }
-  if variant == .sanitized, target.type != .regular {
-    target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])]
-  }
-  if target.name == "fuzz" { target.linkerSettings = [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])] }
-}
-if variant == .sanitized { package.targets.removeAll { $0.isTest && !sanitizedTests.contains($0.name) } }
-if variant != .sanitized { package.targets.removeAll { $0.name == "fuzz" } }
-if let variant {
-  package.name += "-\(variant)"
-  package.products = []
-}
-
-// MARK: Names
-
-// The names of targets must be unique among all packages of a build, so a room called `Server` would keep every program with a
-// target of that name from using the library. Rooms that only the agent needs are built as `ProconsulServer` and so on, and are
-// imported by their short names.
-let library: Set = [
-  "Basics", "Model", "TransportSecurity", "ConsulClient", "ConsulLifecycle", "ConsulConfiguration", "ConsulGRPC",
-]
-let renamed = swiftTargets.filter { variant != nil || !library.contains($0.name) }
-let modules = renamed.filter { $0.type == .regular }.map(\.name)
-let prefix = variant.map { $0 == .test ? "Testable" : "Sanitized" } ?? "Proconsul"
-for target in renamed {
-  target.swiftSettings?.append(.unsafeFlags(modules.flatMap { ["-module-alias", "\($0)=\(prefix)\($0)"] }))
-  target.dependencies = target.dependencies.map {
-    switch $0 {
-    case .byNameItem(let name, let condition) where modules.contains(name),
-      .targetItem(let name, let condition) where modules.contains(name):
-      .target(name: prefix + name, condition: condition)
-    default: $0
-    }
-  }
-  target.path = target.path ?? "\(target.isTest ? "Tests" : "Sources")/\(target.name)"
-  if target.type == .regular || (target.isTest && variant == .sanitized) { target.name = prefix + target.name }
-  if target.name == "proconsul" { target.name = package.name }
-}
+  targets: [support, records, cluster, mesh, agent, client, commandLine, testSupport, checks].flatMap { $0 })

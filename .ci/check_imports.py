@@ -2,7 +2,7 @@
 """Fails unless every import of a Swift target is declared in Package.swift, and no import is a private part of a library.
 
 The compiler finds any module that happens to be built already, so a missing declaration would show only in another order of
-building. Tests may also import what their dependencies declare.
+building.
 """
 import json
 import os
@@ -18,41 +18,28 @@ IMPORT = re.compile(r"^\s*(?:@\w+ )*import (?:(?:struct|class|enum|func) )?(\w+)
 # Members that begin with an underscore may change in any release of a library.
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
 # The one variant of the manifest that has the fuzzer, and the one that has all tests.
-VARIANTS = {"sanitized": "Sanitized", "test": "Testable"}
+VARIANTS = ["sanitized", "test"]
 
 
 def targets() -> dict[str, dict[str, Any]]:
-    """Path, type and dependencies of each target, by the name under which it is imported."""
+    """Path, type and dependencies of each target, by name."""
     found: dict[str, dict[str, Any]] = {}
-    for variant, prefix in VARIANTS.items():
+    for variant in VARIANTS:
         command = ["swift", "package", "--scratch-path", ".build-lint", "dump-package"]
         dump = subprocess.check_output(command, cwd=ROOT, env={**os.environ, "PROCONSUL_VARIANT": variant})
         for target in json.loads(dump)["targets"]:
-            names = (next(iter(dependency.values()))[0] for dependency in target["dependencies"])
-            target["dependencies"] = {name.removeprefix(prefix) for name in names}
-            found[target["name"].removeprefix(prefix)] = target
-    return found
-
-
-def reachable(name: str, known: dict[str, dict[str, Any]]) -> set[str]:
-    found: set[str] = set()
-    pending = [name]
-    while pending:
-        new = known.get(pending.pop(), {}).get("dependencies", set()) - found
-        found |= new
-        pending += new
+            target["dependencies"] = {next(iter(dependency.values()))[0] for dependency in target["dependencies"]}
+            found[target["name"]] = target
     return found
 
 
 def main() -> int:
-    known = targets()
     problems = set()
-    for name, target in known.items():
+    for target in targets().values():
         is_source = target["path"].startswith("Sources/")
-        declared = target["dependencies"] if is_source else reachable(name, known)
         for file in (ROOT / target["path"]).rglob("*.swift"):
             text = file.read_text()
-            for module in set(IMPORT.findall(text)) - declared - TOOLCHAIN:
+            for module in set(IMPORT.findall(text)) - target["dependencies"] - TOOLCHAIN:
                 problems.add(f"{target['path']} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:
                 problems.add(f"{file.relative_to(ROOT)} uses {member}, which is not public API")

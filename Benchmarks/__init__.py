@@ -1,2 +1,2 @@
 # ruff: noqa: N999 - The folder is named like Sources and Tests.
-"""The measures behind docs/performance.md. README.md explains the method."""
+"""The measures behind docs/reference/performance.md. README.md explains the method."""

@@ -1,5 +1,5 @@
 # ruff: noqa: N999 - The folder is named like Sources and Tests.
-"""Takes the measures of docs/performance.md: all of them, or the named measures and groups."""
+"""Takes the measures of docs/reference/performance.md: all of them, or the named measures and groups."""
 import argparse
 import dataclasses
 import json
@@ -94,7 +94,7 @@ def main() -> None:
     ours = Run(options.binary, options.scale or 1, options.seconds, options.quick)
     runs = {OURS: ours} | {name: dataclasses.replace(ours, binary=binary) for name, binary in options.peer}
     if ours != Run(options.binary):
-        print(f"These are not the settings of docs/performance.md: sizes are {ours.scale:g} times those in the titles.")
+        print(f"These are not the settings of docs/reference/performance.md: sizes are {ours.scale:g} times those in the titles.")
     values = {}
     all_failures = []
     for group, measures in GROUPS.items():

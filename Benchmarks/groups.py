@@ -1,4 +1,4 @@
-"""All measures, in the order of docs/performance.md: a group for each table, and one for the figures in its notes."""
+"""All measures, in the order of docs/reference/performance.md: a group for each table, and one for the figures in its notes."""
 from functools import partial
 
 from . import (

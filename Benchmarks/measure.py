@@ -44,7 +44,7 @@ class Yardstick(NamedTuple):
 
 class Measure(NamedTuple):
     name: str
-    # The words of its row in docs/performance.md.
+    # The words of its row in docs/reference/performance.md.
     title: str
     take: Callable[[Run], Figures]
     yardstick: Yardstick | None = None

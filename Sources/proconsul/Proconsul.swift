@@ -1,4 +1,4 @@
-import CommandLineInterface
+import ProconsulCLI
 
 /// The executable: everything it can do is a command of `CommandLineInterface`.
 @main

@@ -31,7 +31,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--rounds", type=int, help="rounds of faults (default: 8) and of changing addresses (default: 21)")
     group.addoption("--seed", type=int, help="repeats the random choices of an earlier run")
     group.addoption("--debian", default=PROJECT / ".build/debian-bookworm", help="a folder that debootstrap has filled")
-    group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/ui.md")
+    group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/guides/ui.md")
 
 
 # Last, so that other plugins of a worker have reached the controller before the worker leaves its network.

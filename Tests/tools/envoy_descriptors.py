@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the descriptors of Envoy's API, and the bytes that Python's protobuf gives for the messages of our tests.
 
-Run it with the Python of the integration tests, which has their Envoy. Sources/EnvoyDescriptors/README.md explains the sources.
+Run it with the Python of the integration tests, which has their Envoy. Sources/Mesh/EnvoyDescriptors/README.md explains the sources.
 """
 
 import argparse
@@ -29,7 +29,7 @@ from google.protobuf.descriptor_pool import DescriptorPool
 from google.protobuf.message import Message
 
 ROOT = Path(__file__).resolve().parents[2]
-SETS = ROOT / "Sources/EnvoyDescriptors/sets"
+SETS = ROOT / "Sources/Mesh/EnvoyDescriptors/sets"
 VECTORS = ROOT / "Tests/envoy-messages.jsonl"
 REQUIREMENTS = ROOT / "Tests/integration/requirements.txt"
 

@@ -1,12 +1,12 @@
-import Consensus
 import Model
 import NIOCore
-import Wire
+import ProconsulRPCFraming
+import ProconsulRaft
 
-@testable import Gossip
-@testable import RPC
-@testable import Requests
-@testable import Server
+@testable import ProconsulGossip
+@testable import ProconsulRPC
+@testable import ProconsulRequests
+@testable import ProconsulServer
 
 /// What other members of a pool send. The first byte tells whether the rest is a datagram or a stream; what they cause is
 /// followed for a while.

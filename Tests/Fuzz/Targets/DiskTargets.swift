@@ -1,9 +1,9 @@
 import Glibc
 import Model
 
-@testable import Consensus
-@testable import State
-@testable import Wire
+@testable import ProconsulRaft
+@testable import ProconsulSnapshotArchive
+@testable import ProconsulState
 
 /// Snapshots as clients send them. The first byte tells what the rest is: a whole archive; its content, which is then
 /// compressed, so that changes come further than its checksum; or a state alone.

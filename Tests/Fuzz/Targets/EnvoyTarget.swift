@@ -1,5 +1,5 @@
-import EnvoyMessages
 import Model
+import ProconsulEnvoyMessages
 
 /// Envoy's listeners as users write them: what is accepted means the same after a way through protobuf.
 struct EnvoyTarget: FuzzTarget {

@@ -1,11 +1,11 @@
 import Model
 import NIOCore
 
-@testable import HTTPAPI
-@testable import RPC
-@testable import Requests
-@testable import Server
-@testable import State
+@testable import ProconsulHTTPAPI
+@testable import ProconsulRPC
+@testable import ProconsulRequests
+@testable import ProconsulServer
+@testable import ProconsulState
 
 /// Bodies of requests: parsed, decoded into records, checked against the rules, logged and applied.
 struct JSONTarget: FuzzTarget {

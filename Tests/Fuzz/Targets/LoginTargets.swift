@@ -1,5 +1,5 @@
-import Authentication
 import Model
+import ProconsulAuthentication
 
 /// What those present who log in: signed tokens and the selectors and names of binding rules that look at them.
 struct TokenTarget: FuzzTarget {

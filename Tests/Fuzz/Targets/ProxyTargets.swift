@@ -3,9 +3,9 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
-import ProxyConfiguration
+import ProconsulProxySpec
 
-@testable import Proxy
+@testable import ProconsulDataPlane
 
 /// Whatever a caller sends the proxy, a service behind it reads each request that is passed on as that one request.
 struct ProxyRequestTarget: FuzzTarget {

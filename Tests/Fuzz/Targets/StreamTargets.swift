@@ -1,11 +1,11 @@
-import GRPC
 import Model
 import NIOCore
+import ProconsulGRPC
 
-@testable import RPC
-@testable import Requests
-@testable import Server
-@testable import State
+@testable import ProconsulRPC
+@testable import ProconsulRequests
+@testable import ProconsulServer
+@testable import ProconsulState
 
 /// What arrives on a call of gRPC: messages behind their lengths, each an event of a subscription.
 struct StreamTarget: FuzzTarget {

@@ -1,12 +1,12 @@
-import AgentConfiguration
-import HCL
 import Model
+import ProconsulAgentConfiguration
+import ProconsulHCL
 
-@testable import HTTPAPI
-@testable import RPC
-@testable import Requests
-@testable import Server
-@testable import State
+@testable import ProconsulHTTPAPI
+@testable import ProconsulRPC
+@testable import ProconsulRequests
+@testable import ProconsulServer
+@testable import ProconsulState
 
 /// Expressions of the filter language, evaluated on records of all kinds.
 struct FilterTarget: FuzzTarget {

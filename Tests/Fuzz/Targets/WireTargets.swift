@@ -1,10 +1,10 @@
 import Basics
 import Model
 
-@testable import HTTPAPI
-@testable import HTTPEngine
-@testable import State
-@testable import Wire
+@testable import ProconsulDNS
+@testable import ProconsulHTTPAPI
+@testable import ProconsulHTTPServer
+@testable import ProconsulState
 
 /// DNS queries.
 struct DNSTarget: FuzzTarget {

@@ -70,7 +70,7 @@ def running(*arguments, **options):
             reader.join()
 
 
-@pytest.mark.parametrize("page", ["docs/swift.md", "Sources/ConsulClient/ConsulClient.docc/ConsulClient.md"])
+@pytest.mark.parametrize("page", ["docs/guides/swift.md", "Sources/Client/ConsulClient/ConsulClient.docc/ConsulClient.md"])
 def test_pages_show_only_code_of_the_examples(page):
     lines = {line.strip() for file in PROJECT.glob("examples/swift/Sources/*/*.swift") for line in file.read_text().splitlines()}
     shown = {line.strip() for block in blocks(page, "swift") for line in block.splitlines()}

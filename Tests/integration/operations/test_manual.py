@@ -1,4 +1,4 @@
-"""What docs/operating.md and the compose file say works as it is written."""
+"""What docs/operating/monitoring.md and the compose file say works as it is written."""
 import contextlib
 import json
 import os
@@ -29,10 +29,10 @@ def test_the_commands_of_the_manual_work_and_their_report_holds_no_secret(start_
     config = tmp_path / "config"
     config.mkdir()
     (config / "hidden.json").write_text(json.dumps(hidden))
-    for number, block in enumerate(blocks("docs/operating.md", "hcl")):
+    for number, block in enumerate(blocks("docs/operating/monitoring.md", "hcl")):
         (config / f"{number}.hcl").write_text(block.replace("/var/lib/consul", str(tmp_path)).replace("127.0.0.1", ip))
     start_agent(ip=ip, arguments=[f"-config-dir={config}"], tuned=False)
-    done = subprocess.run(["sh", "-exc", "".join(blocks("docs/operating.md", "sh"))], cwd=tmp_path, capture_output=True, text=True,
+    done = subprocess.run(["sh", "-exc", "".join(blocks("docs/operating/monitoring.md", "sh"))], cwd=tmp_path, capture_output=True, text=True,
                           env={**environment, "CONSUL_HTTP_ADDR": f"{ip}:8500"}, check=False)
     assert done.returncode == 0 and "WARN" not in done.stderr, done.stderr + done.stdout[:2000]
     with tarfile.open(tmp_path / "report.tar.gz") as archive:

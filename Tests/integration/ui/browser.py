@@ -103,4 +103,4 @@ class Browser:
         if folder := os.environ.get("UI_PICTURES"):
             self.page.screenshot(path=f"{folder}/{name}.png")
         if self.renews_screenshots and is_documented:
-            self.page.screenshot(path=PROJECT / f"docs/ui/{name}.png")
+            self.page.screenshot(path=PROJECT / f"docs/guides/ui/{name}.png")

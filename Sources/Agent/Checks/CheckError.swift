@@ -1,0 +1,23 @@
+/// Why a check cannot be run as defined.
+package enum CheckError: Error, Equatable, Sendable, CustomStringConvertible {
+  /// The definition is invalid (`CheckType.problemText`).
+  case invalid(String)
+  /// Script and Docker checks are disabled, either for the API or entirely.
+  case scriptsDisabled(CheckOrigin)
+  /// The host has no supported service manager.
+  case osServicesUnsupported
+  /// A TTL update for a check of another type.
+  case notTTL(id: String)
+
+  package var description: String {
+    switch self {
+    case .invalid(let reason): reason
+    case .scriptsDisabled(.api):
+      "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true"
+    case .scriptsDisabled(.configurationFile):
+      "Scripts are disabled on this agent; to enable, configure 'enable_script_checks' or 'enable_local_script_checks' to true"
+    case .osServicesUnsupported: "not implemented: OS service checks need systemd, which does not run on this host"
+    case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
+    }
+  }
+}

@@ -1,0 +1,39 @@
+import ProconsulHCL
+
+/// Why a configuration cannot be used. The messages are those of Consul.
+package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvertible {
+  /// A source is not valid HCL or JSON.
+  case syntax(source: String, HCLError)
+  /// A source parses but has invalid content: `unknownKeys` or `wrongTypes`.
+  indirect case source(String, ConfigurationError)
+  case unknownKeys([String])
+  case wrongTypes([String])
+  /// Invalid values, with a message for each.
+  case invalidValues([String])
+  /// Contradictory or missing values.
+  case invalid(String)
+  case cannotRead(path: String, reason: String)
+  case unknownExtension(path: String)
+  case unknownFormat
+
+  package var description: String {
+    switch self {
+    case .syntax(let source, let error): "failed to parse \(source): \(error)"
+    case .source(let source, let error): "failed to parse \(source): \(error)"
+    case .unknownKeys(let keys): Self.list(keys.map { "invalid config key \($0)" })
+    case .wrongTypes(let messages):
+      "\(messages.count) error(s) decoding:\n\n" + messages.map { "* \($0)" }.joined(separator: "\n")
+    case .invalidValues(let messages): Self.list(messages)
+    case .invalid(let message): message
+    case .cannotRead(let path, let reason): "config: Open failed on \(path). \(reason)"
+    case .unknownExtension(let path):
+      "file \(path) has unknown extension; must be .hcl or .json, or config format must be set"
+    case .unknownFormat: "-config-format must be either 'hcl' or 'json"
+    }
+  }
+
+  private static func list(_ messages: [String]) -> String {
+    let head = messages.count == 1 ? "1 error occurred:" : "\(messages.count) errors occurred:"
+    return head + "\n" + messages.map { "\t* \($0)\n" }.joined() + "\n"
+  }
+}

@@ -1,0 +1,88 @@
+import Model
+import ProconsulHCL
+
+/// The format of a configuration text.
+package enum ConfigurationFormat: String, Sendable, CaseIterable {
+  case hcl, json
+
+  /// Determined by the file extension.
+  package init?(path: String) {
+    if path.hasSuffix(".hcl") {
+      self = .hcl
+    } else if path.hasSuffix(".json") {
+      self = .json
+    } else {
+      return nil
+    }
+  }
+}
+
+/// A configuration file, or a fragment from the command line.
+package struct ConfigurationSource: Sendable, Equatable {
+  /// The path, or `flags-0.hcl` for a fragment.
+  package var name: String
+  package var format: ConfigurationFormat
+  package var bytes: [UInt8]
+
+  package init(name: String, format: ConfigurationFormat, bytes: [UInt8]) {
+    self.name = name
+    self.format = format
+    self.bytes = bytes
+  }
+
+  /// The parsed source.
+  package func document() throws(ConfigurationError) -> HCLObject { try parse().document }
+
+  private func parse() throws(ConfigurationError) -> (document: HCLObject, warnings: [String]) {
+    let (text, warnings) = try text()
+    do throws(HCLError) {
+      switch format {
+      case .hcl: return (try HCL.parse(text), warnings)
+      case .json: return (try HCL.parseJSON(text), warnings)
+      }
+    } catch {
+      throw .syntax(source: name, error)
+    }
+  }
+
+  /// The text as UTF-8.
+  private func text() throws(ConfigurationError) -> (text: [UInt8], warnings: [String]) {
+    do throws(TextFile.Problem) {
+      return (try TextFile.utf8(bytes), [])
+    } catch {
+      // Consul replaces invalid bytes in JSON, so such files must be accepted here, too.
+      if format == .json, case .notUTF8 = error { return (bytes, ["\(name): \(error)"]) }
+      throw .source(name, .invalid(error.description))
+    }
+  }
+
+  /// The options set by the source, with deprecated names replaced, and the warnings.
+  package func settings() throws(ConfigurationError) -> SourceSettings {
+    let (document, warnings) = try parse()
+    do throws(ConfigurationError) {
+      return SourceSettings(try SettingDecoder.decode(document.plainObject), warnings: warnings)
+    } catch {
+      throw .source(name, error)
+    }
+  }
+}
+
+/// The settings of one source, under current option names.
+package struct SourceSettings: Sendable, Equatable {
+  package var values: SettingValues
+  /// Settings implied by other options, which apply where no source sets them.
+  package var implied = SettingValues()
+  package var warnings: [String] = []
+
+  /// - Parameters:
+  ///   - written: values under the names used in the source.
+  ///   - warnings: warnings from parsing.
+  init(_ written: SettingValues, warnings: [String] = []) {
+    values = written
+    self.warnings = warnings
+    Deprecation.apply(to: &self)
+    // Development mode enables the built-in UI, but a configured directory replaces it.
+    if values.nonEmptyString("ui_config.dir") != nil { implied["ui_config.enabled"] = false }
+    self.warnings += EnterpriseSettings.warnings(values)
+  }
+}

@@ -1,0 +1,208 @@
+import Model
+
+// How the agent joins the cluster and stays in it.
+extension RuntimeConfiguration {
+  package struct Join: Sendable, Equatable {
+    /// Addresses, names or `provider=…` strings, with templates expanded.
+    package var lan: [String]
+    package var lanInterval: GoDuration
+    /// 0: unlimited.
+    package var lanMaxAttempts: Int
+    package var wan: [String]
+    package var wanInterval: GoDuration
+    package var wanMaxAttempts: Int
+    package var primaryGateways: [String]
+    package var primaryGatewaysInterval: GoDuration
+    /// 0: the default of 72 hours.
+    package var reconnectTimeoutLAN: GoDuration
+    package var reconnectTimeoutWAN: GoDuration
+
+    init(_ reader: inout SettingReader) {
+      lan = reader.expandedStrings("retry_join")
+      lanInterval = reader.duration("retry_interval")
+      lanMaxAttempts = reader.int("retry_max")
+      wan = reader.expandedStrings("retry_join_wan")
+      wanInterval = reader.duration("retry_interval_wan")
+      wanMaxAttempts = reader.int("retry_max_wan")
+      primaryGateways = reader.expandedStrings("primary_gateways")
+      primaryGatewaysInterval = reader.duration("primary_gateways_interval")
+      reconnectTimeoutLAN = reader.duration("reconnect_timeout")
+      reconnectTimeoutWAN = reader.duration("reconnect_timeout_wan")
+    }
+  }
+
+  package struct Gossip: Sendable, Equatable {
+    package var gossipInterval: GoDuration
+    package var gossipNodes: Int
+    package var probeInterval: GoDuration
+    package var probeTimeout: GoDuration
+    package var suspicionMultiplier: Int
+    package var retransmitMultiplier: Int
+
+    init(_ reader: inout SettingReader, _ block: String) {
+      gossipInterval = reader.duration("\(block).gossip_interval")
+      gossipNodes = reader.int("\(block).gossip_nodes")
+      probeInterval = reader.duration("\(block).probe_interval")
+      probeTimeout = reader.duration("\(block).probe_timeout")
+      suspicionMultiplier = reader.int("\(block).suspicion_mult")
+      retransmitMultiplier = reader.int("\(block).retransmit_mult")
+    }
+  }
+
+  /// Encryption of gossip.
+  package struct Encryption: Sendable, Equatable {
+    /// Base64; empty: none.
+    package var key: String
+    package var verifyIncoming: Bool
+    package var verifyOutgoing: Bool
+    package var disableKeyringFile: Bool
+
+    init(_ reader: SettingReader) {
+      key = reader.string("encrypt")
+      verifyIncoming = reader.bool("encrypt_verify_incoming")
+      verifyOutgoing = reader.bool("encrypt_verify_outgoing")
+      disableKeyringFile = reader.bool("disable_keyring_file")
+    }
+  }
+
+  package struct Raft: Sendable, Equatable {
+    package enum Backend: String, Sendable, CaseIterable { case `default`, boltdb, wal }
+
+    package var protocolVersion: Int
+    /// With `raft_multiplier` applied.
+    package var electionTimeout: GoDuration
+    package var heartbeatTimeout: GoDuration
+    package var leaderLeaseTimeout: GoDuration
+    package var snapshotThreshold: Int
+    package var snapshotInterval: GoDuration
+    package var trailingLogs: Int
+    package var preVoteDisabled: Bool
+    package var backend: Backend
+    package var disableLogCache: Bool
+    package var verificationEnabled: Bool
+    package var verificationInterval: GoDuration
+    package var segmentSizeMiB: Int
+    package var coordinateUpdatePeriod: GoDuration
+    package var coordinateUpdateBatchSize: Int
+    package var coordinateUpdateMaxBatches: Int
+    package var serverHealthInterval: GoDuration
+
+    init(_ reader: inout SettingReader) {
+      protocolVersion = reader.int("raft_protocol")
+      let multiplier = Int64(clamping: reader.int("performance.raft_multiplier"))
+      electionTimeout = reader.duration("consul.raft.election_timeout").scaled(by: multiplier)
+      heartbeatTimeout = reader.duration("consul.raft.heartbeat_timeout").scaled(by: multiplier)
+      leaderLeaseTimeout = reader.duration("consul.raft.leader_lease_timeout").scaled(by: multiplier)
+      snapshotThreshold = reader.int("raft_snapshot_threshold")
+      snapshotInterval = reader.duration("raft_snapshot_interval")
+      trailingLogs = reader.int("raft_trailing_logs")
+      preVoteDisabled = reader.bool("raft_prevote_disabled")
+      backend = reader.choice("raft_logstore.backend", as: Backend.self) ?? .default
+      disableLogCache = reader.bool("raft_logstore.disable_log_cache")
+      verificationEnabled = reader.bool("raft_logstore.verification.enabled")
+      verificationInterval = reader.duration("raft_logstore.verification.interval")
+      segmentSizeMiB = reader.int("raft_logstore.wal.segment_size_mb")
+      coordinateUpdatePeriod = reader.duration("consul.coordinate.update_period")
+      coordinateUpdateBatchSize = reader.int("consul.coordinate.update_batch_size")
+      coordinateUpdateMaxBatches = reader.int("consul.coordinate.update_max_batches")
+      serverHealthInterval = reader.duration("consul.server.health_interval")
+    }
+  }
+
+  /// The initial autopilot configuration of a new cluster.
+  package struct Autopilot: Sendable, Equatable {
+    package var cleanupDeadServers: Bool
+    package var lastContactThreshold: GoDuration
+    package var maxTrailingLogs: Int
+    package var minQuorum: Int
+    package var serverStabilizationTime: GoDuration
+    package var redundancyZoneTag: String
+    package var disableUpgradeMigration: Bool
+    package var upgradeVersionTag: String
+
+    init(_ reader: inout SettingReader) {
+      cleanupDeadServers = reader.bool("autopilot.cleanup_dead_servers")
+      lastContactThreshold = reader.duration("autopilot.last_contact_threshold")
+      maxTrailingLogs = reader.int("autopilot.max_trailing_logs")
+      minQuorum = reader.int("autopilot.min_quorum")
+      serverStabilizationTime = reader.duration("autopilot.server_stabilization_time")
+      redundancyZoneTag = reader.string("autopilot.redundancy_zone_tag")
+      disableUpgradeMigration = reader.bool("autopilot.disable_upgrade_migration")
+      upgradeVersionTag = reader.string("autopilot.upgrade_version_tag")
+    }
+  }
+
+  package struct Performance: Sendable, Equatable {
+    package var leaveDrainTime: GoDuration
+    package var raftMultiplier: Int
+    package var rpcHoldTimeout: GoDuration
+    package var grpcKeepaliveInterval: GoDuration
+    package var grpcKeepaliveTimeout: GoDuration
+    package var enableXDSLoadBalancing: Bool
+
+    init(_ reader: inout SettingReader) {
+      leaveDrainTime = reader.duration("performance.leave_drain_time")
+      raftMultiplier = reader.int("performance.raft_multiplier")
+      rpcHoldTimeout = reader.duration("performance.rpc_hold_timeout")
+      grpcKeepaliveInterval = reader.duration("performance.grpc_keepalive_interval")
+      grpcKeepaliveTimeout = reader.duration("performance.grpc_keepalive_timeout")
+      enableXDSLoadBalancing = reader.bool("performance.enable_xds_load_balancing")
+    }
+  }
+
+  /// How often agents send their network coordinates.
+  package struct Coordinates: Sendable, Equatable {
+    package var intervalMinimum: GoDuration
+    /// Per second, for all agents of a datacenter together.
+    package var rateTarget: Double
+
+    init(_ reader: inout SettingReader) {
+      intervalMinimum = reader.interval("sync_coordinate_interval_min")
+      rateTarget = reader.double("sync_coordinate_rate_target")
+      if rateTarget <= 0 {
+        reader.problem("sync_coordinate_rate_target: invalid value: \(rateTarget). Must be greater than zero")
+      }
+    }
+  }
+
+  /// The agent's cache.
+  package struct Cache: Sendable, Equatable {
+    /// Refreshes of one entry per second; infinite unless set.
+    package var entryFetchRate: Double
+    package var entryFetchMaxBurst: Int
+
+    init(_ reader: SettingReader) {
+      let rate =
+        reader.values["cache.entry_fetch_rate"] == nil ? Double.infinity : reader.double("cache.entry_fetch_rate")
+      entryFetchRate = rate
+      entryFetchMaxBurst = reader.int("cache.entry_fetch_max_burst")
+    }
+  }
+
+  /// A hosted control plane. Not implemented; the values are kept for tools that read them.
+  package struct Cloud: Sendable, Equatable {
+    package var resourceID: String
+    package var clientID: String
+    package var clientSecret: String
+    package var hostname: String
+    package var authURL: String
+    package var scadaAddress: String
+
+    init(_ reader: SettingReader) {
+      resourceID = reader.string("cloud.resource_id")
+      clientID = reader.string("cloud.client_id")
+      clientSecret = reader.string("cloud.client_secret")
+      hostname = reader.string("cloud.hostname")
+      authURL = reader.string("cloud.auth_url")
+      scadaAddress = reader.string("cloud.scada_address")
+    }
+  }
+}
+
+extension GoDuration {
+  /// The product, or the maximum duration on overflow.
+  func scaled(by factor: Int64) -> GoDuration {
+    let (product, overflow) = nanoseconds.multipliedReportingOverflow(by: factor)
+    return GoDuration(nanoseconds: overflow ? .max : product)
+  }
+}

@@ -1,0 +1,118 @@
+import Model
+import NIOCore
+import ProconsulState
+
+/// The data source of the resolver: the local state of a server, or the servers of a client agent.
+package protocol DNSCatalog: Sendable {
+  /// Answers a lookup.
+  ///
+  /// Called on `loop`. `completion` runs once on `loop`: before the call returns if local state has the answer, otherwise
+  /// later.
+  func find(
+    _ lookup: CatalogLookup, _ options: CatalogReadOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (CatalogAnswer) -> Void)
+}
+
+/// A lookup in the catalog. Names are in lower case and match case-insensitively.
+package enum CatalogLookup: Hashable, Sendable {
+  /// A node by name, or else by id.
+  case node(name: String, CatalogPlace)
+  /// The instances of a service with the checks of instance and node, healthy or not.
+  case service(ServiceLookup)
+  /// The virtual IP of a mesh service.
+  case virtualAddress(service: String, CatalogPlace)
+  /// The result of a prepared query, by name or id. `client` is the client's address, for queries "near" it.
+  case preparedQuery(name: String, datacenter: String, client: DNSAddress?)
+  /// The node with this address, or else the services with it.
+  case reverse(DNSAddress)
+  /// Whether the datacenter or peer exists.
+  case place(CatalogPlace)
+}
+
+package struct ServiceLookup: Hashable, Sendable {
+  package enum Kind: Hashable, Sendable {
+    /// The instances themselves.
+    case typical
+    /// The service's endpoints in the mesh: its proxies, gateways and native instances.
+    case mesh
+    /// The ingress gateways that expose the service.
+    case ingress
+  }
+
+  package var name: String
+  /// Only instances with this tag, compared case-insensitively.
+  package var tag: String?
+  package var kind: Kind
+  package var place: CatalogPlace
+
+  package init(name: String, tag: String? = nil, kind: Kind = .typical, place: CatalogPlace = .local) {
+    self.name = name
+    self.tag = tag
+    self.kind = kind
+    self.place = place
+  }
+}
+
+/// The catalog to query.
+package struct CatalogPlace: Hashable, Sendable {
+  /// "" for the agent's own datacenter.
+  package var datacenter: String
+  /// The peer from which the entries were imported; "" for none.
+  package var peer: String
+
+  package init(datacenter: String = "", peer: String = "") {
+    self.datacenter = datacenter
+    self.peer = peer
+  }
+
+  package static let local = CatalogPlace()
+}
+
+/// How fresh answers must be.
+package struct CatalogReadOptions: Hashable, Sendable {
+  package var allowStale: Bool
+  package var maxStale: Duration
+  package var useCache: Bool
+  package var cacheMaxAge: Duration
+
+  init(_ settings: DNSSettings) {
+    allowStale = settings.allowStale
+    maxStale = settings.maxStale
+    useCache = settings.useCache
+    cacheMaxAge = settings.cacheMaxAge
+  }
+}
+
+/// The result of a lookup.
+package enum CatalogAnswer: Sendable {
+  case node(Row<Node>)
+  /// Empty if there are none, or none that the token may read.
+  case instances([ServiceInstance])
+  case preparedQuery(PreparedQueryAnswer)
+  /// Nil if the service has no virtual IP.
+  case virtualAddress(DNSAddress?)
+  case reverseServices([Row<NodeService>])
+  /// The datacenter or peer exists.
+  case exists
+  /// The node, query, peer or datacenter does not exist.
+  case notFound
+  /// No server was reachable, or the token is invalid.
+  case failed(String)
+}
+
+/// The result of a prepared query, already filtered.
+package struct PreparedQueryAnswer: Sendable {
+  package var instances: [ServiceInstance]
+  /// The service of the query; its TTL applies unless the query has its own.
+  package var service: String
+  package var ttl: Duration?
+  /// Where the instances were found; after a failover, another datacenter.
+  package var place: CatalogPlace
+
+  package init(instances: [ServiceInstance], service: String, ttl: Duration? = nil, place: CatalogPlace = .local) {
+    self.instances = instances
+    self.service = service
+    self.ttl = ttl
+    self.place = place
+  }
+}

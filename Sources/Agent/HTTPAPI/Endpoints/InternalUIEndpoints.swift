@@ -1,0 +1,198 @@
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulRequests
+import ProconsulState
+
+/// `/v1/internal/`: nodes and services as the user interface wants them, and the virtual addresses that users choose.
+extension Endpoints {
+  static let internalUI: [Endpoint] = [
+    Endpoint("/v1/internal/ui/nodes", .metaOnFailure, Route(.get, .servers, InternalUI.nodes)),
+    Endpoint("/v1/internal/ui/node/", .metaOnFailure, Route(.get, .servers, InternalUI.node)),
+    Endpoint("/v1/internal/ui/services", .metaOnFailure, Route(.get, .servers, InternalUI.services)),
+    Endpoint("/v1/internal/ui/service-topology/", .metaOnFailure, Route(.get, .servers, InternalUI.topology)),
+    Endpoint(
+      "/v1/internal/ui/gateway-services-nodes/", .metaOnFailure, Route(.get, .servers, InternalUI.gatewayServices)),
+    Endpoint(
+      "/v1/internal/ui/gateway-intentions/", .metaOnFailure, Route(.get, .servers, InternalUI.gatewayIntentions)),
+    Endpoint(
+      "/v1/internal/ui/metrics-proxy/", [],
+      Route(.get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward)),
+    Endpoint("/v1/internal/ui/catalog-overview", [], Route(.get, .servers, InternalUI.overview)),
+    Endpoint("/v1/internal/ui/exported-services", .metaOnFailure, Route(.get, .servers, InternalUI.exportedServices)),
+    Endpoint(
+      "/v1/internal/federation-states/mesh-gateways", .metaOnFailure, Route(.get, .servers, InternalUI.meshGateways)),
+    Endpoint(
+      "/v1/internal/service-virtual-ip", [], Route(.put, .servers { _, _ in .meshWrite }, VirtualAddresses.assign)),
+  ]
+}
+
+enum InternalUI {
+  static func nodes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let filter = try FilterParameter<Node>(request)
+    exchange.read(NodeDetailsList(), options) { answer in
+      filter.select(from: answer.value, as: { $0.node.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeUI(&$0) }
+      }
+    }
+  }
+
+  static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    exchange.read(NodeDetailsQuery(node: request.suffix), options) { answer in
+      guard let found = answer.value else { return exchange.empty(ResponseHead(.notFound, .none)) }
+      exchange.json(exchange.head(answer, options)) { found.encodeUI(&$0) }
+    }
+  }
+
+  static func services(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let filter = try FilterParameter<HealthEntry>(request)
+    let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
+    exchange.read(ServiceDump(), options) { answer in
+      filter.select(from: answer.value.instances, as: { HealthEntry($0) }, for: exchange) { found in
+        summarize(found.count, on: exchange.loop) {
+          UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
+        } then: { summaries in
+          exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+        }
+      }
+    }
+  }
+
+  static func overview(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.read(NodeDetailsList(), request.readOptions(exchange)) { answer in
+      summarize(answer.value.reduce(0) { $0 + $1.checks.count }, on: exchange.loop) {
+        CatalogOverview(answer.value)
+      } then: { overview in
+        exchange.json { overview.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  /// Summaries of more rows than an event loop gets through in a millisecond are made off it.
+  private static func summarize<Summary: Sendable>(
+    _ rows: Int, on loop: any EventLoop, _ make: @escaping @Sendable () -> Summary,
+    then answer: @escaping @Sendable (Summary) -> Void
+  ) {
+    guard rows > 500 else { return answer(make()) }
+    NIOThreadPool.singleton.runIfActive(eventLoop: loop, make).whenSuccess(answer)
+  }
+
+  static func exportedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let peer = request.query["peer"] ?? ""
+    exchange.read(SharedServices(), options) { answer in
+      let exported = answer.value.filter { peer.isEmpty || $0.consumers.peers.contains(peer) }
+      exchange.list(exchange.head(answer, options), exported) { writer, shared in
+        var listing = UIServiceListing()
+        listing.summary.name = shared.service
+        listing.encodeJSON(&writer)
+      }
+    }
+  }
+
+  static func topology(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
+    guard let kind = request.query["kind"] else { throw .badRequest("Missing service kind") }
+    guard [ServiceKind.typical, ServiceKind.ingressGateway].contains(kind) else {
+      throw .badRequest("Unsupported service kind \(kind.goQuoted)")
+    }
+    exchange.read(ServiceTopologyGet(request.suffix, kind: kind), options) { answer in
+      let topology = UITopology(answer.value)
+      exchange.json(exchange.head(answer, options)) { topology.encodeJSON(&$0) }
+    }
+  }
+
+  static func gatewayServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    exchange.read(GatewayServiceDump(gateway: request.suffix), options) { answer in
+      let summaries = UIServiceSummary.summaries(of: answer.value)
+      exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
+    }
+  }
+
+  static func gatewayIntentions(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    exchange.read(GatewayIntentions(gateway: request.suffix), options) { answer in
+      exchange.list(exchange.head(answer, options), answer.value.intentions) { $1.encodeJSON(&$0) }
+    }
+  }
+}
+
+extension InternalUI {
+  static func meshGateways(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    exchange.read(FederationGateways(), options) { answer in
+      exchange.json(exchange.head(answer, options)) { writer in
+        writer.beginObject()
+        for (datacenter, gateways) in answer.value.sorted(by: { bytewiseLess($0.key, $1.key) }) {
+          writer.member(datacenter)
+          writer.array(gateways.compactMap(\.instance)) { $1.encodeUI(&$0) }
+        }
+        writer.endObject()
+      }
+    }
+  }
+}
+
+extension ServiceInstance {
+  fileprivate func encodeUI(_ writer: inout JSONWriter) {
+    writer.beginObject()
+    writer.member("Node")
+    node.encodeJSON(&writer)
+    writer.member("Service")
+    service.value.encodeJSONWithNullTags(&writer)
+    writer.member("Checks")
+    writer.array(checks) { $1.value.encodeJSONWithNullTags(&$0) }
+    writer.endObject()
+  }
+}
+
+enum VirtualAddresses {
+  static func assign(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let wish = try request.decode(VirtualAddressWish.self)
+    let change = ManualAddressAssignment(service: wish.service, addresses: wish.addresses)
+    exchange.write(change, datacenter: request.datacenter) { outcome in exchange.json { outcome.encodeJSON(&$0) } }
+  }
+}
+
+/// The virtual addresses that a user wants a service to have.
+struct VirtualAddressWish: Record {
+  var service = ""
+  var addresses: [String] = []
+
+  init() {}
+
+  static let schema = Schema<VirtualAddressWish>("agent.AssignServiceVirtualIPRequest") {
+    $0.field("Service", \.service)
+    $0.field("ManualVIPs", \.addresses)
+  }
+}
+
+extension NodeDetails {
+  /// The node without its datacenter and indexes. Missing tags are `null` here.
+  fileprivate func encodeUI(_ writer: inout JSONWriter) {
+    writer.beginObject()
+    writer.member("ID")
+    writer.string(node.value.id)
+    writer.member("Node")
+    writer.string(node.value.node)
+    writer.member("Address")
+    writer.string(node.value.address)
+    writer.member("TaggedAddresses")
+    node.value.taggedAddresses.encodeJSON(&writer, [])
+    writer.member("Meta")
+    node.value.meta.encodeJSON(&writer, [])
+    writer.member("Services")
+    writer.array(services) { $1.value.encodeJSONWithNullTags(&$0) }
+    writer.member("Checks")
+    writer.array(checks) { $1.value.encodeJSONWithNullTags(&$0) }
+    writer.endObject()
+  }
+}

@@ -1,0 +1,258 @@
+import Basics
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulRequests
+
+/// A response that needs no endpoint.
+struct DirectResponse {
+  var head: ResponseHead
+  var body: String
+
+  init(head: ResponseHead, body: String) {
+    self.head = head
+    self.body = body
+  }
+
+  init(_ error: HTTPError) {
+    var head = ResponseHead(error.status, .text, meta: error.isFromRead ? QueryMeta() : nil)
+    if let denied = error.denied { head.headers.append(("X-Consul-Denied", denied)) }
+    self.init(head: head, body: error.text)
+  }
+}
+
+/// A request that was let in. It may still lack its body.
+struct AdmittedRequest {
+  var request: Request
+  /// The index of its endpoint.
+  let endpoint: Int
+  let route: Route
+  var observer: RequestObserver?
+}
+
+/// Decides, for each request, whether and where it goes in: the rules that hold for all endpoints alike.
+final class Gate: Sendable {
+  enum Decision {
+    case handle(AdmittedRequest)
+    case answer(DirectResponse)
+    /// The path is malformed: nothing that follows on the connection can be trusted.
+    case malformed
+  }
+
+  private static let parametersMax = 256
+
+  let api: API
+  let router: Router
+  /// By the index of the endpoint.
+  private let calls: [CallCounters?]
+
+  /// - Parameter router: nil finds everything that the API has, and the web interface.
+  init(api: API, router: Router? = nil) {
+    self.api = api
+    let router = router ?? Router(Endpoints.all + Endpoints.userInterface(api.settings))
+    self.router = router
+    calls = router.endpoints.map { CallCounters($0, node: api.control.nodeName) }
+  }
+
+  // MARK: before the body
+
+  func decide(_ request: IncomingRequest) -> Decision {
+    request.bytes.withUnsafeReadableBytes { memory in
+      let head = request.head
+      let path = head.path.bytes(in: memory)
+      let shape = PathShape(path)
+      if shape.isMalformed { return .malformed }
+      if shape.needsDecoding, !isReadable(path), !isRemoval(head.method, path) { return .answer(Self.unreadable) }
+      if shape.needsCleaning {
+        let cleaned = RequestPath.clean(PercentEncoding.asciiPath(path))
+        return .answer(redirect(head, memory, to: cleaned))
+      }
+      switch router.match(path) {
+      case .endpoint(let index, let suffix):
+        let rest = UnsafeRawBufferPointer(rebasing: path[suffix...])
+        return admit(request, memory, index, path: path, suffix: rest)
+      case .needsSlash:
+        return .answer(redirect(head, memory, to: PercentEncoding.asciiPath(path) + "/"))
+      case .none: return .answer(StartPage(api).answer(head, path: String(decoding: path, as: UTF8.self)))
+      }
+    }
+  }
+
+  /// Whether the decoded path is printable.
+  private func isReadable(_ path: UnsafeRawBufferPointer) -> Bool {
+    api.settings.allowsUnprintablePaths || PercentEncoding.decode(path).map(RequestPath.isPrintable) ?? false
+  }
+
+  /// Whether a request takes away what its path names. Any name will do then: bodies may give things names that cannot be read,
+  /// and what there is can be removed.
+  private func isRemoval(_ method: HTTPMethod, _ path: UnsafeRawBufferPointer) -> Bool {
+    guard case .endpoint(let index, _) = router.match(path) else { return false }
+    return method == .delete || router.endpoints[index].traits.contains(.removes)
+  }
+
+  /// The response to paths that are not printable.
+  private static let unreadable: DirectResponse = {
+    var head = ResponseHead(.badRequest, .none)
+    head.isFromAPI = false
+    head.hasConfiguredHeaders = false
+    return DirectResponse(head: head, body: "")
+  }()
+
+  private func redirect(_ head: RequestHead, _ memory: UnsafeRawBufferPointer, to path: String) -> DirectResponse {
+    Redirect.answer(
+      head.method, .temporaryRedirect, to: path + (head.hasQuery ? "?" + head.query.text(in: memory) : ""))
+  }
+
+  private func admit(
+    _ request: IncomingRequest, _ memory: UnsafeRawBufferPointer, _ index: Int, path: UnsafeRawBufferPointer,
+    suffix: UnsafeRawBufferPointer
+  ) -> Decision {
+    let head = request.head
+    let endpoint = router.endpoints[index]
+    let settings = api.settings
+    if !settings.blockedEndpoints.isEmpty, !endpoint.traits.contains(.outsideAPI), isBlocked(path) {
+      return .answer(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
+    }
+    // Each `tag` and `node-meta` is compared with each instance.
+    if head.hasQuery, head.query.bytes(in: memory).count(where: { $0 == UInt8(ascii: "&") }) >= Self.parametersMax {
+      return .answer(DirectResponse(.badRequest("Too many query parameters, max: \(Self.parametersMax)")))
+    }
+    guard let query = head.hasQuery ? QueryParameters(head.query.bytes(in: memory)) : QueryParameters() else {
+      return .answer(DirectResponse(.server("")))
+    }
+    guard let route = endpoint.route(head.method) else {
+      return .answer(head.method == .options ? allowed(endpoint) : notAllowed(head.method, endpoint))
+    }
+    if !head.method.isSafe, !settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
+      return .answer(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
+    }
+    if !endpoint.traits.contains(.ignoresNamespace), let refusal = Namespaces.refusal(query, head, memory) {
+      return .answer(DirectResponse(refusal))
+    }
+    var options = QueryOptions()
+    if !endpoint.traits.contains(.outsideAPI) {
+      do throws(HTTPError) {
+        options = try QueryOptions(
+          query, cacheControl: head.header("cache-control", in: memory)?.text(in: memory),
+          mayBeOld: endpoint.traits.contains(.consistency), settings)
+      } catch {
+        return .answer(DirectResponse(error))
+      }
+    }
+    return .handle(
+      AdmittedRequest(
+        request: Request(
+          incoming: request, query: query, options: options, suffix: PercentEncoding.decode(suffix) ?? ""),
+        endpoint: index, route: route))
+  }
+
+  private func isAllowedToWrite(_ client: String) -> Bool {
+    guard let address = IPAddress(client) else { return false }
+    return api.settings.allowWriteFrom.contains { $0.contains(address) }
+  }
+
+  private func isBlocked(_ path: UnsafeRawBufferPointer) -> Bool {
+    let text = PercentEncoding.decode(path) ?? ""
+    return api.settings.blockedEndpoints.contains { text.hasPrefix($0) }
+  }
+
+  private func allowed(_ endpoint: Endpoint) -> DirectResponse {
+    var head = ResponseHead()
+    head.headers = [("Allow", endpoint.allow)]
+    return DirectResponse(head: head, body: "")
+  }
+
+  private func notAllowed(_ method: HTTPMethod, _ endpoint: Endpoint) -> DirectResponse {
+    var head = ResponseHead(.methodNotAllowed, .text)
+    head.headers = [("Allow", endpoint.allow)]
+    return DirectResponse(head: head, body: "method \(method.name) not allowed")
+  }
+
+  /// Bytes that the body of a request may have.
+  func bodyLimit(_ route: Route) -> Int {
+    switch route.bodyLimit {
+    case .standard: api.settings.bodyLimit
+    case .value: api.settings.kvValueLimit
+    case .transaction: api.settings.transactionLimit
+    case .snapshot: api.settings.snapshotLimit
+    }
+  }
+
+  func tooLarge(_ route: Route, size: Int) -> DirectResponse {
+    let option: String? =
+      switch route.bodyLimit {
+      case .standard, .snapshot: nil
+      case .value: "kv_max_value_size"
+      case .transaction: "txn_max_req_len"
+      }
+    let text = "Request body(\(size) bytes) too large, max size: \(bodyLimit(route)) bytes."
+    let help = option.map { " See https://developer.hashicorp.com/docs/agent/config/config-files#\($0)." } ?? ""
+    return DirectResponse(HTTPError(.contentTooLarge, text + help))
+  }
+
+  // MARK: with the body
+
+  func exchange(
+    for admitted: AdmittedRequest, _ response: ResponseWriter, _ resources: LoopResources
+  ) throws(HTTPError) -> Exchange {
+    let token = admitted.request.token ?? api.settings.defaultToken()
+    let standing = standing(of: token, for: admitted)
+    var (asked, serversAsk, rights) = (true, false, Rights.unlimited)
+    switch admitted.route.authorisation {
+    case .open, .requires: break
+    case .asks: asked = false
+    case .servers: (asked, serversAsk) = (false, true)
+    }
+    if let standing {
+      rights = try standing.rights()
+    } else if serversAsk, !api.isOpen {
+      // Whoever asks here all the same gets nothing.
+      rights = Rights(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
+    }
+    return Exchange(
+      response, resources, api: api, request: admitted.request, token: token, rights: rights, standing: standing,
+      rightsWereChecked: asked, serversAsk: serversAsk, endpoint: router.endpoints[admitted.endpoint],
+      duration: admitted.route.duration, calls: calls[admitted.endpoint])
+  }
+
+  /// Who asks, where it is this agent that has to know.
+  private func standing(of token: String, for admitted: AdmittedRequest) -> Standing? {
+    if api.isOpen { return nil }
+    switch admitted.route.authorisation {
+    case .open, .servers: return nil
+    case .requires, .asks: break
+    }
+    return Standing(
+      resolver: api.resolver, token: token, unknownToken: admitted.route.unknownToken,
+      failsLikeRead: router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure))
+  }
+
+  /// The token of a request, if it has to be looked up before the request can go on.
+  func unresolvedToken(of admitted: AdmittedRequest) -> String? {
+    if api.isOpen { return nil }
+    switch admitted.route.authorisation {
+    case .open, .servers: return nil
+    case .requires, .asks: break
+    }
+    let token = admitted.request.token ?? api.settings.defaultToken()
+    return api.resolver.knows(token) ? nil : token
+  }
+
+  /// The one point through which every request reaches its endpoint.
+  func run(_ admitted: inout AdmittedRequest, _ exchange: Exchange) {
+    do throws(HTTPError) {
+      if case .requires(let permission) = admitted.route.authorisation {
+        if let permission = permission(api, admitted.request) {
+          if let refusal = exchange.rights.refusal(of: permission) { return exchange.failRead(refusal) }
+          exchange.needs(permission)
+        }
+      }
+      try admitted.route.handler(api, &admitted.request, exchange)
+      // What was changed is told to whoever was allowed to change it.
+      if admitted.request.method.isSafe { exchange.returned(asks: admitted.route.isAsking) }
+    } catch {
+      if error.isFromRead { exchange.failRead(error) } else { exchange.fail(error) }
+    }
+  }
+}

@@ -1,0 +1,151 @@
+import Basics
+import NIOCore
+import ProconsulHTTPServer
+import ProconsulRequests
+import ProconsulTelemetry
+import Synchronization
+
+/// Handles the requests of one event loop: takes them through the gate, waits for their bodies and for the lookup of their tokens,
+/// and passes them to their endpoints.
+final class APIHandler: RequestHandler {
+  let gate: Gate
+  let resources: LoopResources
+  private let load: LoopLoad?
+  /// The ten seconds in which a refused connection was logged last.
+  private let refusalLoggedIn = Atomic<UInt64>(0)
+  private static let refusedConnections = MetricsRegistry.shared.counter(
+    "overload.refused", [MetricLabel("work", "connections")])
+
+  init(_ gate: Gate, _ resources: LoopResources) {
+    self.gate = gate
+    self.resources = resources
+    resources.page = gate.api.ledger.newPage()
+    load = gate.api.overload?.load(of: resources.loop)
+  }
+
+  func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep {
+    var decision = gate.decide(request)
+    let response = gate.api.audit != nil || Tracer.shared.isEnabled ? observe(request, &decision, response) : response
+    switch decision {
+    case .malformed: return .reject
+    case .answer(let direct):
+      send(direct, response)
+      return .respond
+    case .handle(let admitted):
+      if request.head.body == .none {
+        resolve(admitted, response)
+        return .respond
+      }
+      // Archives are too large for memory.
+      let spool =
+        admitted.route.bodyLimit == .snapshot
+        ? BodySpool(in: gate.api.settings.temporaryDirectory, on: resources.loop) : nil
+      return .readBody(limit: gate.bodyLimit(admitted.route), into: spool) { [self] body in
+        switch body {
+        case .success(let bytes):
+          var admitted = admitted
+          admitted.request.body = bytes
+          admitted.observer?.audited?.received(body: Array(bytes.readableBytesView))
+          admitted.request.spooled = spool?.finish()
+          resolve(admitted, response)
+        case .failure(.tooLarge(let size)): send(gate.tooLarge(admitted.route, size: size), response)
+        case .failure(.notStored(let reason)): send(DirectResponse(.server(reason)), response)
+        }
+      }
+    }
+  }
+
+  func isEssential(_ request: IncomingRequest) -> Bool {
+    guard case .handle(let admitted) = gate.decide(request), !admitted.request.isBlocking else { return false }
+    return gate.router.endpoints[admitted.endpoint].outranksConnectionLimit(request.method)
+  }
+
+  func refusedConnection(from address: String, limit: Int) {
+    Self.refusedConnections.increment()
+    let period = MonotonicClock.now() / 10_000_000_000
+    guard refusalLoggedIn.exchange(period, ordering: .relaxed) != period else { return }
+    gate.api.logger.warning(
+      "refusing connections of a client that has too many; see limits.http_max_conns_per_client",
+      metadata: ["from": "\(address)", "limit": "\(limit)"])
+  }
+
+  private func observe(_ request: IncomingRequest, _ decision: inout Gate.Decision, _ response: ResponseWriter)
+    -> ResponseWriter
+  {
+    var response = response
+    if case .handle(var admitted) = decision {
+      let route = (gate.router.endpoints[admitted.endpoint].path, admitted.request.isBlocking)
+      admitted.observer = RequestObserver(request, route: route, gate.api)
+      (response.observer, decision) = (admitted.observer, .handle(admitted))
+    } else {
+      response.observer = RequestObserver(request, route: nil, gate.api)
+    }
+    return response
+  }
+
+  /// Runs a request as soon as it is known what its token may do.
+  private func resolve(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
+    guard let token = gate.unresolvedToken(of: admitted) else { return run(admitted, response) }
+    let unresolved = UnresolvedRequest(admitted, response)
+    response.deferred(to: unresolved)
+    gate.api.resolver.find(token) { [self] in
+      resources.loop.execute { [self] in
+        if unresolved.response.isOpen { run(unresolved.admitted, unresolved.response) }
+      }
+    }
+  }
+
+  private func run(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
+    let exchange: Exchange
+    do throws(HTTPError) {
+      exchange = try gate.exchange(for: admitted, response, resources)
+    } catch {
+      return send(DirectResponse(error), response)
+    }
+    let span = admitted.observer?.span
+    let isDispensable = admitted.request.method.isSafe && !gate.router.endpoints[admitted.endpoint].isEssential
+    admit(exchange, isDispensable: isDispensable) { span.asParent { gate.run(&admitted, exchange) } }
+    if exchange.isOpen { response.deferred(to: exchange) }
+  }
+
+  /// Runs a request, or refuses it because of overload. Writes are limited where they wait, on the leader.
+  private func admit(_ exchange: Exchange, isDispensable: Bool, _ run: () -> Void) {
+    guard isDispensable, let load else { return run() }
+    if exchange.admitWatch(), load.run(for: exchange.caller.hashValue, run) { return }
+    exchange.fail(HTTPError(ServerError.overloaded(elsewhere: true)))
+  }
+
+  private func send(_ direct: DirectResponse, _ response: ResponseWriter) {
+    response.send(direct.head.status, text: direct.body) { direct.head.write(to: &$0, gate.api.settings) }
+  }
+}
+
+/// A request whose token is being looked up.
+private final class UnresolvedRequest: PendingResponse, @unchecked Sendable {
+  // Sendable so that the lookup can carry it: everything here is used on the event loop of the request only.
+
+  let admitted: AdmittedRequest
+  let response: ResponseWriter
+  let isLongLived = false
+  let isWaiting = true
+
+  init(_ admitted: AdmittedRequest, _ response: ResponseWriter) {
+    self.admitted = admitted
+    self.response = response
+  }
+
+  func cancel() {}
+}
+
+extension HTTPServer {
+  /// Serves the API. What `API.update` changes counts for the next request, and on connections that are open, too.
+  ///
+  /// - Parameter group: the event loops that connections run on; it outlives the server.
+  package convenience init(api: API, group: any EventLoopGroup) {
+    let gate = Gate(api: api)
+    let sharedBodies = SharedBodies()
+    self.init(group: group, limits: { api.settings.limits }) { loop in
+      APIHandler(gate, LoopResources(loop: loop, sharedBodies: sharedBodies))
+    }
+  }
+}

@@ -1,0 +1,41 @@
+/// The built-in web interface, and what `ui_config` says about it.
+package struct UISettings: Sendable {
+  /// A file that is part of the program.
+  package struct Asset: @unchecked Sendable {
+    // Sendable: the bytes never change and are never freed.
+    let plain: UnsafeRawBufferPointer
+    let gzip: UnsafeRawBufferPointer
+
+    package init(plain: UnsafeRawBufferPointer, gzip: UnsafeRawBufferPointer) {
+      self.plain = plain
+      self.gzip = gzip
+    }
+  }
+
+  /// By file name; empty in a binary that was built without the interface.
+  package var assets: [String: Asset] = [:]
+  package var metricsProvider = ""
+  package var metricsProxy: MetricsProxy?
+  /// The link to a service's dashboard, with `{{Service.Name}}` and `{{Datacenter}}` in it.
+  package var serviceDashboard = ""
+
+  package init() {}
+}
+
+extension Endpoints {
+  /// The web interface: the operator's own (`ui_config.dir`), or the built-in one.
+  static func userInterface(_ settings: HTTPSettings) -> [Endpoint] {
+    let serve: Route.Handler
+    if let directory = settings.uiDirectory {
+      serve = UserInterfaceFiles(directory: directory).serve
+    } else if settings.uiEnabled {
+      serve = BuiltInInterface.serve
+    } else {
+      return []
+    }
+    return [
+      Endpoint(
+        settings.uiPath, [.outsideAPI, .ignoresNamespace], Route(.get, .open, serve), Route(.head, .open, serve))
+    ]
+  }
+}

@@ -1,0 +1,174 @@
+import Model
+import ProconsulRequests
+import ProconsulState
+
+/// A service with the health of all its instances in three numbers.
+struct UIServiceSummary: Record {
+  var kind = ServiceKind.typical
+  var name = ""
+  var datacenter = ""
+  var tags: [String] = []
+  var nodes: [String] = []
+  /// The systems that registered instances from outside, by the `external-source` of their metadata.
+  var externalSources: [String] = []
+  var instanceCount = 0
+  var checksPassing = 0
+  var checksWarning = 0
+  var checksCritical = 0
+  var gatewayConfig = UIGatewayConfig()
+  var transparentProxy = false
+  var connectNative = false
+
+  init() {}
+
+  static let schema = Schema<UIServiceSummary>("agent.ServiceSummary") {
+    $0.field("Kind", \.kind, .omitEmpty)
+    $0.field("Name", \.name)
+    $0.field("Datacenter", \.datacenter)
+    $0.field("Tags", \.tags, .nullWhenEmpty)
+    $0.field("Nodes", \.nodes, .nullWhenEmpty)
+    $0.field("ExternalSources", \.externalSources, .nullWhenEmpty)
+    $0.field("InstanceCount", \.instanceCount)
+    $0.field("ChecksPassing", \.checksPassing)
+    $0.field("ChecksWarning", \.checksWarning)
+    $0.field("ChecksCritical", \.checksCritical)
+    $0.field("GatewayConfig", \.gatewayConfig)
+    $0.field("TransparentProxy", \.transparentProxy)
+    $0.field("ConnectNative", \.connectNative)
+  }
+
+  /// One summary per service name, in the order of names. The checks of a node count once per service on it, and those of
+  /// proxies also for the service that they stand for.
+  static func summaries(of instances: [ServiceInstance], datacenter: String) -> [UIServiceSummary] {
+    var builders: [String: Builder] = [:]
+    for instance in instances {
+      // Fields are read where they lie: a copy of each record would take most of the time.
+      let own = instance.service.value.service
+      builders[own, default: Builder(name: own, datacenter: datacenter)].add(instance)
+      guard let name = instance.proxiedService else { continue }
+      builders[name, default: Builder(name: name, datacenter: datacenter)].add(proxy: instance)
+    }
+    return builders.values.map(\.finished).filter { $0.instanceCount > 0 }.sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  /// The same of the services behind a gateway. Those without instances are in no datacenter.
+  static func summaries(of linked: [LinkedInstance]) -> [UIServiceSummary] {
+    let instances = linked.compactMap(\.instance)
+    let found = summaries(of: instances, datacenter: instances.first?.node.value.datacenter ?? "")
+    let known = Set(found.map(\.name))
+    let absent = Set(linked.compactMap(\.link?.service.name)).subtracting(known).map { name in
+      var summary = UIServiceSummary()
+      summary.name = name
+      return summary
+    }
+    return (found + absent).sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  private struct NodeCheck: Hashable {
+    let node: String
+    let id: String
+  }
+
+  private struct Builder {
+    private var summary = UIServiceSummary()
+    private var tags: Set<String> = []
+    private var nodes: Set<String> = []
+    private var sources: Set<String> = []
+    private var countedNodeChecks: Set<NodeCheck> = []
+
+    var name: String { summary.name }
+
+    init(name: String, datacenter: String) {
+      summary.name = name
+      summary.datacenter = datacenter
+    }
+
+    mutating func add(_ instance: ServiceInstance) {
+      let row = instance.service
+      summary.instanceCount += 1
+      summary.kind = row.value.kind
+      if !row.value.connect.isEmptyValue, row.value.connect.value.native { summary.connectNative = true }
+      tags.formUnion(row.value.tags)
+      nodes.insert(instance.node.value.node)
+      if let source = row.value.meta["external-source"], !source.isEmpty { sources.insert(source) }
+      add(proxy: instance)
+    }
+
+    /// Adds what a proxy says about its service, which is also what every instance says about its own.
+    mutating func add(proxy instance: ServiceInstance) {
+      let proxy = instance.service.value.proxy
+      if !proxy.isEmptyValue, proxy.value.mode == "transparent" { summary.transparentProxy = true }
+      for check in instance.checks {
+        if check.value.serviceID.isEmpty,
+          !countedNodeChecks.insert(NodeCheck(node: check.value.node, id: check.value.checkID)).inserted
+        {
+          continue
+        }
+        switch check.value.status {
+        case CheckStatus.passing.rawValue: summary.checksPassing += 1
+        case CheckStatus.warning.rawValue: summary.checksWarning += 1
+        default: summary.checksCritical += 1
+        }
+      }
+    }
+
+    var finished: UIServiceSummary {
+      var summary = summary
+      summary.tags = tags.sorted(by: bytewiseLess)
+      summary.nodes = nodes.sorted(by: bytewiseLess)
+      summary.externalSources = sources.sorted(by: bytewiseLess)
+      return summary
+    }
+  }
+}
+
+extension ServiceInstance {
+  /// The service that it is a sidecar of.
+  fileprivate var proxiedService: String? {
+    service.value.kind == ServiceKind.connectProxy ? service.value.proxy.value.destinationServiceName : nil
+  }
+}
+
+/// A service in the list of all services.
+struct UIServiceListing: Record {
+  var summary = UIServiceSummary()
+  /// Whether a proxy stands for the service.
+  var connectedWithProxy = false
+  var connectedWithGateway = false
+
+  init() {}
+
+  static let schema = Schema<UIServiceListing>("agent.ServiceListingSummary") {
+    $0.embed(\.summary)
+    $0.field("ConnectedWithProxy", \.connectedWithProxy)
+    $0.field("ConnectedWithGateway", \.connectedWithGateway)
+  }
+
+  /// - Parameter links: which services stand behind which gateways.
+  static func listings(
+    of instances: [ServiceInstance], _ links: [GatewayService], datacenter: String
+  ) -> [UIServiceListing] {
+    let proxied = Set(instances.compactMap { $0.proxiedService })
+    let linked = Dictionary(grouping: links, by: \.gateway.name).mapValues { Set($0.map(\.service.name)).count }
+    let behindGateways = Set(links.map(\.service.name))
+    return UIServiceSummary.summaries(of: instances, datacenter: datacenter).map { summary in
+      var listing = UIServiceListing()
+      listing.summary = summary
+      listing.summary.gatewayConfig.associatedServiceCount = linked[summary.name] ?? 0
+      listing.connectedWithProxy = proxied.contains(summary.name)
+      listing.connectedWithGateway = behindGateways.contains(summary.name)
+      return listing
+    }
+  }
+}
+
+/// What a gateway leads to.
+struct UIGatewayConfig: Record {
+  var associatedServiceCount = 0
+
+  init() {}
+
+  static let schema = Schema<UIGatewayConfig>("agent.GatewayConfig") {
+    $0.field("AssociatedServiceCount", \.associatedServiceCount, .omitEmpty)
+  }
+}

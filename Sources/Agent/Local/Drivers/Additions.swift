@@ -1,0 +1,130 @@
+import Model
+import ProconsulChecks
+import ProconsulRequests
+
+/// A check about to be added, with its runner: adding it cannot fail.
+struct CheckAddition: Sendable {
+  var check: HealthCheck
+  /// Nil for maintenance.
+  var definition: CheckType?
+  var token: String
+  var origin: CheckOrigin
+  var runner: (any RunningCheck)?
+  /// When it became critical, in monotonic nanoseconds, if it was before.
+  var criticalSince: UInt64?
+}
+
+/// A service about to be added, with its checks.
+struct ServiceAddition: Sendable {
+  var service: NodeService
+  var token: String
+  var origin: CheckOrigin
+  var managedProxy: ManagedProxy?
+  var checks: [CheckAddition]
+  /// What config entries say of it, as far as that is known.
+  var configuration: ServiceConfiguration?
+}
+
+/// The state of a check before it is registered again.
+struct PreviousCheck: Sendable, Equatable {
+  var status: String
+  var output: String
+  var criticalSince: UInt64?
+
+  init(status: String, output: String, criticalSince: UInt64? = nil) {
+    self.status = status
+    self.output = output
+    self.criticalSince = criticalSince
+  }
+}
+
+extension LocalAgent {
+  /// Creates the runner for a check. A check that is registered again, with the same or another definition, keeps its status
+  /// and output until its first new result.
+  ///
+  /// - Throws: `scriptsDisabled`, `checkUnsupported`, `checkInvalid`.
+  func addition(
+    _ registration: CheckRegistration, token: String, origin: CheckOrigin
+  ) throws(LocalAgentError) -> CheckAddition {
+    var addition = CheckAddition(
+      check: registration.check, definition: registration.definition,
+      token: registration.token.isEmpty ? token : registration.token, origin: origin)
+    if let known = memory(ofCheck: registration.check.checkID) ?? storedState(of: registration) {
+      addition.check.status = known.status
+      addition.check.output = discardsCheckOutput ? "" : known.output
+      addition.criticalSince = known.criticalSince
+    }
+    addition.runner = try runner(for: addition.check, definition: registration.definition, origin: origin)
+    return addition
+  }
+
+  /// The persisted state of a TTL check from before the agent started.
+  private func storedState(of registration: CheckRegistration) -> PreviousCheck? {
+    guard registration.definition.ttl > .zero, let disk else { return nil }
+    return disk.store.loadState(ofCheck: registration.check.checkID, now: Self.unixTime).map {
+      PreviousCheck(status: $0.status, output: $0.output)
+    }
+  }
+
+  func runner(
+    for check: HealthCheck, definition: CheckType, origin: CheckOrigin
+  ) throws(LocalAgentError) -> any RunningCheck {
+    guard let checkEnvironment else { throw .checkUnsupported("the agent is not ready") }
+    do {
+      return try makeCheck(
+        id: check.checkID, serviceID: check.serviceID, definition: definition, origin: origin,
+        initial: CheckStatus(rawValue: check.status) ?? .critical, observer: self, environment: checkEnvironment)
+    } catch {
+      switch error {
+      case .scriptsDisabled: throw .scriptsDisabled(error.description)
+      case .osServicesUnsupported: throw .checkUnsupported(error.description)
+      default: throw .checkInvalid(error.description)
+      }
+    }
+  }
+
+  private func memory(ofCheck id: String) -> PreviousCheck? {
+    core.withLock { core in
+      core.state.check(id).map { entry in
+        PreviousCheck(status: entry.check.status, output: entry.check.output, criticalSince: entry.criticalSince)
+      }
+    }
+  }
+}
+
+extension LocalAgent.Core {
+  /// Adds a check and its runner.
+  ///
+  /// - Returns: the replaced runner, to be stopped.
+  mutating func add(_ addition: CheckAddition, now: UInt64) throws(LocalAgentError) -> (any RunningCheck)? {
+    try state.put(
+      addition.check, definition: addition.definition, token: addition.token, origin: addition.origin,
+      now: addition.criticalSince ?? now)
+    let id = addition.check.checkID
+    let old = runners[id]
+    runners[id] = addition.runner
+    return old
+  }
+
+  mutating func add(_ addition: ServiceAddition, now: UInt64) throws(LocalAgentError) -> [any RunningCheck] {
+    state.put(
+      addition.service, token: addition.token, origin: addition.origin, managedProxy: addition.managedProxy,
+      configuration: addition.configuration)
+    var replaced: [any RunningCheck] = []
+    for check in addition.checks {
+      if let old = try add(check, now: now) { replaced.append(old) }
+    }
+    return replaced
+  }
+
+  /// - Returns: the runner, to be stopped.
+  mutating func removeCheck(_ id: String) -> (any RunningCheck)? {
+    state.removeCheck(id)
+    return runners.removeValue(forKey: id)
+  }
+
+  /// - Returns: the runners of the service's checks, to be stopped.
+  mutating func removeService(_ id: String) -> [any RunningCheck] {
+    state.removeService(id).compactMap { runners.removeValue(forKey: $0) }
+  }
+}

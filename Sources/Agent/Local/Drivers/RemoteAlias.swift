@@ -1,0 +1,25 @@
+import Model
+import NIOCore
+import ProconsulChecks
+import ProconsulRequests
+
+extension AliasFollower {
+  /// Feeds an alias check that follows another node, with blocking queries for its checks.
+  func followServers(_ backend: any Backend, on loop: any EventLoop, token: @escaping @Sendable () -> String) {
+    let node = target.node
+    let checks = FollowedQuery(HealthNodeChecks(node: node), backend: backend, on: loop, token: token) {
+      [self] checks, done in
+      var options = QueryOptions(token: token())
+      options.consistency = .stale
+      backend.query(CatalogNodeServices(node: node), options, on: loop) { [self] result in
+        guard case .success(let found) = result else { return done(false) }
+        let exists = found.value?.services.contains { $0.value.id == target.serviceID } ?? false
+        // They come one after the other.
+        offer(AliasView(checks: checks.value.map(\.value), serviceExists: exists), version: 0)
+        done(true)
+      }
+    }
+    hold(checks)
+    checks.start()
+  }
+}

@@ -1,0 +1,222 @@
+import Model
+import ProconsulChecks
+
+extension LocalAgent {
+  /// Validates the definitions in configuration files without registering anything.
+  ///
+  /// - Throws: `definition`, which names the invalid service or check.
+  package static func validate(
+    services: [ServiceDefinition], checks: [CheckDefinition], node: String = ""
+  ) throws(LocalAgentError) {
+    _ = try registrations(services, node: node)
+    _ = try registrations(checks, node: node)
+  }
+
+  private static func registrations(
+    _ definitions: [ServiceDefinition], node: String
+  ) throws(LocalAgentError) -> [ServiceRegistration] {
+    var registrations: [ServiceRegistration] = []
+    for definition in definitions {
+      let service = "service \"\(definition.name)\""
+      for type in (definition.check.isEmptyValue ? [] : [definition.check.value]) + definition.checks {
+        if let problem = type.problemText {
+          throw .definition(what: "\(service): check \"\(type.name)\"", reason: problem)
+        }
+      }
+      do {
+        registrations.append(try ServiceRegistration(definition, node: node))
+      } catch {
+        throw .definition(what: service, reason: error.description)
+      }
+    }
+    return registrations
+  }
+
+  private static func registrations(
+    _ definitions: [CheckDefinition], node: String
+  ) throws(LocalAgentError) -> [CheckRegistration] {
+    var registrations: [CheckRegistration] = []
+    for definition in definitions {
+      do {
+        registrations.append(try CheckRegistration(definition, origin: .configurationFile, node: node))
+      } catch .checkInvalid(let reason) {
+        throw .definition(what: "check \"\(definition.type.name)\"", reason: reason)
+      } catch {
+        throw .definition(what: "check \"\(definition.type.name)\"", reason: error.description)
+      }
+    }
+    return registrations
+  }
+
+  /// Registers the services and checks of configuration files and of the data directory, and removes all others. Existing
+  /// checks keep their status. If a file and the API define the same id, the file wins and the persisted registration is
+  /// deleted. Called at startup and on reload; must not be called on an event loop.
+  ///
+  /// - Throws: if a definition is invalid; nothing was changed then.
+  package func load(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
+    let serviceRegistrations = try Self.registrations(services, node: nodeName)
+    let checkRegistrations = try Self.registrations(checks, node: nodeName)
+    for warning in serviceRegistrations.flatMap(\.warnings) { logger.warning("\(warning)") }
+    pauseSync()
+    defer { resumeSync() }
+    let result: Result<Void, LocalAgentError> = operations.withLock { _ in
+      do throws(LocalAgentError) {
+        var plan = LoadPlan(agent: self)
+        for registration in serviceRegistrations { try plan.add(registration) }
+        for registration in checkRegistrations { try plan.add(registration) }
+        if let disk { try plan.addStored(disk.store) }
+        try replaceAll(with: plan)
+        updateExposedChecks()
+        return .success(())
+      } catch {
+        return .failure(error)
+      }
+    }
+    try result.get()
+    retryDenied()
+  }
+
+  private func replaceAll(with plan: LoadPlan) throws(LocalAgentError) {
+    let now = Self.now
+    let stored = storedConfigurations(of: plan.services)
+    let stopped = try change { (core) throws(LocalAgentError) in
+      for entry in core.state.presentServices { core.state.removeService(entry.service.id) }
+      for entry in core.state.presentChecks { core.state.removeCheck(entry.check.checkID) }
+      let stopped = Array(core.runners.values)
+      core.runners = [:]
+      for var service in plan.services {
+        let id = service.service.id
+        service.configuration = core.state.services[id]?.configuration ?? stored[id]
+        _ = try core.add(service, now: now)
+      }
+      for check in plan.checks { _ = try core.add(check, now: now) }
+      return stopped
+    }
+    for runner in stopped { runner.stop() }
+    begin(plan.services.flatMap(\.checks) + plan.checks)
+  }
+}
+
+/// The registrations after loading: everything is prepared before anything changes.
+private struct LoadPlan {
+  private let agent: LocalAgent
+  private var latestServices = LatestByID<ServiceAddition>()
+  private var latestChecks = LatestByID<CheckAddition>()
+  /// The resulting state, to find free ports and to check that services exist.
+  private var preview: LocalState
+  private var checkIDs: Set<String> = []
+
+  init(agent: LocalAgent) {
+    self.agent = agent
+    preview = LocalState(node: agent.settings.node)
+  }
+
+  var services: [ServiceAddition] { latestServices.elements }
+  var checks: [CheckAddition] { latestChecks.elements }
+
+  mutating func add(_ registration: ServiceRegistration) throws(LocalAgentError) {
+    do throws(LocalAgentError) {
+      put(try agent.addition(registration, token: "", origin: .configurationFile))
+      guard var sidecar = registration.sidecar else { return }
+      if sidecar.needsPort {
+        sidecar.listen(on: try agent.settings.sidecarPort(for: sidecar.service.id, in: preview).get())
+      }
+      put(try agent.addition(sidecar, token: "", origin: .configurationFile))
+    } catch {
+      throw .definition(what: "service \"\(registration.service.service)\"", reason: error.description)
+    }
+  }
+
+  mutating func add(_ registration: CheckRegistration) throws(LocalAgentError) {
+    do throws(LocalAgentError) {
+      let serviceID = registration.check.serviceID
+      if !serviceID.isEmpty, preview.service(serviceID) == nil { throw .noSuchService(id: serviceID) }
+      put(try agent.addition(registration, token: "", origin: .configurationFile))
+    } catch {
+      throw .definition(what: "check \"\(registration.check.name)\"", reason: error.description)
+    }
+  }
+
+  private mutating func put(_ addition: ServiceAddition) {
+    latestServices.put(addition, id: addition.service.id)
+    preview.put(addition.service, token: addition.token, origin: addition.origin, managedProxy: addition.managedProxy)
+    checkIDs.formUnion(addition.checks.map(\.check.checkID))
+  }
+
+  private mutating func put(_ addition: CheckAddition) {
+    latestChecks.put(addition, id: addition.check.checkID)
+    checkIDs.insert(addition.check.checkID)
+  }
+
+  /// Adds the persisted registrations. Deletes those that a file defines, and those that are no longer valid.
+  mutating func addStored(_ store: RegistrationStore) throws(LocalAgentError) {
+    let (services, checks): ([PersistedService], [PersistedCheck])
+    do throws(FileError) {
+      (services, checks) = (try store.loadServices(), try store.loadChecks())
+    } catch {
+      throw .definition(what: "stored registrations", reason: error.description)
+    }
+    for record in services {
+      let id = record.service.id
+      guard record.source == PersistedService.fromAPI || record.source.isEmpty, preview.service(id) == nil else {
+        discard(store, .services, id: id)
+        continue
+      }
+      put(
+        ServiceAddition(
+          service: record.service, token: record.token, origin: .api, managedProxy: record.managedProxy?.value,
+          checks: []))
+    }
+    for record in checks { addStored(record, store) }
+  }
+
+  private mutating func addStored(_ record: PersistedCheck, _ store: RegistrationStore) {
+    let id = record.check.checkID
+    guard !checkIDs.contains(id), record.check.serviceID.isEmpty || preview.service(record.check.serviceID) != nil
+    else { return discard(store, .checks, id: id) }
+    var check = record.check
+    check.node = agent.nodeName
+    check.output = ""
+    check.status = statusUntilFirstResult(of: record).rawValue
+    guard let definition = record.definition else {
+      return put(CheckAddition(check: check, definition: nil, token: record.token, origin: .api))
+    }
+    do {
+      let registration = CheckRegistration(check: check, definition: definition, token: record.token)
+      put(try agent.addition(registration, token: record.token, origin: .api))
+    } catch {
+      agent.logger.warning("cannot run stored check", metadata: ["check": "\(id)", "reason": "\(error)"])
+    }
+  }
+
+  /// Critical, whatever the last status was. Only a managed proxy, which runs on while the agent restarts, starts as defined.
+  private func statusUntilFirstResult(of record: PersistedCheck) -> CheckStatus {
+    guard let sidecar = preview.service(record.check.serviceID)?.service,
+      case let parentID = sidecar.proxy.value.destinationServiceID,
+      sidecar.id == SidecarRegistration.sidecarID(of: parentID), preview.service(parentID)?.managedProxy != nil
+    else { return .critical }
+    return record.definition.flatMap { CheckStatus(rawValue: $0.status) } ?? .critical
+  }
+
+  private func discard(_ store: RegistrationStore, _ kind: RegistrationStore.Kind, id: String) {
+    agent.logger.debug("stored registration is replaced by a configuration file", metadata: ["id": "\(id)"])
+    do {
+      try store.remove(kind, id: id)
+    } catch {
+      agent.logger.warning("cannot delete stored registration", metadata: ["error": "\(error)"])
+    }
+  }
+}
+
+/// Elements in insertion order. Of several with the same id, the last one wins.
+private struct LatestByID<Element> {
+  private var all: [Element?] = []
+  private var places: [String: Int] = [:]
+
+  var elements: [Element] { all.compactMap { $0 } }
+
+  mutating func put(_ element: Element, id: String) {
+    if let place = places.updateValue(all.count, forKey: id) { all[place] = nil }
+    all.append(element)
+  }
+}

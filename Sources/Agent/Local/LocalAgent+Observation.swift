@@ -1,0 +1,127 @@
+import Model
+import ProconsulRequests
+
+/// A service of this agent as a proxy of the mesh has to see it.
+package struct ObservedRegistration: Sendable, Equatable {
+  /// With what config entries add. The paths at which a proxy exposes checks are among `proxy.expose.paths`.
+  package var service: NodeService
+  /// With which the agent acts for the service in the datacenter.
+  package var token: String
+}
+
+final class RegistrationObserver: PendingQuery {
+  let serviceID: String
+  let delivery: OrderedDelivery<ObservedRegistration?>
+  private let ended: @Sendable (RegistrationObserver) -> Void
+
+  init(
+    _ serviceID: String, _ changed: @escaping @Sendable (ObservedRegistration?) -> Void,
+    ended: @escaping @Sendable (RegistrationObserver) -> Void
+  ) {
+    self.serviceID = serviceID
+    self.ended = ended
+    delivery = OrderedDelivery(changed)
+  }
+
+  func cancel() {
+    delivery.cancel()
+    ended(self)
+  }
+}
+
+extension LocalAgent {
+  /// Follows a service of this agent: tells what it is at once, before this call returns, and again after every change; nil
+  /// while there is no such service. It goes on until it is cancelled, or as long as the agent.
+  ///
+  /// - Parameter changed: runs on any thread, never twice at a time. It must not block.
+  package func observe(
+    service id: String, _ changed: @escaping @Sendable (ObservedRegistration?) -> Void
+  ) -> any PendingQuery {
+    let observer = RegistrationObserver(id, changed) { [weak self] observer in
+      self?.core.withLock { $0.removeObserver(observer) }
+    }
+    let notices = core.withLock { core in
+      core.observers[id, default: []].append(observer)
+      return core.notices(for: [observer])
+    }
+    for notice in notices { notice() }
+    return observer
+  }
+}
+
+extension LocalAgent.Core {
+  /// Notifications for those who follow one of `services`, or a proxy that exposes checks of one.
+  mutating func observerNotices(_ services: Set<String>) -> [@Sendable () -> Void] {
+    guard !observers.isEmpty else { return [] }
+    let concerned = services.reduce(into: services) { $0.formUnion(state.index.exposingProxies[$1]) }
+    return concerned.flatMap { notices(for: observers[$0] ?? []) }
+  }
+
+  mutating func notices(for observers: [RegistrationObserver]) -> [@Sendable () -> Void] {
+    guard let id = observers.first?.serviceID else { return [] }
+    let found = state.service(id).map { entry in
+      ObservedRegistration(
+        service: state.withExposedChecks(entry.service), token: tokens.token(entry.token, entry.origin))
+    }
+    let number = nextNotice()
+    return observers.map { observer in { observer.delivery.offer(found, version: number) } }
+  }
+
+  mutating func removeObserver(_ observer: RegistrationObserver) {
+    observers[observer.serviceID]?.removeAll { $0 === observer }
+    if observers[observer.serviceID]?.isEmpty == true { observers[observer.serviceID] = nil }
+  }
+}
+
+extension LocalState {
+  /// A proxy with the paths at which it exposes the checks of its service.
+  fileprivate func withExposedChecks(_ service: NodeService) -> NodeService {
+    guard service.kind == ServiceKind.connectProxy, service.proxy.value.expose.checks else { return service }
+    let paths = checks(of: service.proxy.value.destinationServiceID).compactMap(\.exposedPath)
+    guard !paths.isEmpty else { return service }
+    var service = service
+    var proxy = service.proxy.value
+    proxy.expose.paths += paths
+    service.proxy = Boxed(proxy)
+    return service
+  }
+}
+
+extension LocalCheck {
+  /// Where a proxy exposes the check; nil if none does.
+  fileprivate var exposedPath: ExposePath? {
+    guard check.exposedPort != 0, let definition else { return nil }
+    var path = ExposePath()
+    path.listenerPort = check.exposedPort
+    path.parsedFromCheck = true
+    if definition.http.isEmpty {
+      // The method of the health protocol that all gRPC servers share.
+      path.path = "/grpc.health.v1.Health/Check"
+      path.protocol = "http2"
+      path.localPathPort = Target("http://" + definition.grpc).port
+    } else {
+      let target = Target(definition.http)
+      path.path = target.path
+      path.protocol = "http"
+      path.localPathPort = target.port
+    }
+    return path
+  }
+}
+
+/// The parts of a check's address that a proxy has to know.
+private struct Target {
+  var port: Int
+  var path: String
+
+  /// - Parameter url: `http://host:port/path?query`; the host may be an IPv6 address in brackets.
+  init(_ url: String) {
+    let rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
+    let end = rest.firstIndex { "/?#".contains($0) } ?? rest.endIndex
+    let authority = rest[..<end]
+    let digits = authority.lastIndex(of: ":").map { authority[authority.index(after: $0)...] }
+    port = digits.flatMap { Int($0) } ?? (url.lowercased().hasPrefix("https:") ? 443 : 80)
+    let path = rest[end...].prefix { !"?#".contains($0) }
+    self.path = path.isEmpty ? "/" : String(path)
+  }
+}

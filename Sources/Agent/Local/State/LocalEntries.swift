@@ -1,0 +1,70 @@
+import Model
+import ProconsulChecks
+import ProconsulRequests
+
+/// A service of this agent.
+struct LocalService: Sendable, Equatable {
+  /// With what config entries add.
+  var service: NodeService
+  /// "" for the agent's own.
+  var token: String
+  var origin: CheckOrigin
+  var managedProxy: ManagedProxy?
+  /// The tags of the definition. With `enable_tag_override`, `service` has the tags of the catalog.
+  var definedTags: [String]
+  /// The proxy of the definition: `service` has it with `configuration`.
+  var definedProxy: Boxed<ConnectProxyConfig>
+  /// What to ask for `configuration`; nil for services that have none.
+  var configurationQuery: ServiceConfigurationGet?
+  /// What config entries say of the service; nil until that is known.
+  var configuration: ServiceConfiguration?
+  /// The definition has new or changed tags that are not synced to the catalog yet.
+  var hasNewTags = false
+  /// The hash of `service`, see `ContentHash`.
+  var contentHash = ""
+  var sync = SyncMark()
+
+  init(service: NodeService, token: String, origin: CheckOrigin, managedProxy: ManagedProxy? = nil) {
+    self.service = service
+    self.token = token
+    self.origin = origin
+    self.managedProxy = managedProxy
+    definedTags = service.tags
+    definedProxy = service.proxy
+    configurationQuery = service.configurationQuery
+  }
+
+  /// Whether the catalog's tags take precedence over the agent's.
+  var catalogOwnsTags: Bool { service.enableTagOverride && !hasNewTags }
+}
+
+/// A check of this agent.
+struct LocalCheck: Sendable, Equatable {
+  var check: HealthCheck
+  /// Nil for maintenance checks, which have no probe.
+  var definition: CheckType?
+  var token: String
+  var origin: CheckOrigin
+  /// When the check became critical, in monotonic nanoseconds; nil while it is not.
+  var criticalSince: UInt64?
+  /// When to sync a change of only the output, in monotonic nanoseconds; nil if there is none.
+  var outputDue: UInt64?
+  var sync = SyncMark()
+
+  var isMaintenance: Bool { definition == nil }
+
+  /// How long the check may be critical before its service is deregistered; zero: forever.
+  var reapAfter: GoDuration { definition?.deregisterCriticalServiceAfter ?? .zero }
+}
+
+/// The sync state of an entry.
+struct SyncMark: Sendable, Equatable {
+  /// The catalog is assumed to have this entry. For an entry with `isDeleted`: it had it before the removal.
+  var isInSync = false
+  /// Removed locally; kept until it is deregistered in the catalog.
+  var isDeleted = false
+  /// Changes with every change of the entry, so that responses to outdated writes are recognised.
+  var revision: UInt64 = 0
+
+  var isSettled: Bool { isInSync && !isDeleted }
+}

@@ -1,0 +1,68 @@
+import Model
+import NIOCore
+import ProconsulRequests
+import ProconsulState
+
+/// The catalog operations that synchronisation needs. Completions run on `loop`.
+protocol CatalogAccess: Sendable {
+  func view(
+    node: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void)
+
+  func register(
+    _ request: RegisterRequest, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void)
+
+  func deregister(
+    _ request: DeregisterRequest, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void)
+}
+
+/// The catalog behind a `Backend`.
+struct BackendCatalog: CatalogAccess {
+  let backend: any Backend
+
+  func view(
+    node: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void
+  ) {
+    let options = QueryOptions(token: token)
+    backend.query(CatalogNodeServices(node: node), options, on: loop) { services in
+      switch services {
+      case .failure(let error): completion(.failure(error))
+      case .success(let services):
+        backend.query(HealthNodeChecks(node: node), options, on: loop) { checks in
+          // The servers treat an unknown name as a prefix of a node id.
+          let found = services.value.flatMap { $0.node.value.node.isSameName(as: node) ? $0 : nil }
+          completion(checks.map { Self.view(found, checks: $0.value) })
+        }
+      }
+    }
+  }
+
+  private static func view(_ found: NodeServices?, checks: [Row<HealthCheck>]) -> CatalogView {
+    CatalogView(
+      node: found?.node.value, services: found?.services.map(\.value) ?? [], checks: checks.map(\.value))
+  }
+
+  func register(
+    _ request: RegisterRequest, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
+  ) {
+    backend.write(CatalogRegister(request), datacenter: backend.datacenter, token: token, on: loop, completion)
+  }
+
+  func deregister(
+    _ request: DeregisterRequest, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
+  ) {
+    backend.write(CatalogDeregister(request), datacenter: backend.datacenter, token: token, on: loop, completion)
+  }
+}
+
+extension QueryOptions {
+  init(token: String) {
+    self.init()
+    self.token = token
+  }
+}

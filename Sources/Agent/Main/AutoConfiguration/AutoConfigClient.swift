@@ -1,0 +1,113 @@
+import Logging
+import Model
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulCertificates
+import ProconsulRPC
+import ProconsulRequests
+import ProconsulServer
+import ProconsulTelemetry
+import TransportSecurity
+
+/// Requests the initial configuration of a new agent from the servers (`auto_config`), over connections without a client
+/// certificate.
+struct AutoConfigClient: Sendable {
+  /// The delay after all servers failed; doubles up to `pauseMax`.
+  private static let pauseMin = 1.0
+  private static let pauseMax = 600.0
+
+  let configuration: RuntimeConfiguration
+  let call: UncertifiedCall
+
+  init(_ configuration: RuntimeConfiguration, call: UncertifiedCall) {
+    self.configuration = configuration
+    self.call = call
+  }
+
+  /// For an agent that has no certificate yet.
+  ///
+  /// - Throws: `TLSError` for files that cannot be used.
+  init(_ configuration: RuntimeConfiguration) throws {
+    let outgoing = OutgoingSecurity(
+      try TransportSecurity(AgentTLSSettings(configuration)), members: MemberTable(datacenter: configuration.datacenter)
+    )
+    let bind = configuration.addresses.bind.description
+    self.init(
+      configuration,
+      call: UncertifiedCall(
+        group: MultiThreadedEventLoopGroup.singleton, security: outgoing,
+        localAddress: ["0.0.0.0", "::"].contains(bind) ? nil : bind))
+  }
+
+  /// `host:port` of the configured servers.
+  var servers: [String] {
+    configuration.autoConfig.serverAddresses.filter { !$0.contains("=") }
+      .map { Self.address($0, port: configuration.ports.server) }
+  }
+
+  /// Adds `port` to an address without one.
+  static func address(_ text: String, port: Int) -> String {
+    if text.hasPrefix("[") { return text.contains("]:") ? text : "\(text):\(port)" }
+    switch text.count(where: { $0 == ":" }) {
+    case 0: return "\(text):\(port)"
+    case 1: return text
+    default: return "[\(text)]:\(port)"
+    }
+  }
+
+  /// The intro token. A token file is read each time, because it may have been renewed.
+  func token() throws(AgentError) -> String {
+    let settings = configuration.autoConfig
+    if !settings.introToken.isEmpty { return settings.introToken }
+    let text = try SmallFile.read(settings.introTokenFile) ?? ""
+    let token = text.filter { !$0.isWhitespace }
+    guard !token.isEmpty else {
+      throw .damagedFile(path: settings.introTokenFile, reason: "it contains no intro token")
+    }
+    return token
+  }
+
+  /// Requests the configuration from one server.
+  func ask(_ server: String, signingRequest: String) async throws -> AutoConfigResponse {
+    var request = AutoConfigRequest()
+    request.datacenter = configuration.datacenter
+    request.node = configuration.nodeName
+    request.jwt = try token()
+    request.csr = signingRequest
+    return try await call.initialConfiguration(request, at: server)
+  }
+
+  /// Tries the servers in turn until one answers.
+  func requestUntilAnswered(_ logger: Logger) async throws -> AutoConfigResponse {
+    let key = try PrivateKey.generate(.p256)
+    let request = try AutoEncryption.Names(configuration).signingRequest(key)
+    var pause = Self.pauseMin
+    while true {
+      if servers.isEmpty { logger.warning("auto_config: no usable server address") }
+      for server in servers.shuffled() {
+        do {
+          var response = try await ask(server, signingRequest: request)
+          response.certificate?.privateKeyPEM = Secret(key.pem)
+          logger.info("auto_config: received the initial configuration", metadata: ["server": "\(server)"])
+          return response
+        } catch {
+          logger.warning(
+            "auto_config: failed to get the initial configuration",
+            metadata: ["server": "\(server)", "error": "\(error)"])
+        }
+      }
+      try await Task.sleep(for: .seconds(pause * .random(in: 1...1.25)))
+      pause = min(pause * 2, Self.pauseMax)
+    }
+  }
+}
+
+extension AutoEncryption.Names {
+  /// The names in an agent's certificate.
+  init(_ configuration: RuntimeConfiguration) {
+    self.init(datacenter: configuration.datacenter, node: configuration.nodeName)
+    let (encrypt, config) = (configuration.autoEncrypt, configuration.autoConfig)
+    dnsNames = config.enabled ? config.dnsSANs : encrypt.dnsSANs
+    addresses = (config.enabled ? config.ipSANs : encrypt.ipSANs).map(\.description)
+  }
+}

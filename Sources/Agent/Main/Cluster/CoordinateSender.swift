@@ -1,0 +1,40 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulAgentConfiguration
+import ProconsulGossip
+import ProconsulRequests
+import ProconsulTelemetry
+
+/// Periodically sends this agent's network coordinate to the servers.
+struct CoordinateSender: Sendable {
+  /// The longest interval, however many agents there are.
+  private static let pauseMaximum = GoDuration.hours(24)
+
+  let nodeName: String
+  let pool: GossipPool
+  let backend: any Backend
+  let datacenter: String
+  let token: @Sendable () -> String
+  let settings: RuntimeConfiguration.Coordinates
+
+  func run(on loop: any EventLoop) async {
+    let logger = LogOutput.logger("agent.coordinates")
+    while !Task.isCancelled {
+      let scaled = Double(pool.members.count) / settings.rateTarget * 1_000_000_000
+      let pause = min(
+        max(Double(settings.intervalMinimum.nanoseconds), scaled), Double(Self.pauseMaximum.nanoseconds))
+      // Up to 50 % jitter, so that agents started together do not send together.
+      try? await Task.sleep(for: .nanoseconds(Int64(pause * Double.random(in: 1...1.5))))
+      guard !Task.isCancelled, let coordinate = pool.coordinate else { continue }
+      var update = NodeCoordinate()
+      update.node = nodeName
+      update.coord = coordinate
+      backend.write(CoordinateUpdate(update), datacenter: datacenter, token: token(), on: loop) { result in
+        if case .failure(let error) = result {
+          logger.debug("Coordinate update error", metadata: ["error": "\(error)"])
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,297 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulAgentConfiguration
+import ProconsulGossip
+import ProconsulLocalAgent
+import ProconsulServer
+import ProconsulTelemetry
+import Synchronization
+
+/// The gossip pools of an agent: the LAN pool of its datacenter and, on servers, the WAN pool. Membership changes go to the
+/// member table, user events to the local agent.
+final class GossipPools: Sendable {
+  private struct Running {
+    var lan: GossipPool
+    var wan: GossipPool?
+    /// For the LAN pool, then the WAN pool; false if joining failed.
+    var joins: [Task<Bool, Never>] = []
+    var tasks: [Task<Void, Never>] = []
+  }
+
+  private let setup: GossipSetup
+  let members: MemberTable
+  private let events: UserEvents
+  private let shutDown: @Sendable () -> Void
+  private let running = Mutex<Running?>(nil)
+  private let logger = LogOutput.logger("agent.gossip")
+
+  /// - Parameter shutDown: Called when the agent has to shut down, because another node owns its name, or because `retry_max`
+  ///   attempts to join failed.
+  init(_ setup: GossipSetup, members: MemberTable, events: UserEvents, shutDown: @escaping @Sendable () -> Void) {
+    self.setup = setup
+    self.members = members
+    self.events = events
+    self.shutDown = shutDown
+  }
+
+  private var configuration: RuntimeConfiguration { setup.configuration }
+  var datacenter: String { configuration.datacenter }
+
+  var lan: GossipPool? { running.withLock { $0?.lan } }
+  var wan: GossipPool? { running.withLock { $0?.wan } }
+
+  // MARK: Life
+
+  /// Opens the ports and starts joining.
+  ///
+  /// - Throws: `AgentError.listen` if a port cannot be opened.
+  func start(on group: any EventLoopGroup) async throws(AgentError) {
+    let lan = try await open(try setup.lan(), .lan, group)
+    var wan: GossipPool?
+    if let options = try setup.wan() {
+      do throws(AgentError) {
+        wan = try await open(options, .wan, group)
+      } catch {
+        await lan.stop()
+        throw error
+      }
+    }
+    events.setBroadcaster(GossipBroadcaster(lan))
+    running.withLock { [wan] in $0 = Running(lan: lan, wan: wan) }
+    members.setForceLeave { [lan, wan, configuration] name in
+      lan.forceLeave(name)
+      wan?.forceLeave("\(name).\(configuration.datacenter)")
+    }
+    let join = configuration.join
+    var joins = [
+      retryJoin(
+        RetryJoin(
+          pool: lan, network: "LAN", addresses: join.lan, interval: join.lanInterval, attempts: join.lanMaxAttempts))
+    ]
+    var tasks: [Task<Void, Never>] = []
+    if let wan {
+      joins.append(
+        retryJoin(
+          RetryJoin(
+            pool: wan, network: "WAN", addresses: join.wan, interval: join.wanInterval, attempts: join.wanMaxAttempts))
+      )
+      tasks.append(Task { await self.flood(wan) })
+      tasks.append(Task { await self.measureDistances() })
+    }
+    running.withLock { [joins, tasks] in
+      $0?.joins = joins
+      $0?.tasks = tasks
+    }
+  }
+
+  private func retryJoin(_ loop: RetryJoin) -> Task<Bool, Never> {
+    Task { [shutDown] in
+      let hasJoined = await loop.run()
+      if !hasJoined, !Task.isCancelled { shutDown() }
+      return hasJoined
+    }
+  }
+
+  /// Waits until the agent has joined the cluster, if addresses to join are configured.
+  ///
+  /// - Returns: false if joining failed or was stopped.
+  func joined() async -> Bool { await running.withLock { $0?.joins.first }?.value ?? false }
+
+  private func open(
+    _ options: GossipPool.Options, _ pool: MemberTable.Pool, _ group: any EventLoopGroup
+  ) async throws(AgentError) -> GossipPool {
+    var options = options
+    options.network = pool == .lan ? "lan" : "wan"
+    do throws(GossipError) {
+      return try await GossipPool.start(options, group: group, logger: logger) { [members, events, shutDown] event in
+        Self.take(event, of: pool, members, events, nameLost: shutDown)
+      }
+    } catch {
+      let (what, option) = pool == .lan ? ("LAN gossip", "ports.serf_lan") : ("WAN gossip", "ports.serf_wan")
+      switch error {
+      case .cannotBind(let address, let reason):
+        throw .listen(what: what, address: address, option: option, reason: reason)
+      case .file(let path, let reason): throw .unusableFile(path: path, reason: reason)
+      default: throw .configuration("\(what) does not start: \(error)")
+      }
+    }
+  }
+
+  private static func take(
+    _ event: GossipEvent, of pool: MemberTable.Pool, _ members: MemberTable, _ events: UserEvents,
+    nameLost: @Sendable () -> Void
+  ) {
+    switch event {
+    case .joined(let member), .left(let member), .failed(let member), .updated(let member),
+      .statusChanged(let member):
+      members.put(ClusterMember(member), in: pool)
+    case .reaped(let member): members.forget(ClusterMember(member), in: pool)
+    case .userEvent(let event):
+      if pool == .lan {
+        events.receive(name: event.name, payload: event.payload, lamportTime: event.lamportTime)
+      }
+    case .flapped, .query: break
+    case .nameLost:
+      LogOutput.logger("agent.gossip").critical(
+        "another agent has this node name, shutting down: restart with a unique `node_name`")
+      nameLost()
+    }
+  }
+
+  /// Announces that this agent leaves, and waits until the message has spread.
+  func leave() async {
+    async let wide: Void = leave(wan)
+    await leave(lan)
+    await wide
+  }
+
+  /// Does nothing if the agent is alone.
+  private func leave(_ pool: GossipPool?) async {
+    guard let pool, pool.members.count(where: { $0.status == .alive }) > 1 else { return }
+    await pool.leave()
+  }
+
+  func stop() async {
+    guard
+      let was = running.withLock({ running in
+        defer { running = nil }
+        return running
+      })
+    else { return }
+    for join in was.joins { join.cancel() }
+    for task in was.tasks { task.cancel() }
+    await was.wan?.stop()
+    await was.lan.stop()
+  }
+
+  // MARK: Operators
+
+  /// - Throws: `AgentError.configuration` with the reasons, if no agent at the address answered.
+  func join(_ address: String, wan isWAN: Bool) async throws(AgentError) {
+    guard let pool = isWAN ? wan : lan else {
+      throw .configuration(
+        configuration.isServer ? "WAN gossip is not enabled" : "Must be a server to join WAN cluster")
+    }
+    let result = await pool.join([address], ignoresOldEvents: true)
+    guard result.joinedCount == 0 else { return }
+    let reasons = result.failures.map { "\t* \($0)\n" }.joined()
+    throw .configuration("\(result.failures.count) error occurred:\n\(reasons)\n")
+  }
+
+  /// - Throws: `AgentError.configuration` for unknown names.
+  func forceLeave(_ name: String, wan isWAN: Bool, prune: Bool) throws(AgentError) {
+    let known = members.member(named: name, in: isWAN ? .wan : .lan)
+    guard let known else { throw .configuration("agent: No node found with name '\(name)'") }
+    (isWAN ? wan : lan)?.forceLeave(known.name, prune: prune)
+    // Servers have a different name in the WAN pool.
+    if !isWAN { wan?.forceLeave("\(known.name).\(configuration.datacenter)", prune: prune) }
+  }
+
+  /// Announces this server as the new leader to all agents.
+  func announceLeader() {
+    guard let lan else { return }
+    do throws(GossipError) {
+      try lan.fire("consul:new-leader", payload: Array(configuration.nodeName.utf8))
+    } catch {
+      logger.warning("failed to announce the new leader", metadata: ["error": "\(error)"])
+    }
+  }
+
+  // MARK: Servers of this datacenter in the WAN pool
+
+  private static let floodInterval = Duration.seconds(60)
+
+  /// Joins all servers of the datacenter to the WAN pool, so that operators need to join only one.
+  private func flood(_ wan: GossipPool) async {
+    let (changes, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    members.observe { change in
+      if case .changed(let member) = change, member.status == .alive, ServerMember(member) != nil { signal.yield() }
+    }
+    let clock = Task {
+      while !Task.isCancelled {
+        signal.yield()
+        try? await Task.sleep(for: Self.floodInterval)
+      }
+    }
+    defer { clock.cancel() }
+    for await _ in changes {
+      if Task.isCancelled { return }
+      let missing = missingInWAN
+      if !missing.isEmpty { _ = await wan.join(missing, ignoresOldEvents: true) }
+    }
+  }
+
+  private var missingInWAN: [String] {
+    let known = Set(members.members(of: .wan).filter { $0.status == .alive }.map { $0.name.folded })
+    return members.servers.compactMap { server in
+      let name = "\(server.name).\(configuration.datacenter)"
+      guard server.status == .alive, !known.contains(name.folded), let member = members.member(named: server.name)
+      else { return nil }
+      let port = server.wanPort ?? configuration.ports.serfWAN
+      let host = member.address.contains(":") ? "[\(member.address)]" : member.address
+      return "\(name)/\(host):\(port)"
+    }
+  }
+}
+
+/// User events over gossip.
+struct GossipBroadcaster: UserEventBroadcaster {
+  let pool: GossipPool
+
+  init(_ pool: GossipPool) { self.pool = pool }
+
+  func send(name: String, payload: [UInt8]) throws(UserEventError) {
+    let time = pool.statistics.eventTime
+    if let problem = SerfEventSize.problem(name: name, payload: payload, lamportTime: time) { throw .notSent(problem) }
+    do throws(GossipError) {
+      try pool.fire(name, payload: payload)
+    } catch {
+      throw .notSent("\(error)")
+    }
+  }
+}
+
+/// Joins a pool at startup, retrying until an agent answers.
+struct RetryJoin: Sendable {
+  let pool: GossipPool
+  /// The name of the pool in logs.
+  let network: String
+  let addresses: [String]
+  let interval: GoDuration
+  /// 0: unlimited.
+  let attempts: Int
+
+  /// - Returns: false if it gave up or was cancelled.
+  func run() async -> Bool {
+    guard !addresses.isEmpty else { return true }
+    let logger = LogOutput.logger("agent")
+    var attempt = 0
+    while !Task.isCancelled {
+      let result = await pool.join(addresses, ignoresOldEvents: true)
+      if result.joinedCount > 0 {
+        logger.info("(\(network)) joined", metadata: ["number_of_nodes": "\(result.joinedCount)"])
+        // The addresses may be those of all servers, including this one.
+        let isAlone = !pool.members.contains { $0.status == .alive && !$0.name.isSameName(as: pool.settings.name) }
+        if isAlone {
+          logger.info(
+            "(\(network)) no other agent found at the join addresses yet, waiting for others to join")
+        }
+        return true
+      }
+      attempt += 1
+      let reasons = result.failures.map(\.description).joined(separator: "; ")
+      if attempts > 0, attempt >= attempts {
+        logger.critical(
+          "(\(network)) gave up joining the cluster, shutting down",
+          metadata: ["attempts": "\(attempt)", "error": "\(reasons)"])
+        return false
+      }
+      logger.warning(
+        "Join cluster failed, will retry",
+        metadata: ["cluster": "\(network)", "retry_interval": "\(interval)", "error": "\(reasons)"])
+      try? await Task.sleep(for: .nanoseconds(max(interval.nanoseconds, 1_000_000)))
+    }
+    return false
+  }
+}

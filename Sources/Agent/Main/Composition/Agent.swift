@@ -1,0 +1,271 @@
+import Logging
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulAuthorization
+import ProconsulChecks
+import ProconsulDNS
+import ProconsulHTTPAPI
+import ProconsulHTTPServer
+import ProconsulLocalAgent
+import ProconsulRPC
+import ProconsulRequests
+import ProconsulServer
+import ProconsulTelemetry
+import Synchronization
+import TransportSecurity
+
+/// # Agent
+///
+/// The composition root: it reads the configuration, creates and connects the components, and starts and stops them in order.
+/// It owns the process lifecycle (signals, reload, leave) and the API operations on the agent as a whole (`Control`). It knows
+/// nothing of how the components work.
+///
+///     configuration ──▶ Agent ──▶ ServerNode ◂── LocalAgent ◂── HTTPServer, DNSServer
+package final class Agent: Sendable {
+  struct State {
+    var configuration: RuntimeConfiguration
+    var http: HTTPServer.Listening?
+    /// Serves proxies, once started.
+    var proxies: ProxyService?
+    /// Sends this agent's network coordinate to the servers.
+    var coordinates: Task<Void, Never>?
+    /// Records when this server last ran.
+    var lastSeen: Task<Void, Never>?
+    /// Sends metrics, once started.
+    var metrics: MetricsDriver?
+    /// Clients waiting until the agent has left; nil once it has.
+    var leaveWaiters: [EventLoopPromise<Void>]? = []
+    /// Runs `consul exec` commands, if allowed.
+    var remoteExecutor: RemoteExecutor?
+  }
+
+  /// How the agent was asked to exit.
+  enum ExitMode: Sendable, Equatable {
+    /// Leave the cluster first.
+    case leave
+    /// Stop at once; the others will see it as failed.
+    case shutdown
+  }
+
+  /// Changes when the servers send new `auto_config` settings.
+  let loader: Mutex<ConfigurationLoader>
+  /// The configuration from the servers; nil without `auto_config`.
+  let automatic: AutoConfiguration?
+  let state: Mutex<State>
+  let nodeID: String
+  let logger: Logger
+  let loops: EventLoops
+  var group: MultiThreadedEventLoopGroup { loops.clients }
+  /// Nil if switched off.
+  let overload: Overload?
+  private let audit: AuditLog?
+  let cluster: ClusterConnections
+  let server: ServerNode?
+  let backend: any Backend
+  /// The members of both gossip pools.
+  let members: MemberTable
+  let pools: GossipPools
+  /// Cached answers of the servers, for the HTTP API and DNS.
+  let cache: AgentCache
+  /// The certificates of services.
+  let leaves: LeafCertificates
+  let local: LocalAgent
+  /// Resolves tokens; nil without ACLs.
+  let access: (any AgentAccess)?
+  /// Nil on client agents and in development mode.
+  private let lastSeen: LastSeenFile?
+  let tokenStore: AgentTokenStore
+  let credentials: AgentCredentials
+  let dns: DNSServer?
+  let watches = AgentWatches(logger: LogOutput.logger("agent.watches"))
+  let keyrings: KeyringStore
+  let security: TransportSecurity
+  let sinks: [any AdjustableLogSink]
+  let reloads = TaskQueue()
+  let exitRequests: AsyncStream<ExitMode>
+  let exitContinuation: AsyncStream<ExitMode>.Continuation
+  private let api: Mutex<API?>
+
+  var configuration: RuntimeConfiguration { state.withLock { $0.configuration } }
+
+  /// Creates all components; nothing listens or runs checks yet.
+  ///
+  /// - Throws: `TLSError` for unusable certificates, `AgentError` for an unusable data directory or identity.
+  init(
+    _ given: RuntimeConfiguration, loader: ConfigurationLoader, automatic: AutoConfiguration?,
+    sinks: [any AdjustableLogSink]
+  ) throws {
+    self.loader = Mutex(loader)
+    self.automatic = automatic
+    self.sinks = sinks
+    logger = LogOutput.logger("agent")
+    security = try TransportSecurity(AgentTLSSettings(given))
+    (exitRequests, exitContinuation) = AsyncStream.makeStream(of: ExitMode.self)
+    let dataDirectory = try DataDirectory.prepare(given)
+    lastSeen = LastSeenFile(given, dataDirectory: dataDirectory)
+    try lastSeen?.check()
+    tokenStore = AgentTokenStore(given, dataDirectory: dataDirectory)
+    var configuration = given
+    try tokenStore.load(into: &configuration.acl.tokens)
+    state = Mutex(State(configuration: configuration))
+    nodeID = try NodeIdentity.load(
+      configured: configuration.nodeID, dataDirectory: dataDirectory, usesHost: !configuration.disableHostNodeID)
+    keyrings = try KeyringStore(configuration, dataDirectory: dataDirectory)
+    audit = try LogSetup.audit(configuration.audit)
+    overload = .make(configuration.limits.overload)
+    loops = EventLoops(isServer: configuration.isServer)
+    let group = loops.clients
+    let loop = group.next()
+    members = MemberTable(datacenter: configuration.datacenter)
+    let usesTLS = security.usesTLSForRPC
+    members.put(ClusterMember(configuration, nodeID: nodeID, usesTLS: usesTLS))
+    if configuration.isServer {
+      members.put(ClusterMember(wan: configuration, nodeID: nodeID, usesTLS: usesTLS), in: .wan)
+    }
+    let credentials = AgentCredentials(configuration.acl.tokens)
+    self.credentials = credentials
+    cluster = try ClusterConnections(
+      configuration, nodeID: nodeID, members: members, security: security, dataDirectory: dataDirectory,
+      keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit, loops: loops
+    )
+    server = cluster.backend.server
+    backend = cluster.backend
+    cache = AgentCache(backend: backend, views: cluster.views)
+    cache.setFetchRate(configuration.cache.entryFetchRate, burst: configuration.cache.entryFetchMaxBurst)
+    leaves = LeafCertificates(backend: backend, on: loop, logger: LogOutput.logger("agent.leaf-certs"))
+    if let server {
+      access = server.tokens
+    } else {
+      let servers = cluster.backend
+      access = RemoteTokenResolver.Settings(configuration).map { RemoteTokenResolver($0, backend: servers, on: loop) }
+    }
+    access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
+    local = LocalAgent(
+      LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory), backend: backend, on: loop,
+      logger: LogOutput.logger("agent"),
+      checks: { [group, security] aliases in
+        CheckEnvironment(configuration, security: security, aliases: aliases, group: group)
+      })
+    pools = GossipPools(
+      GossipSetup(
+        configuration: configuration, nodeID: nodeID, usesTLS: usesTLS, keyrings: keyrings, dataDirectory: dataDirectory
+      ),
+      members: members, events: local.events, shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
+    dns = try DNSServer.make(
+      configuration, backend: backend, cache: cache, credentials: credentials, group: group)
+    api = Mutex(nil)
+  }
+
+  var httpAPI: API? { api.withLock { $0 } }
+
+  // MARK: Life
+
+  /// Loads registrations, opens all sockets and starts anti-entropy.
+  func start() async throws {
+    let configuration = configuration
+    try await load(configuration)
+    try await cluster.start()
+    try await pools.start(on: loops.cluster)
+    cluster.backend.gossip.set(pools)
+    cluster.form(configuration, on: group.next())
+    cluster.balance(on: group.next())
+    server?.observeLeadership { [pools] in pools.announceLeader() }
+    if let sender = coordinateSender(configuration) { state.withLock { $0.coordinates = sender } }
+    try await startDNS()
+    let resolver = requestAuthorizer(configuration)
+    let api = API(
+      backend: backend, resolver: resolver, control: self, local: local,
+      settings: httpSettings(configuration), logger: LogOutput.logger("agent.http"), cache: cache, leaves: leaves,
+      audit: audit, overload: overload)
+    let http = HTTPServer(api: api, group: group)
+    for port in configuration.portsWithoutCertificate(security) {
+      logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])
+    }
+    let permissions = try SocketPermissions(configuration)
+    // Nothing is synced until all sockets are open. Clients that register something earlier wait for the catalog.
+    local.pauseSync()
+    local.start()
+    let listening = try await listen(http, configuration.httpListeners(security, permissions))
+    try await startProxies(configuration, resolver)
+    self.api.withLock { $0 = api }
+    state.withLock { $0.http = listening }
+    if let lastSeen {
+      let task = Task { [logger] in await lastSeen.keepUpdating(logger) }
+      state.withLock { $0.lastSeen = task }
+    }
+    local.resumeSync()
+    cluster.observeServers { [local] in local.serversAvailable() }
+    cacheRoots(configuration)
+    try watches.follow(configuration)
+    try startRemoteExec()
+    automatic?.observe { [weak self] in self?.automaticSettingsChanged() }
+    logger.info(
+      "Consul agent running!",
+      metadata: ["http": "\(configuration.addresses.http.map(\.description).joined(separator: ","))"])
+  }
+
+  /// Resolves the tokens of requests.
+  private func requestAuthorizer(_ configuration: RuntimeConfiguration) -> any AuthorizerResolver {
+    if let access = server?.access { return access }
+    guard let access else { return OpenResolver() }
+    return configuration.acl.dryRun ? DryRun.resolver(access, logger: LogOutput.logger("agent")) : access
+  }
+
+  /// Keeps the CA roots cached on agents that need them anyway.
+  private func cacheRoots(_ configuration: RuntimeConfiguration) {
+    let isCertified = configuration.autoEncrypt.tls || configuration.autoConfig.enabled
+    guard configuration.connect.enabled, configuration.isServer || isCertified else { return }
+    cluster.observeServers { [cache, credentials, loop = group.next()] in
+      var options = QueryOptions()
+      options.token = credentials.agent
+      cache.query(ConnectCARoots(), options, on: loop) { _ in }
+    }
+  }
+
+  private func coordinateSender(_ configuration: RuntimeConfiguration) -> Task<Void, Never>? {
+    guard !configuration.disableCoordinates, let pool = pools.lan else { return nil }
+    let sender = CoordinateSender(
+      nodeName: configuration.nodeName, pool: pool, backend: backend, datacenter: configuration.datacenter,
+      token: { [credentials] in credentials.agent }, settings: configuration.coordinates)
+    return Task { [loop = group.next()] in await sender.run(on: loop) }
+  }
+
+  /// Stops everything in reverse order. Acknowledged writes are on disk when this returns.
+  func stop() async {
+    await watches.stop()
+    await state.withLock { $0.remoteExecutor }?.stop()
+    await state.withLock { $0.http }?.stop()
+    await state.withLock { $0.proxies }?.stop()
+    await dns?.stop()
+    cache.shutdown()
+    leaves.shutdown()
+    state.withLock { $0.coordinates }?.cancel()
+    state.withLock { $0.lastSeen }?.cancel()
+    await pools.stop()
+    await cluster.stop()
+    let local = local
+    let server = server
+    await Self.offLoops { [audit] in
+      local.stop()
+      server?.shutdown()
+      audit?.flush()
+    }
+    await loops.shutDown()
+  }
+
+  /// Runs blocking work off the event loops and waits for it.
+  static func offLoops(_ work: @escaping @Sendable () -> Void) async {
+    await withCheckedContinuation { continuation in
+      onOwnThread {
+        work()
+        continuation.resume()
+      }
+    }
+  }
+
+  static func onOwnThread(_ work: @escaping @Sendable () -> Void) {
+    NIOThreadPool.singleton.submit { _ in work() }
+  }
+}

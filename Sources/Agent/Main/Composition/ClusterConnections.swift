@@ -1,0 +1,268 @@
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulGRPC
+import ProconsulRPC
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulServer
+import ProconsulTelemetry
+import Synchronization
+import TransportSecurity
+
+/// Connects an agent to the servers of its datacenter: its own server, if any, with its port, and RPCs to the others.
+struct ClusterConnections: Sendable {
+  let backend: ClusterBackend
+  /// Nil on client agents.
+  let listener: ServerListener?
+  /// Service health streamed by the servers; nil if the agent does not use streaming.
+  let views: HealthViews?
+  /// The connections for streams.
+  private let streams: StreamConnections
+  /// Operator requests to the leader.
+  let operators: OperatorService
+  private let members: MemberTable
+  private let bind: ListenPlace
+  private let formation = FormationBox()
+  /// Requests a client's certificate from the servers, if configured.
+  private let encryption: AutoEncryption?
+  /// The configuration from the servers; nil without `auto_config`.
+  private let automatic: AutoConfiguration?
+  /// What a server has from the authority of the mesh; nil without one.
+  private let serverCredentials: ServerCredentials?
+
+  private struct ListenPlace: Sendable {
+    var host: String
+    var port: Int
+  }
+
+  init(
+    _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, security: TransportSecurity,
+    dataDirectory: String?, keyrings: KeyringStore, automatic: AutoConfiguration?,
+    credentials: AgentCredentials, overload: Overload?, audit: AuditLog?, loops: EventLoops
+  ) throws(AgentError) {
+    let group = loops.clients
+    self.members = members
+    self.automatic = automatic
+    let outgoing = OutgoingSecurity(security, members: members)
+    let upgrade: @Sendable (String) -> RPCClient.Upgrade? = { outgoing.upgrade(to: $0) }
+    bind = ListenPlace(host: configuration.addresses.bind.description, port: configuration.ports.server)
+    var calls = Self.clientSettings(configuration, upgrade)
+    calls.refusal = { outgoing.refusal }
+    streams = StreamConnections(group: group, settings: calls)
+    let client = RPCClient(
+      group: group, settings: calls, logger: LogOutput.logger("agent.server.rpc"))
+    let hold = TimeAmount.nanoseconds(configuration.performance.rpcHoldTimeout.nanoseconds)
+    guard let serverPort = loops.serverPort else {
+      let servers = ServerList()
+      backend = ClusterBackend(
+        datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold)
+      operators = OperatorService(backend, connections: streams)
+      listener = nil
+      serverCredentials = nil
+      let call = UncertifiedCall(group: group, security: outgoing, localAddress: Self.localAddress(configuration))
+      let settings =
+        automatic.map { Self.encryptionSettings(configuration, $0, call) }
+        ?? (configuration.autoEncrypt.tls ? Self.encryptionSettings(configuration, credentials, call) : nil)
+      encryption = settings.map { [backend, members] settings in
+        var settings = settings
+        let configured = settings.candidates()
+        settings.candidates = { Array(Set(configured + Self.addresses(members))) }
+        settings.token = { credentials.agent }
+        return AutoEncryption(
+          settings, backend: backend, security: security, on: group.next(),
+          logger: LogOutput.logger("agent.auto_config"))
+      }
+      views =
+        configuration.useStreamingBackend
+        ? HealthViews(datacenter: configuration.datacenter, servers: servers, connections: streams, group: group) : nil
+      members.observe { [unowned members] _ in servers.update(Self.addresses(members)) }
+      return
+    }
+    let address = configuration.addresses.advertiseLAN.with(port: configuration.ports.server)
+    var raft = RaftConnections.Settings()
+    raft.localAddress = Self.localAddress(configuration)
+    raft.upgrade = upgrade
+    raft.addressOf = { [members] in members.server(id: $0)?.rpcAddress }
+    raft.compatibility = CompatibilityFilter(
+      members: members, folder: dataDirectory ?? "/tmp", logger: LogOutput.logger("agent.server.raft"))
+    let connections = RaftConnections(id: nodeID, address: address, group: loops.cluster, settings: raft)
+    let server = try ServerSetup.make(
+      configuration, nodeID: nodeID, members: members, usesTLS: security.usesTLSForRPC, dataDirectory: dataDirectory,
+      autoConfiguration: try AutoConfigService(
+        configuration, security: security, keyrings: keyrings, members: members),
+      overload: overload, transport: connections, loop: group.next())
+    backend = ClusterBackend(server, client: client, holdTimeout: hold)
+    var settings = ServerListener.Settings()
+    settings.handshakeTimeout = .nanoseconds(configuration.limits.rpcHandshakeTimeout.nanoseconds)
+    settings.connectionsPerClientMax = configuration.limits.rpcMaxConnectionsPerClient
+    settings.security = PortSecurity(security, datacenter: configuration.datacenter)
+    let allows = configuration.autoEncrypt.allowTLS
+    let uncertified = RPCMethods(uncertified: backend, server: server, allows ? AutoEncryptSettings(security) : nil)
+    encryption = nil
+    serverCredentials =
+      configuration.connect.enabled
+      ? ServerCredentials(
+        server, security: security, trustsAgents: allows || configuration.autoConfig.authorizer.enabled,
+        on: group.next(), logger: LogOutput.logger("agent.server")) : nil
+    var grpc = GRPCServer(settings: GRPCSettings(configuration))
+    operators = OperatorService(backend, connections: streams)
+    operators.register(in: &grpc)
+    PeeringService(server).register(in: &grpc)
+    if configuration.enableStreaming {
+      SubscribeService(server, group: group, connections: streams, servers: backend.servers).register(in: &grpc)
+    }
+    views = nil
+    var methods = RPCMethods.Settings()
+    methods.audit = configuration.audit.rpcEnabled ? audit : nil
+    methods.vitals = { Vitals(server, security, dataDirectory: dataDirectory ?? "", members) }
+    listener = ServerListener(
+      ServerProtocols(
+        methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
+        grpc: grpc),
+      group: serverPort, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
+  }
+
+  /// Settings for `auto_encrypt`: any agent that can reach the servers gets a certificate.
+  private static func encryptionSettings(
+    _ configuration: RuntimeConfiguration, _ credentials: AgentCredentials, _ call: UncertifiedCall
+  ) -> AutoEncryption.Settings {
+    var settings = AutoEncryption.Settings(.init(configuration)) { [datacenter = configuration.datacenter] in
+      AgentCertificate(
+        try await call.autoEncrypt(signingRequest: $0, datacenter: datacenter, token: credentials.agent, at: $1))
+    }
+    let configured = Self.serverAddresses(configuration)
+    settings.candidates = { configured }
+    return settings
+  }
+
+  /// Settings for `auto_config`: the agent presents its intro token again if its certificate has expired.
+  private static func encryptionSettings(
+    _ configuration: RuntimeConfiguration, _ automatic: AutoConfiguration, _ call: UncertifiedCall
+  ) -> AutoEncryption.Settings {
+    let client = AutoConfigClient(configuration, call: call)
+    var settings = AutoEncryption.Settings(.init(configuration)) { request, server in
+      let response = try await client.ask(server, signingRequest: request)
+      guard let given = AgentCertificate(response) else {
+        throw AgentError.configuration("the server sent no certificate")
+      }
+      automatic.replaceSettings(by: response)
+      return given
+    }
+    settings.feature = "auto_config"
+    settings.candidates = { client.servers }
+    settings.observe = { automatic.keep($0, $1) }
+    return settings
+  }
+
+  /// Likely server addresses, derived from the join addresses: these are gossip addresses, and the server port is assumed to be
+  /// the same as this agent's.
+  private static func serverAddresses(_ configuration: RuntimeConfiguration) -> [String] {
+    configuration.join.lan.filter { !$0.contains("=") }.map { address in
+      var host = address[...]
+      if host.hasPrefix("["), let end = host.firstIndex(of: "]") {
+        host = host[...end]
+      } else if host.count(where: { $0 == ":" }) == 1, let colon = host.firstIndex(of: ":") {
+        host = host[..<colon]
+      } else if host.contains(":") {
+        host = "[\(host)]"
+      }
+      return "\(host):\(configuration.ports.server)"
+    }
+  }
+
+  private static func clientSettings(
+    _ configuration: RuntimeConfiguration, _ upgrade: @escaping @Sendable (String) -> RPCClient.Upgrade?
+  ) -> RPCClient.Settings {
+    var settings = RPCClient.Settings()
+    settings.localAddress = localAddress(configuration)
+    settings.callTimeout = .nanoseconds(configuration.limits.rpcClientTimeout.nanoseconds)
+    settings.upgrade = upgrade
+    if !configuration.isServer {
+      settings.rate = configuration.limits.rpcRate
+      settings.burst = configuration.limits.rpcMaxBurst
+      // A client has fewer concurrent calls, and closes idle connections later than its servers.
+      settings.idleStreamsMax = 32
+      settings.idleTimeout = .seconds(127)
+    }
+    return settings
+  }
+
+  /// The source address of outgoing connections; nil for any.
+  private static func localAddress(_ configuration: RuntimeConfiguration) -> String? {
+    let bind = configuration.addresses.bind.description
+    return ["0.0.0.0", "::"].contains(bind) ? nil : bind
+  }
+
+  /// The servers available to a client.
+  private static func addresses(_ members: MemberTable) -> [String] {
+    members.servers.filter { $0.status == .alive }.map(\.rpcAddress)
+  }
+
+  /// Calls `observer` whenever requests may succeed again: there is a leader, or new servers.
+  func observeServers(_ observer: @escaping @Sendable () -> Void) {
+    guard let server = backend.server else {
+      members.observe { [unowned members] _ in if !Self.addresses(members).isEmpty { observer() } }
+      if !Self.addresses(members).isEmpty { observer() }
+      return
+    }
+    server.raft.observeLeader { if $0 != nil { observer() } }
+    if server.raft.leader != nil { observer() }
+  }
+
+  /// Bootstraps the cluster once `bootstrap_expect` servers are present, if configured.
+  func form(_ configuration: RuntimeConfiguration, on loop: any EventLoop) {
+    guard let server = backend.server, configuration.bootstrapExpect > 1 else { return }
+    let new = ClusterBootstrap(server, client: backend.client, expect: configuration.bootstrapExpect, on: loop)
+    formation.value.withLock { $0 = new }
+    new.bootstrapIfReady()
+  }
+
+  /// Switches to another server periodically, and as soon as one is of no use.
+  func balance(on loop: any EventLoop) {
+    backend.startMonitoring(on: loop)
+    backend.startRebalancing(on: loop) { [members] in members.members().count }
+  }
+
+  /// Applies a reloaded configuration.
+  func setLimits(_ limits: RuntimeConfiguration.Limits) {
+    listener?.setConnectionsPerClientMax(limits.rpcMaxConnectionsPerClient)
+    backend.client.callTimeout = .nanoseconds(limits.rpcClientTimeout.nanoseconds)
+    if backend.server == nil { backend.client.setRate(limits.rpcRate, burst: limits.rpcMaxBurst) }
+  }
+
+  /// Opens the server port.
+  ///
+  /// - Throws: `AgentError.listen` if it cannot be opened.
+  func start() async throws {
+    do {
+      try await listener?.start(host: bind.host, port: bind.port)
+    } catch {
+      let host = bind.host.contains(":") ? "[\(bind.host)]" : bind.host
+      throw AgentError.listen(
+        what: "calls of other agents", address: "\(host):\(bind.port)", option: "ports.server", error)
+    }
+    if let (given, key) = try automatic?.certificate() {
+      encryption?.start(with: given, key)
+    } else {
+      encryption?.start()
+    }
+    serverCredentials?.start()
+  }
+
+  /// Closes the port and all connections to other servers.
+  func stop() async {
+    backend.server?.willShutDown()
+    encryption?.stop()
+    serverCredentials?.stop()
+    await listener?.stop()
+    streams.shutdown()
+    backend.client.shutdown()
+  }
+}
+
+/// Keeps the `ClusterBootstrap` alive as long as the agent runs.
+private final class FormationBox: Sendable {
+  let value = Mutex<ClusterBootstrap?>(nil)
+}

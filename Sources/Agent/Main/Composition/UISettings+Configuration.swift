@@ -1,0 +1,26 @@
+import ProconsulAgentConfiguration
+import ProconsulHTTPAPI
+import ProconsulWebUI
+
+extension UISettings {
+  private static let embedded: [String: Asset] = (0..<webui_asset_count()).reduce(into: [:]) { assets, index in
+    let asset = webui_asset_at(index)
+    assets[String(cString: asset.name)] = Asset(
+      plain: UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain),
+      gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
+  }
+
+  init(_ settings: RuntimeConfiguration.UserInterface) {
+    self.init()
+    assets = Self.embedded
+    metricsProvider = settings.metricsProvider
+    serviceDashboard = settings.dashboardURLTemplates["service"] ?? ""
+    let proxy = settings.metricsProxy
+    if !proxy.baseURL.isEmpty, settings.enabled || !settings.directory.isEmpty {
+      metricsProxy = MetricsProxy(
+        baseURL: proxy.baseURL, allowedPaths: proxy.pathAllowlist,
+        headers: proxy.addHeaders.map { ($0.name, $0.value) },
+        transport: ProviderClient())
+    }
+  }
+}

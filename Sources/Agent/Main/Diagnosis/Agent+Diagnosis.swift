@@ -1,0 +1,89 @@
+import Basics
+import Glibc
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulRPC
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulServer
+import ProconsulTelemetry
+import TransportSecurity
+
+extension Agent {
+  package func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+    loop.makeFutureWithTask { [self] in
+      let servers = members.servers
+      // A renamed or replaced server stays in gossip for a while, as failed.
+      let taken = Set(servers.filter { $0.status == .alive }.map(\.rpcAddress))
+      let others = servers.filter {
+        $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
+      }
+      var patients = await withTaskGroup { group in
+        for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
+        return await group.reduce(into: []) { $0.append($1) }
+      }
+      let own = try await NIOThreadPool.singleton.runIfActive { [self] in
+        Vitals(server, security, dataDirectory: configuration.dataDirectory, members)
+      }
+      patients.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
+      return Examination(
+        patients: patients.sorted { $0.name < $1.name }, members: members.members(), now: own.time, proxies: proxies
+      ).diagnosis
+    }
+  }
+
+  private func examine(_ server: ServerMember, token: String, on loop: any EventLoop) async -> Examination.Patient {
+    var patient = Examination.Patient(name: server.name, address: server.rpcAddress)
+    do {
+      let asked = WallClock.now()
+      let vitals = try await cluster.backend.vitals(of: server.rpcAddress, token: token, on: loop)
+      // A correct clock was read between question and answer.
+      patient.clockOffset = vitals.time.since(min(max(vitals.time, asked), WallClock.now())).inSeconds
+      patient.vitals = vitals
+    } catch RPCError.connecting(let reason) {
+      patient.error = reason
+    } catch {
+      patient.error = "\(error)"
+    }
+    return patient
+  }
+}
+
+extension Vitals {
+  /// Those of this process. Asks the file system, so it must not run on an event loop.
+  init(_ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable) {
+    self.init()
+    if let status = server?.raft.currentStatus {
+      // The configuration has the old address of a server that has moved.
+      leader = status.leader.map { members.server(id: $0.id)?.rpcAddress ?? $0.address } ?? ""
+      voters = status.latestConfiguration.servers.filter { $0.suffrage == .voter }
+        .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
+      (lastIndex, isIncomplete) = (status.lastLogIndex, status.isIncomplete)
+      lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
+    }
+    if let stall = server?.raft.longStall {
+      stalledWork = stall.work.rawValue
+      stalledFor = GoDuration(stall.duration).inSeconds
+    }
+    lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
+    if let (root, signing) = server?.authorityExpiry {
+      (rootExpiry, signingExpiry) = (Timestamp(unixSeconds: root), Timestamp(unixSeconds: signing))
+    }
+    if let expiry = security.certificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
+    var disk = statvfs()
+    if statvfs(dataDirectory, &disk) == 0 {
+      (diskBytes, diskBytesFree) = (UInt64(disk.f_blocks &* disk.f_frsize), UInt64(disk.f_bavail &* disk.f_frsize))
+    }
+    let process = ProcessStatus.read()
+    (descriptors, descriptorLimit) = (process.openDescriptors, Int(exactly: process.descriptorLimit) ?? .max)
+    let registry = MetricsRegistry.shared
+    let writes = registry.recent("raft.wal.write")
+    (diskWriteMean, diskWriteMax) = (writes.sum / Double(max(writes.count, 1)), writes.maximum)
+    refusedRequests = registry.recent("overload.refused").count
+    slowRequests = registry.recent("api.http.slow").count
+    droppedAuditEvents = registry.recent("audit.dropped").count
+    droppedLogLines = registry.recent("log.dropped").count
+    time = WallClock.now()
+  }
+}

@@ -1,0 +1,154 @@
+import Model
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulServer
+
+// Whether there is a leader, why not, and how many failures the servers can take.
+
+extension Examination {
+  /// Entries that a follower may trail; servers are not asked at the same instant.
+  private static let trailingMax: UInt64 = 10_000
+
+  /// Seconds for which a follower may not have kept up with the leader.
+  private static let silenceMax = 3.0
+
+  private var servers: [Patient] { patients.filter { !$0.address.isEmpty } }
+  private var answering: [Patient] { servers.filter { $0.vitals != nil } }
+  private var leaders: [Patient] { servers.filter { $0.vitals?.leader == $0.address } }
+
+  /// As the leader knows them, or else the server with the longest log.
+  private var voters: [String] {
+    (leaders.first?.vitals ?? servers.compactMap(\.vitals).max { $0.lastIndex < $1.lastIndex })?.voters ?? []
+  }
+
+  private var ableVoters: [String] {
+    voters.filter { address in
+      guard let vitals = servers.first(where: { $0.address == address })?.vitals else { return false }
+      let isCutOff = !leaders.isEmpty && (vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax)
+      return !vitals.isIncomplete && vitals.stalledWork.isEmpty && !isCutOff
+    }
+  }
+
+  private func name(at address: String) -> String { servers.first { $0.address == address }?.name ?? address }
+
+  var consensus: [Finding] { [leadership] + stalls + quorum + followers + silentServers }
+
+  private var stalls: [Finding] {
+    measured.compactMap { server, vitals in
+      guard let work = RaftStall.Work(rawValue: vitals.stalledWork), work != .disk else { return nil }
+      let thread = work == .apply ? "state machine" : "Raft thread"
+      return Finding(
+        "servers", .critical, "The \(thread) of \(server.name) has been stalled for \(rounded(vitals.stalledFor)) s.",
+        remedy: "Check the disk of its data_dir, and whether the machine swaps. If this lasts, restart it.")
+    }
+  }
+
+  private var leadership: Finding {
+    func critical(_ text: String, _ remedy: String) -> Finding { Finding("leader", .critical, text, remedy: remedy) }
+    if leaders.count > 1 {
+      return critical(
+        "Several servers lead: \(list(leaders.map(\.name))).",
+        "If this lasts, separately bootstrapped clusters share one gossip pool. Save a snapshot of each, then empty the data "
+          + "directories of all but one.")
+    }
+    if let leader = leaders.first { return Finding("leader", .passing, "\(leader.name) leads.") }
+    if servers.isEmpty {
+      return critical(
+        "This agent knows no server.", "Check retry_join, datacenter, the gossip key, and ports.serf_lan.")
+    }
+    if answering.isEmpty { return critical("No server answers this agent.", "Run this command on a server.") }
+    if let leader = answering.compactMap(\.vitals?.leader).first(where: { !$0.isEmpty }) {
+      return critical(
+        "The servers follow \(name(at: leader)), which does not answer this agent as their leader.",
+        "If it has just failed, they will elect another within seconds. Otherwise check the network between it and this agent."
+      )
+    }
+    let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
+    if !incomplete.isEmpty, ableVoters.count <= voters.count / 2 {
+      return critical("No leader: the Raft log of \(list(incomplete)) is lost.", ServerNode.lostLogRemedy)
+    }
+    if voters.isEmpty {
+      return critical("No leader: the servers have not formed a cluster. \(bootstrap.0)", bootstrap.1)
+    }
+    let needed = voters.count / 2 + 1
+    guard ableVoters.count < needed else {
+      return critical(
+        "No leader, although \(ableVoters.count) of \(voters.count) voters answer.",
+        "An election takes a few seconds. If this lasts, the servers cannot reach each other at ports.server, refuse each "
+          + "other's certificates, or cannot write to their disks; their logs say which.")
+    }
+    return critical(
+      "No leader: \(ableVoters.count) of \(voters.count) voters can vote, and \(needed) are needed. Missing: \(missingVoters).",
+      "Start them again with their data directories. If they are lost for good, follow raft/peers.info in the data directory "
+        + "of a remaining server.")
+  }
+
+  private var missingVoters: String { list(Set(voters).subtracting(ableVoters).map(name(at:))) }
+
+  /// Why no cluster forms, and the remedy.
+  private var bootstrap: (String, String) {
+    let alive = members.compactMap { ServerMember($0) }.filter { $0.status == .alive }
+    let expected = Set(alive.map(\.expect)).subtracting([0]).sorted()
+    guard let count = expected.first else {
+      return ("None has bootstrap_expect.", "Set bootstrap_expect to the number of servers, and restart them.")
+    }
+    if expected.count > 1 {
+      return (
+        "They differ in bootstrap_expect: \(list(expected.map(String.init))).", "Give all servers the same value."
+      )
+    }
+    return (
+      "\(alive.count) of \(count) expected servers have joined.",
+      alive.count < count ? "Start the others, and check their retry_join." : "Open ports.server between the servers."
+    )
+  }
+
+  private var quorum: [Finding] {
+    guard !leaders.isEmpty else { return [] }
+    let spare = max(ableVoters.count - (voters.count / 2 + 1), 0)
+    let text = "\(ableVoters.count) of \(voters.count) voters answer; \(spare) may fail without an outage."
+    if ableVoters.count == voters.count {
+      // A single server is a choice; two are what is left of three, and fail twice as often as one.
+      guard voters.count == 2 else { return [Finding("quorum", .passing, text)] }
+      return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, stop neither of these.")]
+    }
+    return [
+      Finding(
+        "quorum", .warning, "\(text) Missing: \(missingVoters).",
+        remedy: "Start them again, or replace them and run `consul operator raft remove-peer -address=ADDRESS`.")
+    ]
+  }
+
+  private var followers: [Finding] {
+    let lead = leaders.first?.vitals
+    return measured.filter { !$0.patient.address.isEmpty }.compactMap { server, vitals in
+      if vitals.isIncomplete {
+        return Finding(
+          "servers", .warning, "\(server.name) has lost its log and does not vote.",
+          remedy: "It votes again once a leader has brought it up to date. Take no other server down until then.")
+      }
+      guard let lead else { return nil }
+      let trailing = lead.lastIndex - min(vitals.lastIndex, lead.lastIndex)
+      let isSilent = vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax
+      guard isSilent || trailing > Self.trailingMax, vitals.stalledWork.isEmpty else { return nil }
+      return Finding(
+        "servers", .warning,
+        isSilent
+          ? "\(server.name) does not hear the leader." : "\(server.name) is \(trailing) entries behind.",
+        remedy:
+          "Check its disk and its connection to the leader. If it installs snapshots over and over, raise raft_trailing_logs."
+      )
+    }
+  }
+
+  private var silentServers: [Finding] {
+    servers.filter { $0.vitals == nil }.map { server in
+      let isAlive = members.contains { $0.name == server.name && $0.status == .alive }
+      return Finding(
+        "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.error).",
+        remedy: isAlive
+          ? "Gossip still has it alive. Unless it has just stopped, check firewalls and the TLS settings of ports.server."
+          : "Start it again.")
+    }
+  }
+}

@@ -1,0 +1,135 @@
+import Model
+import ProconsulRaft
+import ProconsulRequests
+
+// Disks, clocks, certificates, descriptors and load. docs/operating/monitoring.md lists the thresholds.
+
+extension Examination {
+  /// Those that told their vitals.
+  var measured: [(patient: Patient, vitals: Vitals)] {
+    patients.compactMap { patient in patient.vitals.flatMap { $0.time.isUnset ? nil : (patient, $0) } }
+  }
+
+  private func grade(_ value: Double, warning: Double, critical: Double) -> Diagnosis.Status? {
+    value >= critical ? .critical : value >= warning ? .warning : nil
+  }
+
+  func rounded(_ value: Double) -> Double { (value * 10).rounded() / 10 }
+
+  var disks: [Finding] {
+    var problems: [Finding] = []
+    for (patient, vitals) in measured {
+      if vitals.stalledWork == RaftStall.Work.disk.rawValue {
+        problems.append(
+          Finding(
+            "disk", .critical,
+            "The disk of \(patient.name) hangs: a write to its log has not returned for \(rounded(vitals.stalledFor)) s.",
+            remedy: "Check the device or network file system of its data_dir, and the kernel's log."))
+      } else if let status = grade(max(vitals.diskWriteMean, vitals.diskWriteMax / 20), warning: 50, critical: 500) {
+        problems.append(
+          Finding(
+            "disk", status,
+            "\(patient.name) takes \(rounded(vitals.diskWriteMean)) ms to sync its log, at worst \(rounded(vitals.diskWriteMax)) ms.",
+            remedy: "Every write waits for this. Move data_dir to a faster disk that nothing else keeps busy."))
+      }
+      let megabytes = vitals.diskBytesFree >> 20
+      if vitals.diskBytes > 0, megabytes < 1024 {
+        problems.append(
+          Finding(
+            "disk", megabytes < 128 ? .critical : .warning,
+            "\(patient.name) has \(megabytes) MiB left for its data directory.",
+            remedy: "Free space or grow the disk; a full one refuses writes. Delete nothing under raft/."))
+      }
+    }
+    let slowest = measured.map(\.vitals.diskWriteMax).max() ?? 0
+    let text =
+      slowest > 0
+      ? "The slowest write of the last minute took \(rounded(slowest)) ms." : "Nothing was synced in the last minute."
+    return report("disk", problems, otherwise: text)
+  }
+
+  var clocks: [Finding] {
+    let problems = measured.compactMap { patient, _ in
+      grade(abs(patient.clockOffset), warning: 2, critical: 60).map { status in
+        Finding(
+          "clocks", status,
+          "The clock of \(patient.name) is \(rounded(abs(patient.clockOffset))) s \(patient.clockOffset > 0 ? "ahead of" : "behind") this agent's.",
+          remedy: "Run NTP on all machines. From a minute on, new certificates are refused as not yet valid.")
+      }
+    }
+    return report("clocks", problems, otherwise: "All agree within 2 s.")
+  }
+
+  var certificates: [Finding] {
+    func expiring(_ what: String, _ expiry: Timestamp?, _ remedy: String) -> Finding? {
+      guard let expiry, !expiry.isUnset else { return nil }
+      let days = (Double(expiry.seconds) - Double(now.seconds)) / 86_400
+      return grade(-days, warning: -30, critical: -7).map {
+        Finding("certificates", $0, "\(what) \(days < 0 ? "expired" : "expires") at \(expiry).", remedy: remedy)
+      }
+    }
+    let mesh = measured.map(\.vitals).max { $0.lastIndex < $1.lastIndex }
+    let problems =
+      measured.map {
+        expiring("The certificate of \($0.name)", $1.certificateExpiry, "Replace its files and run `consul reload`.")
+      }
+      + [
+        expiring("The root of the mesh", mesh?.rootExpiry, "Rotate it with `consul connect ca set-config`."),
+        expiring(
+          "The signing certificate of the mesh", mesh?.signingExpiry == mesh?.rootExpiry ? nil : mesh?.signingExpiry,
+          "The primary datacenter renews it: check the WAN and acl.tokens.replication."),
+        missingMeshRoot,
+      ]
+    return report("certificates", problems.compactMap(\.self), otherwise: "None expires within 30 days.")
+  }
+
+  /// Without a leader there can be none yet, which another finding explains.
+  private var missingMeshRoot: Finding? {
+    guard let leader = measured.first(where: { !$0.address.isEmpty && $1.leader == $0.address }),
+      leader.vitals.lacksMeshRoot
+    else { return nil }
+    return Finding(
+      "certificates", .critical, "The service mesh has no root certificate, so no proxy gets a certificate.",
+      remedy: "The log of \(leader.patient.name) says why. Check connect.ca_provider and connect.ca_config, and in a "
+        + "secondary datacenter the WAN and acl.tokens.replication.")
+  }
+
+  var descriptors: [Finding] {
+    let problems = measured.compactMap { patient, vitals in
+      grade(Double(vitals.descriptors) / Double(max(vitals.descriptorLimit, 1)), warning: 0.75, critical: 0.9).map {
+        Finding(
+          "descriptors", $0,
+          "\(patient.name) uses \(vitals.descriptors) of \(vitals.descriptorLimit) file descriptors.",
+          remedy:
+            "Raise LimitNOFILE, or lower limits.http_max_conns_per_client. Near the limit, new clients have to wait.")
+      }
+    }
+    return report("descriptors", problems, otherwise: "Less than three quarters are in use.")
+  }
+
+  var load: [Finding] {
+    var problems: [Finding] = []
+    for (patient, vitals) in measured {
+      if vitals.refusedRequests > 0 || vitals.slowRequests >= 10 {
+        problems.append(
+          Finding(
+            "load", .warning,
+            "\(patient.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
+            remedy: "Run `consul operator requests` there to see who sends them."))
+      }
+      if vitals.droppedLogLines > 0 {
+        problems.append(
+          Finding(
+            "log", .warning, "\(patient.name) dropped \(vitals.droppedLogLines) log lines in the last minute.",
+            remedy: "Nothing reads its standard output, or the disk of log_file or syslog does not keep up."))
+      }
+      if vitals.droppedAuditEvents > 0 {
+        problems.append(
+          Finding(
+            "audit", .critical, "\(patient.name) dropped \(vitals.droppedAuditEvents) audit events in the last minute.",
+            remedy: "The disk of the audit log is full or too slow; the agent's log says which."))
+      }
+    }
+    return report("load", problems, otherwise: "No request was refused in the last minute.")
+  }
+}

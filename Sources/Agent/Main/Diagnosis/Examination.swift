@@ -1,0 +1,66 @@
+import Model
+import ProconsulProxySpec
+import ProconsulRequests
+import ProconsulServer
+
+/// What one agent could learn about its datacenter. A pure core that turns it into findings.
+struct Examination {
+  typealias Finding = Diagnosis.Finding
+
+  /// A server, or the examining agent.
+  struct Patient: Sendable {
+    var name: String
+    /// Of the server port; "" for a client agent.
+    var address: String
+    /// Nil if it did not answer.
+    var vitals: Vitals?
+    var error = ""
+    /// Seconds by which its clock is at least ahead of the examining agent's; negative if behind.
+    var clockOffset = 0.0
+  }
+
+  var patients: [Patient] = []
+  /// The LAN pool.
+  var members: [ClusterMember] = []
+  var now = Timestamp()
+  /// Those of the examining agent.
+  var proxies: [ConnectedProxy] = []
+
+  var diagnosis: Diagnosis {
+    Diagnosis(consensus + deadMembers + versions + disks + clocks + certificates + descriptors + load + proxyFindings)
+  }
+
+  /// `problems`, or one passing finding if there are none.
+  func report(_ check: String, _ problems: [Finding], otherwise text: String) -> [Finding] {
+    problems.isEmpty ? [Finding(check, .passing, text)] : problems
+  }
+
+  func list(_ names: [String]) -> String {
+    names.sorted().prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
+  }
+
+  private var deadMembers: [Finding] {
+    let failed = members.filter { $0.status == .failed }.map(\.name)
+    let alive = "\(members.count { $0.status == .alive }) alive"
+    if failed.isEmpty { return [Finding("members", .passing, "\(alive), none failed.")] }
+    return [
+      Finding(
+        "members", .warning, "\(alive), \(failed.count) failed: \(list(failed)).",
+        remedy:
+          "Start them again, or remove them with `consul force-leave -prune NAME`. If they are running, open their "
+          + "gossip port (ports.serf_lan) for TCP and UDP.")
+    ]
+  }
+
+  private var versions: [Finding] {
+    let servers = members.compactMap { ServerMember($0) }.filter { $0.status == .alive }
+    let releases = Dictionary(grouping: servers, by: \.release).sorted { $0.key < $1.key }
+    if releases.count <= 1 { return releases.map { Finding("versions", .passing, "All servers run \($0.key).") } }
+    let groups = releases.map { "\($0) on \(list($1.map(\.name)))" }
+    return [
+      Finding(
+        "versions", .warning, "The servers run different releases: \(groups.joined(separator: "; ")).",
+        remedy: "Finish the upgrade. Until then, writes that the oldest server would not understand are refused.")
+    ]
+  }
+}

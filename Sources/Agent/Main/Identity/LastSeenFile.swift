@@ -1,0 +1,57 @@
+import Logging
+import Model
+import ProconsulAgentConfiguration
+
+#if canImport(Glibc)
+  import Glibc
+#endif
+
+/// Records when this server last ran, in `server_metadata.json` in the data directory. A server that was offline for longer
+/// than `server_rejoin_age_max` does not rejoin: it may have been decommissioned, and its stale state would disrupt the others.
+struct LastSeenFile: Sendable {
+  /// How often the time is saved.
+  private static let interval = Duration.seconds(3600)
+
+  private let path: String
+  private let ageMax: GoDuration
+
+  /// Nil on client agents and in development mode.
+  init?(_ configuration: RuntimeConfiguration, dataDirectory: String?) {
+    guard configuration.isServer, let dataDirectory else { return nil }
+    path = dataDirectory + "/server_metadata.json"
+    ageMax = configuration.serverRejoinAgeMax
+  }
+
+  /// - Parameter now: seconds since 1970.
+  /// - Throws: `AgentError.configuration` if the server was offline for too long.
+  func check(now: Int64 = Self.now) throws(AgentError) {
+    // An invalid file is ignored.
+    guard let text = try SmallFile.read(path), let known = try? Dynamic(json: Array(text.utf8)),
+      let seen = known["last_seen_unix"]?.int
+    else { return }
+    let (age, overflow) = now.subtractingReportingOverflow(seen)
+    guard !overflow, age > ageMax.nanoseconds / 1_000_000_000 else { return }
+    throw .configuration(
+      "refusing to rejoin cluster because server has been offline for more than the configured server_rejoin_age_max"
+        + " (\(ageMax)) - consider wiping your data dir, or delete \(path) to start with the existing data")
+  }
+
+  /// Saves the current time.
+  func update(now: Int64 = Self.now) throws(AgentError) {
+    try SmallFile.replace(path, with: "{\"last_seen_unix\":\(now)}")
+  }
+
+  /// Saves the time periodically until the task is cancelled.
+  func keepUpdating(_ logger: Logger) async {
+    while !Task.isCancelled {
+      do throws(AgentError) {
+        try update()
+      } catch {
+        logger.error("failed to save the time this server last ran", metadata: ["error": "\(error)"])
+      }
+      try? await Task.sleep(for: Self.interval)
+    }
+  }
+
+  static var now: Int64 { Int64(time(nil)) }
+}

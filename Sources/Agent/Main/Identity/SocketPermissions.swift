@@ -1,0 +1,53 @@
+import ProconsulAgentConfiguration
+
+#if canImport(Glibc)
+  import Glibc
+#endif
+
+/// Permissions of the agent's Unix sockets (`unix_sockets`).
+struct SocketPermissions: Equatable {
+  /// Permission bits; nil for the process's umask.
+  var mode: UInt32?
+  /// User and group ids; nil for those of the process.
+  var user: UInt32?
+  var group: UInt32?
+
+  /// Ignores the settings if the agent has no Unix sockets.
+  init(_ configuration: RuntimeConfiguration) throws(AgentError) {
+    let hasSockets = (configuration.addresses.http + configuration.addresses.https).contains { address in
+      if case .unix = address { true } else { false }
+    }
+    if hasSockets { self = try SocketPermissions(configuration.unixSockets) }
+  }
+
+  /// - Throws: `AgentError.configuration` for an invalid user, group or mode: a socket with wrong permissions would be a
+  ///   security hole.
+  init(_ settings: RuntimeConfiguration.UnixSockets) throws(AgentError) {
+    if !settings.mode.isEmpty {
+      guard let bits = UInt32(settings.mode, radix: 8), bits <= 0o7777 else {
+        throw .configuration("invalid socket mode: \"\(settings.mode)\"")
+      }
+      mode = bits
+    }
+    if !settings.user.isEmpty {
+      guard let id = UInt32(settings.user) ?? Self.userID(settings.user) else {
+        throw .configuration("failed to look up user \"\(settings.user)\" of the socket")
+      }
+      user = id
+    }
+    if !settings.group.isEmpty {
+      guard let id = UInt32(settings.group) else {
+        throw .configuration("invalid socket group: \"\(settings.group)\", must be a numeric id")
+      }
+      group = id
+    }
+  }
+
+  private static func userID(_ name: String) -> UInt32? {
+    var entry = passwd()
+    var found: UnsafeMutablePointer<passwd>?
+    var buffer = [CChar](repeating: 0, count: 16 * 1024)
+    guard getpwnam_r(name, &entry, &buffer, buffer.count, &found) == 0, found != nil else { return nil }
+    return entry.pw_uid
+  }
+}

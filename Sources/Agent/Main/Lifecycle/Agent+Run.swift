@@ -1,0 +1,147 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulAgentConfiguration
+import ProconsulFileDescriptors
+import ProconsulTelemetry
+import UnixSignals
+
+#if canImport(Glibc)
+  import Glibc
+#endif
+
+extension Agent {
+  /// Runs an agent until a signal or an API request stops it.
+  ///
+  /// - Returns: The exit code of the process: 0 after a graceful leave, else 1.
+  /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
+  package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
+    var (loader, loaded) = (loader, try loader.load())
+    var configuration = loaded.configuration
+    if let problem = configuration.startProblem { throw problem }
+    let level = LogLevel(configuration.logging.level) ?? .info
+    let console = DescriptorSink(
+      descriptor: STDOUT_FILENO, level: level,
+      json: configuration.logging.json)
+    let sinks: [any AdjustableLogSink] = [console] + (try LogSetup.sinks(configuration.logging, level: level))
+    for sink in sinks { LogOutput.shared.add(sink) }
+    // So that an error that ends the agent is the last line.
+    defer { LogOutput.flush() }
+    // Before opening anything that clients can connect to.
+    let descriptors = DescriptorBudget.shared.open(logger: LogOutput.logger("agent"))
+    let automatic = try await AutoConfiguration.obtain(configuration, LogOutput.logger("agent.auto_config"))
+    if let automatic {
+      loader.automatic = automatic.values
+      loaded = try loader.load()
+      configuration = loaded.configuration
+      if let problem = configuration.startProblem { throw problem }
+    }
+    let logger = LogOutput.logger("agent")
+    let agent = try Agent(configuration, loader: loader, automatic: automatic, sinks: sinks)
+    if !configuration.logging.json { console.writeText(agent.banner) }
+    // Consul logs this under both names, and scripts look for either.
+    for log in [LogOutput.logger("agent.auto_config"), logger] {
+      for warning in loaded.warnings { log.warning("\(warning)") }
+    }
+    if let (initial, current) = descriptors {
+      logger.info(
+        "file descriptors", metadata: ["limit": "\(current.soft)", "limit_at_start": "\(initial.soft)"])
+    }
+    agent.checkDescriptorLimit()
+    agent.warnAboutInertOptions(configuration)
+    if !configuration.pidFile.isEmpty { try SmallFile.replace(configuration.pidFile, with: "\(getpid())", mode: 0o644) }
+    defer { if !configuration.pidFile.isEmpty { SmallFile.remove(configuration.pidFile) } }
+    let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1)
+    agent.startMetrics()
+    let exports = [agent.exportSpans(), agent.exportMetrics()]
+    defer { for export in exports { export?.cancel() } }
+    do {
+      try await agent.start()
+    } catch {
+      await agent.stop()
+      throw error
+    }
+    return await agent.runUntilExit(signals)
+  }
+
+  /// Warns if the descriptor limit is too low for the connections allowed to a single client.
+  func checkDescriptorLimit() {
+    let connections = configuration.limits.httpMaxConnectionsPerClient
+    if let complaint = DescriptorLimit.current?.warning(connectionsPerClient: connections) {
+      logger.warning("\(complaint)")
+    }
+  }
+
+  private func runUntilExit(_ signals: UnixSignalsSequence) async -> Int32 {
+    let listener = Task { for await signal in signals { await self.handle(signal) } }
+    defer { listener.cancel() }
+    let watcher = configuration.autoReload ? Task { await self.reloadOnChanges() } : nil
+    defer { watcher?.cancel() }
+    let readiness = Task { await self.notifyReady() }
+    defer { readiness.cancel() }
+    var mode = ExitMode.shutdown
+    for await first in exitRequests {
+      mode = first
+      break
+    }
+    if mode == .leave { await leaveCluster() } else { await transferLeadership() }
+    await answerLeaveRequests()
+    await stop()
+    logger.info("exiting")
+    return mode == .leave ? 0 : 1
+  }
+
+  /// Notifies the service manager once everything listens and the cluster is joined. Without join addresses the agent is ready
+  /// at once. From then on it feeds the watchdog, as long as every event loop turns.
+  private func notifyReady() async {
+    func notify(_ state: String) {
+      if let problem = ServiceManager.notify(state) {
+        logger.warning("systemd notify failed", metadata: ["error": "\(problem)"])
+      }
+    }
+    guard await pools.joined() else { return }
+    notify("READY=1")
+    guard let interval = ServiceManager.watchdogInterval else { return }
+    while (try? await Task.sleep(for: interval)) != nil {
+      await loops.turn()
+      notify("WATCHDOG=1")
+    }
+  }
+
+  private func handle(_ signal: UnixSignal) async {
+    logger.info("Caught", metadata: ["signal": "\(signal)"])
+    let configuration = configuration
+    switch signal {
+    case .sigusr1: printMetrics()
+    case .sighup:
+      do {
+        try await reloadConfiguration()
+      } catch {
+        logger.error("failed to reload the configuration", metadata: ["error": "\(error)"])
+      }
+    case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? .leave : .shutdown)
+    default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .shutdown : .leave)
+    }
+  }
+
+  /// The console output before the log.
+  private var banner: String {
+    let it = configuration
+    let clients = it.addresses.clients.map(\.description).joined(separator: " ")
+    let ports = it.ports
+    return """
+      ==> Starting \(Release.product) agent...
+                     Version: '\(Release.productVersion)' (speaks Consul \(Release.version))
+                     Node ID: '\(nodeID)'
+                   Node name: '\(it.nodeName)'
+                  Datacenter: '\(it.datacenter)' (Segment: '\(it.isServer ? "<all>" : "")')
+                      Server: \(it.isServer) (Bootstrap: \(it.bootstrap))
+                 Client Addr: [\(clients)] (HTTP: \(ports.http), HTTPS: \(ports.https), gRPC: \(ports.grpc), \
+      gRPC-TLS: \(ports.grpcTLS), DNS: \(ports.dns))
+                Cluster Addr: \(it.addresses.advertiseLAN) (LAN: \(ports.serfLAN), WAN: \(ports.serfWAN))
+
+      ==> Log data will now stream in as it occurs:
+
+      """
+  }
+}

@@ -1,0 +1,146 @@
+import Model
+import NIOCore
+import ProconsulAgentConfiguration
+import ProconsulAuthorization
+import ProconsulControlPlane
+import ProconsulGRPC
+import ProconsulLocalAgent
+import ProconsulProxyConfiguration
+import ProconsulProxySpec
+import ProconsulRequests
+import ProconsulTelemetry
+
+extension Agent {
+  /// Serves the configuration of proxies.
+  ///
+  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  func startProxies(_ configuration: RuntimeConfiguration, _ resolver: any AuthorizerResolver) async throws {
+    var settings = ControlPlane.Settings(configuration)
+    settings.overload = overload
+    if let server, configuration.performance.enableXDSLoadBalancing {
+      settings.load = { [members] in
+        let instances = server.store.current.usage().instancesByKind
+        let kinds = [
+          ServiceKind.connectProxy, ServiceKind.meshGateway, ServiceKind.terminatingGateway, ServiceKind.ingressGateway,
+          ServiceKind.apiGateway,
+        ]
+        return (
+          proxies: kinds.reduce(0) { $0 + (instances[$1] ?? 0) },
+          servers: members.servers.count { $0.status == .alive }
+        )
+      }
+    }
+    let plane = ControlPlane(
+      settings, cache: cache, leaves: leaves, resolver: resolver,
+      registrations: AgentRegistrations(local: local, configuration), on: group.next(),
+      logger: LogOutput.logger("agent.envoy"))
+    var grpc = GRPCSettings(configuration)
+    grpc.metrics = .proxies
+    var server = GRPCServer(settings: grpc)
+    plane.register(in: &server)
+    let listeners = try await GRPCListeners(server, configuration, security, on: group)
+    plane.start()
+    let managed = ManagedProxies(local, configuration)
+    state.withLock { $0.proxies = ProxyService(plane: plane, listeners: listeners, managed: managed) }
+    await managed.start()
+  }
+
+  package func snapshot(
+    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
+    on loop: any EventLoop,
+    _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
+  ) -> (any PendingQuery)? {
+    guard let plane = state.withLock({ $0.proxies })?.plane else {
+      completion(nil)
+      return nil
+    }
+    return plane.snapshot(
+      of: id, unregistered: unregistered, hash: hash, token: token, wait: wait, on: loop, completion)
+  }
+
+  package var proxies: [ConnectedProxy] { state.withLock { $0.proxies }?.plane.proxies ?? [] }
+
+  package func note(_ proxy: ConnectedProxy) { state.withLock { $0.proxies }?.plane.note(proxy) }
+}
+
+/// The control plane of proxies and its sockets.
+struct ProxyService: Sendable {
+  let plane: ControlPlane
+  let listeners: GRPCListeners
+  let managed: ManagedProxies
+
+  func stop() async {
+    await managed.stop()
+    await listeners.stop()
+    plane.stop()
+  }
+}
+
+extension ControlPlane.Settings {
+  init(_ configuration: RuntimeConfiguration) {
+    self.init()
+    datacenter = configuration.datacenter
+    nodeName = configuration.nodeName
+    domain = configuration.domainName
+    allowsByDefault = configuration.allowsIntentionsByDefault
+    servesCatalog = configuration.isServer
+    updatesPerSecond = configuration.limits.xdsUpdateMaxPerSecond
+    tracing = ProxyTracing(configuration.tracing)
+  }
+}
+
+extension ProxyTracing {
+  /// Nil where no collector is configured.
+  init?(_ settings: RuntimeConfiguration.Tracing) {
+    self.init()
+    if !settings.otlpEndpoint.isEmpty {
+      format = settings.otlpEncoding == .grpc ? .otlpGRPC : .otlpHTTP
+      url = settings.otlpEndpoint
+      headers = StringMap(settings.otlpHeaders)
+    } else if !settings.zipkinURL.isEmpty {
+      url = settings.zipkinURL
+    } else {
+      return nil
+    }
+    authorities = settings.caFile
+    sampleRatio = settings.sampleRatio
+  }
+}
+
+extension GRPCSettings {
+  /// With the configured intervals of keepalive pings.
+  init(_ configuration: RuntimeConfiguration) {
+    self.init()
+    let performance = configuration.performance
+    if performance.grpcKeepaliveInterval > .zero {
+      pingInterval = .nanoseconds(performance.grpcKeepaliveInterval.nanoseconds)
+    }
+    if performance.grpcKeepaliveTimeout > .zero {
+      pingTimeout = .nanoseconds(performance.grpcKeepaliveTimeout.nanoseconds)
+    }
+  }
+}
+
+/// The agent's own services, for its proxies.
+private struct AgentRegistrations: LocalRegistrations {
+  private let local: LocalAgent
+  private let node: Node
+  private let settings: ControlPlane.Settings
+
+  init(local: LocalAgent, _ configuration: RuntimeConfiguration) {
+    self.local = local
+    var node = Node()
+    node.node = configuration.nodeName
+    node.address = configuration.addresses.advertiseLAN.description
+    node.datacenter = configuration.datacenter
+    node.taggedAddresses = StringMap(configuration.addresses.tagged.map { (key: $0.key, value: $0.value) })
+    node.meta = configuration.shownNodeMeta
+    node.locality = configuration.locality
+    self.node = node
+    settings = ControlPlane.Settings(configuration)
+  }
+
+  func observe(_ id: String, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void) -> any PendingQuery {
+    local.observe(service: id) { found in changed(found.map { settings.registration(of: $0.service, on: node) }) }
+  }
+}

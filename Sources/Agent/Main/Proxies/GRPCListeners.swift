@@ -1,0 +1,89 @@
+import NIOCore
+import NIOPosix
+import NIOSSL
+import ProconsulAgentConfiguration
+import ProconsulFileDescriptors
+import ProconsulGRPC
+import ProconsulHTTPServer
+import ProconsulRPC
+import ProconsulTelemetry
+import TransportSecurity
+
+/// The sockets on which the agent speaks gRPC with proxies, in clear (`ports.grpc`) and over TLS (`ports.grpc_tls`).
+struct GRPCListeners: Sendable {
+  private static let handshakeTimeout = TimeAmount.seconds(5)
+
+  private let channels: [any Channel]
+
+  /// Opens all sockets, or none.
+  ///
+  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  init(
+    _ server: GRPCServer, _ configuration: RuntimeConfiguration, _ security: TransportSecurity,
+    on group: any EventLoopGroup
+  ) async throws {
+    let places =
+      configuration.addresses.grpc.map { (address: $0, option: "grpc", isSecure: false) }
+      + configuration.addresses.grpcTLS.map { (address: $0, option: "grpc_tls", isSecure: true) }
+    let rejections = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC over TLS")
+    let limit = ConnectionLimit(configuration.limits.grpcMaxConnectionsPerClient)
+    let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
+    var channels: [any Channel] = []
+    for place in places {
+      let bootstrap = ServerBootstrap(group: group)
+        .serverChannelOption(.backlog, value: 1024)
+        .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+        .serverChannelInitializer(ConnectionGate.install(for: .clients))
+        .childChannelInitializer { channel in
+          channel.eventLoop.makeCompletedFuture {
+            try Self.admit(channel, limit, surplus)
+            if place.isSecure { try Self.secure(channel, security, rejections) }
+            try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
+          }
+        }
+      do {
+        switch place.address {
+        case .ip(let address, let port):
+          channels.append(
+            try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+              .bind(host: address.description, port: port).get())
+        case .unix(let path):
+          channels.append(try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get())
+        }
+      } catch {
+        for channel in channels { try? await channel.close() }
+        throw AgentError.listen(
+          what: "gRPC", address: place.address.description, option: "ports.\(place.option)", error)
+      }
+    }
+    self.channels = channels
+  }
+
+  /// - Throws: beyond the limit, which ends the connection.
+  private static func admit(_ channel: any Channel, _ limit: ConnectionLimit, _ rejections: RejectionLog) throws {
+    guard let address = channel.remoteAddress?.ipAddress else { return }
+    guard limit.acquire(address) else {
+      rejections.log("too many connections; see limits.grpc_max_conns_per_client", from: channel.remoteAddress)
+      throw IOError(errnoCode: EMFILE, reason: "too many connections of one client")
+    }
+    channel.closeFuture.whenComplete { _ in limit.release(address) }
+  }
+
+  /// - Throws: without a certificate, which ends the connection. Envoy tries again.
+  private static func secure(
+    _ channel: any Channel, _ security: TransportSecurity, _ rejections: RejectionLog
+  ) throws {
+    guard let context = security.serverContext(.grpc) else {
+      rejections.log(
+        "no certificate: the mesh has issued none to this server yet, or tls.grpc names no files and has no use_auto_cert",
+        from: channel.remoteAddress)
+      throw IOError(errnoCode: ENOENT, reason: "no certificate")
+    }
+    try channel.pipeline.syncOperations.addHandlers(
+      ServerTLS(context).handlers + [HandshakeDeadline(timeout: handshakeTimeout)])
+  }
+
+  func stop() async {
+    for channel in channels { try? await channel.close() }
+  }
+}

@@ -1,0 +1,31 @@
+import ConsulClient
+import Logging
+import ProconsulAgentConfiguration
+import ProconsulTelemetry
+
+extension Agent {
+  /// Enables `consul exec` on this machine, or drops its events if the configuration disables it.
+  ///
+  /// - Throws: `AgentError.configuration` if the HTTP API, which it needs, is disabled.
+  func startRemoteExec() throws(AgentError) {
+    let configuration = configuration
+    let logger = LogOutput.logger("agent.exec")
+    guard !configuration.disableRemoteExec else {
+      return local.events.handle(RemoteJob.event) { event in
+        logger.info("ignoring remote exec event: remote exec is disabled", metadata: ["id": "\(event.id)"])
+      }
+    }
+    guard let access = configuration.localClientConfiguration else {
+      throw .configuration("remote exec needs the HTTP API, which is disabled")
+    }
+    do throws(ClientError) {
+      let executor = RemoteExecutor(
+        client: try ConsulClient(access), node: configuration.nodeName,
+        token: { [credentials] in credentials.agent }, logger: logger)
+      local.events.handle(RemoteJob.event) { executor.take($0) }
+      state.withLock { $0.remoteExecutor = executor }
+    } catch {
+      throw .configuration("\(error)")
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import ProconsulAgent
+import ProconsulAgentConfiguration
+
+/// `consul agent`: runs an agent until it is stopped.
+enum AgentCommand {
+  /// Collects the values of all flags.
+  private static let collected = Flag(
+    name: "agent", placeholder: nil, help: "", defaultValue: AgentFlags(), shownDefault: nil
+  ) { (_, _: inout AgentFlags) throws(FlagValueError) in }
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul agent [options]",
+      about: """
+        Runs an agent as a client, or with -server as a server. Options come from configuration files and from flags,
+        which take precedence.
+
+        An agent for development, without a cluster or data directory:
+
+            $ consul agent -dev
+
+        A server configured by the files in a directory:
+
+            $ consul agent -config-dir=/etc/consul.d
+        """,
+      flags: AgentFlag.all.map(flag),
+      run: run)
+  }
+
+  @Sendable
+  private static func run(_ invocation: Invocation) async throws -> Int32 {
+    guard invocation.arguments.isEmpty else {
+      throw CommandFailure("==> Unexpected extra arguments: [\(invocation.arguments.joined(separator: " "))]")
+    }
+    do {
+      return try await Agent.run(ConfigurationLoader(flags: invocation[collected]))
+    } catch {
+      throw CommandFailure("==> \(error)")
+    }
+  }
+
+  /// Converts a flag of the configuration to one of the command.
+  private static func flag(_ flag: AgentFlag) -> AnyFlag {
+    AnyFlag(name: flag.name, placeholder: flag.valueName, help: flag.meaning) { text, values throws(FlagValueError) in
+      var flags = values[collected]
+      do throws(AgentFlags.Failure) {
+        try flags.set(flag, text)
+      } catch {
+        guard case .invalidValue(_, _, let reason) = error else { throw .message(error.description) }
+        throw .message(reason)
+      }
+      values[collected] = flags
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import ConsulClient
+import Model
+
+import struct ProconsulRequests.Diagnosis
+
+/// `consul catalog doctor`
+enum DoctorCommand {
+  private static let clean = Flag.bool(
+    "clean", "Remove the nodes of client agents that are gone, with their instances.")
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul catalog doctor [options]",
+      about: """
+        Lists what should not be in the catalog of the agent's datacenter: instances whose agent is gone, duplicate ids, and
+        names that differ only in case. Exits with 1 if anything is left.
+
+        -clean never touches servers, external nodes, or what a running agent has registered. It ends the sessions of the
+        nodes that it removes. An agent that comes back registers its services again.
+        """,
+      clientFlags: ClientFlags.connection, flags: [clean.any, ReportFormat.flag.any]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let (isJSON, client) = (try ReportFormat.isJSON(invocation), try invocation.client())
+      var checkup = try await explaining("Error reading the catalog") { try await read(client, invocation.console) }
+      let removable = invocation[clean] ? checkup.abandoned.filter { !checkup.isServer($0) } : []
+      let members = Set(checkup.members.map(\.name))
+      for node in removable {
+        try await explaining("Error removing \(node.name)") {
+          // While gossip knows the member, the leader would register it again.
+          if members.contains(node.name) { try await client.agent.forceLeave(node.name, prune: true) }
+          try await client.catalog.deregister(node: node.name)
+        }
+        if !isJSON { invocation.console.out("Removed \(node.name) with \(node.services.count) instances.") }
+      }
+      let removed = Set(removable.map(\.name))
+      checkup.nodes.removeAll { removed.contains($0.name) }
+      let diagnosis = Diagnosis(checkup.findings)
+      let text =
+        diagnosis.findings.isEmpty
+        ? "No problems on \(checkup.nodes.count) nodes." : DiagnosisCommands.text(of: diagnosis)
+      invocation.console.out(isJSON ? try Dynamic(json: Array(diagnosis.json.utf8)).prettyText : text)
+      return diagnosis.findings.isEmpty ? 0 : 1
+    }
+  }
+
+  private static func read(_ client: ConsulClient, _ console: Console) async throws -> CatalogCheckup {
+    let response = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes"))
+    let nodes = try [CatalogCheckup.Entry](from: response.json(), DecodingContext(.api))
+    // Requests without a token are not told that results were filtered, but every catalog has a server.
+    guard !nodes.isEmpty else { throw CommandFailure("The token may not read any node.") }
+    if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
+      console.err("[WARN] The token may not read all nodes and services; the others are not examined.")
+    }
+    return CatalogCheckup(nodes: nodes, members: try await client.agent.members())
+  }
+}

@@ -1,0 +1,33 @@
+import ConsulClient
+import Model
+import ProconsulHCL
+import ProconsulMeshRules
+
+/// Reads config entries from HCL or JSON files.
+enum ConfigEntryFile {
+  /// - Parameter path: `-` is standard input.
+  static func load(_ path: String, _ invocation: Invocation) throws -> ConfigEntry {
+    let bytes: [UInt8]
+    do {
+      bytes = try invocation.text(of: path == "-" ? path : "@" + path)
+    } catch {
+      throw CommandFailure("Failed to load data: Failed to read file: \(error)")
+    }
+    return try decode(bytes)
+  }
+
+  static func decode(_ bytes: [UInt8]) throws -> ConfigEntry {
+    let failure = "Failed to decode config entry input: "
+    let document: HCLObject
+    do throws(HCLError) {
+      document = try HCL.parse(bytes)
+    } catch {
+      throw CommandFailure(failure + failure + error.description)
+    }
+    do throws(ConfigEntryError) {
+      return try ConfigEntry(body: document.plain, blocks: true)
+    } catch {
+      throw CommandFailure(failure + error.description)
+    }
+  }
+}

@@ -1,0 +1,226 @@
+import Model
+import ProconsulMeshRules
+
+/// What an Envoy has to know to ask its agent for everything else: who it is, where the agent is, where its own admin port is
+/// and where its metrics go. Pure: the same values give the same JSON.
+///
+/// Member names have both spellings that Envoy takes, `snake_case` and `camelCase`, each where Consul writes it.
+struct EnvoyBootstrap {
+  /// The agent's gRPC port.
+  struct Agent: Equatable {
+    var place: EnvoyPlace
+    var usesTLS = false
+    /// PEM of the authorities to trust; empty to trust any certificate.
+    var authorities = ""
+    /// What Envoy presents, for agents that verify who calls.
+    var certificate: EnvoyCertificate?
+  }
+
+  var proxyID = ""
+  /// The service behind a sidecar, a gateway itself.
+  var service = ""
+  var namespace = "default"
+  var partition = "default"
+  /// Empty if it is not known.
+  var datacenter = ""
+  /// The node of a proxy that is registered in the catalog only.
+  var node = ""
+  var agent = Agent(place: .socket(HostPort("127.0.0.1", 8502)))
+  var token = ""
+  var admin = HostPort("127.0.0.1", 19000)
+  /// The log of the admin port; nil for what the proxy's registration says.
+  var adminLog: String?
+  var accessLogs = AccessLogsConfig()
+  /// Where `/ready` is answered, for load balancers and health checks.
+  var readiness: HostPort?
+  var prometheus = PrometheusEndpoint()
+  /// Without the names that tags had before Consul 1.9.
+  var omitsOldTags = false
+  /// Envoy from 1.35 on is not sent an empty list of authorities, which 1.40 refuses.
+  var version = EnvoyVersion.oldest
+  /// The options of the proxy's registration.
+  var options = EnvoyOptions()
+
+  func json() throws(CommandFailure) -> Dynamic {
+    if let template = try options.text("envoy_bootstrap_json_tpl") {
+      return try BootstrapTemplate.fill(template, ["ProxyID": proxyID, "ProxyCluster": service])
+    }
+    var members = DynamicObject()
+    members.append("admin", ["access_log": [try adminAccessLog()], "address": EnvoyPlace.socket(admin).json])
+    members.append("node", nodeDescription)
+    members.append(
+      "layered_runtime",
+      ["layers": [["name": "base", "static_layer": ["re2.max_program_size.error_level": 1_048_576]]]])
+    members.append("static_resources", try staticResources())
+    members.append("stats_config", try statistics())
+    members.append("dynamic_resources", dynamicResources)
+    let sinks = try options.statisticsSinks(proxyID: proxyID)
+    if !sinks.isEmpty { members.append("stats_sinks", .array(sinks)) }
+    // The collector alone does not need them as often as Envoy sends them otherwise.
+    let collector = try options.collectorSocket(proxyID: proxyID)
+    let isForCollector = collector != nil && sinks.count == 1
+    if let interval = try options.text("envoy_stats_flush_interval") ?? (isForCollector ? "60s" : nil) {
+      members.append("stats_flush_interval", .string(interval))
+    }
+    if let tracing = try options.json("envoy_tracing_json") { members.append("tracing", tracing) }
+    return .object(members)
+  }
+
+  // MARK: - Admin port and identity
+
+  private func adminAccessLog() throws(CommandFailure) -> Dynamic {
+    if adminLog == nil && accessLogs.enabled {
+      do throws(JSONError) {
+        return ["name": "Consul Listener Filter Log", "typedConfig": try accessLogs.envoyLogger()]
+      } catch {
+        throw CommandFailure("Invalid proxy option AccessLogs.JSONFormat: \(error)")
+      }
+    }
+    return [
+      "name": "envoy.access_loggers.file",
+      "typed_config": [
+        "@type": "type.googleapis.com/envoy.extensions.access_loggers.file.v3.FileAccessLog",
+        "path": .string(adminLog ?? EnvoyCommand.noLog),
+      ],
+    ]
+  }
+
+  private var nodeDescription: Dynamic {
+    var metadata: DynamicObject = DynamicObject([
+      (key: "namespace", value: .string(namespace)), (key: "partition", value: .string(partition)),
+    ])
+    if !node.isEmpty { metadata.append("node_name", .string(node)) }
+    return ["cluster": .string(service), "id": .string(proxyID), "metadata": .object(metadata)]
+  }
+
+  // MARK: - Clusters and listeners
+
+  private static let agentCluster = "local_agent"
+
+  private func staticResources() throws(CommandFailure) -> Dynamic {
+    var clusters = [agentDescription]
+    clusters += try options.list("envoy_extra_static_clusters_json")
+    var listeners = try options.list("envoy_extra_static_listeners_json")
+    var asksAdminPort = false
+    if let place = try options.place("envoy_prometheus_bind_addr") {
+      if prometheus.backendPort.isEmpty {
+        asksAdminPort = true
+      } else {
+        clusters.append(try prometheus.backend())
+      }
+      listeners.append(try prometheus.listener(at: place))
+    }
+    if let place = try options.place("envoy_stats_bind_addr") {
+      asksAdminPort = true
+      listeners.append(
+        EnvoyListener.forwarding("envoy_metrics", at: place, ["prefix": "/stats"], to: EnvoyListener.admin, "/stats"))
+    }
+    if let readiness {
+      asksAdminPort = true
+      listeners.append(
+        EnvoyListener.forwarding("envoy_ready", at: readiness, ["path": "/ready"], to: EnvoyListener.admin, "/ready"))
+    }
+    if asksAdminPort { clusters.append(EnvoyListener.localCluster(EnvoyListener.admin, at: admin)) }
+    if let socket = try options.collectorSocket(proxyID: proxyID) {
+      clusters.append(EnvoyOptions.collector(at: socket))
+    }
+    var members = DynamicObject([(key: "clusters", value: .array(clusters))])
+    if !listeners.isEmpty { members.append("listeners", .array(listeners)) }
+    return .object(members)
+  }
+
+  private var agentDescription: Dynamic {
+    var members = DynamicObject([
+      (key: "name", value: .string(Self.agentCluster)),
+      (key: "ignore_health_on_host_removal", value: false),
+      (key: "connect_timeout", value: "1s"),
+      (key: "type", value: "STATIC"),
+      (key: "typed_extension_protocol_options", value: EnvoyListener.transport("http2_protocol_options")),
+      (key: "loadAssignment", value: EnvoyListener.endpoint(of: Self.agentCluster, agent.place)),
+    ])
+    if agent.usesTLS {
+      var context = DynamicObject()
+      if !agent.authorities.isEmpty || version <= .lastWithEmptyAuthorities {
+        context.append("validation_context", ["trusted_ca": ["inline_string": .string(agent.authorities)]])
+      }
+      if let certificate = agent.certificate { context.append("tls_certificates", [certificate.json]) }
+      members.append(
+        "transport_socket",
+        [
+          "name": "tls",
+          "typed_config": [
+            "@type": "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
+            "common_tls_context": .object(context),
+          ],
+        ])
+    }
+    return .object(members)
+  }
+
+  private var dynamicResources: Dynamic {
+    let source: Dynamic = ["ads": [:], "initial_fetch_timeout": "0s", "resource_api_version": "V3"]
+    return [
+      "lds_config": source,
+      "cds_config": source,
+      "ads_config": [
+        "api_type": "DELTA_GRPC",
+        "transport_api_version": "V3",
+        "grpc_services": [
+          "initial_metadata": [["key": "x-consul-token", "value": .string(token)]],
+          "envoy_grpc": ["cluster_name": .string(Self.agentCluster)],
+        ],
+      ],
+    ]
+  }
+
+  // MARK: - Statistics
+
+  private func statistics() throws(CommandFailure) -> Dynamic {
+    if let whole = try options.json("envoy_stats_config_json") { return whole }
+    var tags = try options.statisticsTags()
+    tags += StatisticsTags.found(withOldNames: !omitsOldTags)
+    for (name, value) in [
+      ("local_cluster", service), ("consul.source.service", service), ("consul.source.namespace", namespace),
+      ("consul.source.partition", partition), ("consul.source.datacenter", datacenter),
+    ] where !value.isEmpty {
+      tags.append(["tag_name": .string(name), "fixed_value": .string(value)])
+    }
+    return ["stats_tags": .array(tags), "use_all_default_tags": true]
+  }
+}
+
+/// A certificate that Envoy reads from files, with its key.
+struct EnvoyCertificate: Equatable {
+  var certificateFile: String
+  var keyFile: String
+
+  var json: Dynamic {
+    [
+      "certificate_chain": ["filename": .string(certificateFile)], "private_key": ["filename": .string(keyFile)],
+    ]
+  }
+}
+
+/// Where Envoy connects to or listens.
+enum EnvoyPlace: Equatable {
+  case socket(HostPort)
+  /// The path of a Unix domain socket.
+  case pipe(String)
+
+  var json: Dynamic {
+    switch self {
+    case .socket(let place):
+      ["socket_address": ["address": .string(place.host), "port_value": .int(Int64(place.port))]]
+    case .pipe(let path): ["pipe": ["path": .string(path)]]
+    }
+  }
+}
+
+extension EnvoyPlace: CustomStringConvertible {
+  var description: String {
+    switch self {
+    case .socket(let place): place.description
+    case .pipe(let path): path
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import ConsulClient
+import Glibc
+import Model
+import ProconsulAgent
+import ProconsulDataPlane
+import ProconsulTelemetry
+
+/// `consul connect proxy`: runs the built-in proxy with the configuration that the agent has for it.
+enum ProxyCommand {
+  private static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
+  private static let json = Flag.bool("log-json", "Log lines of JSON.")
+  private static let admin = Flag.string("admin-bind", "Address and port on which /ready and /metrics are answered.")
+  private static let concurrency = Flag<Int>.int(
+    "concurrency", default: 1, "Number of threads that handle connections.")
+  private static let drain = Flag.duration(
+    "drain-time", default: .seconds(30), "How long connections may go on when the proxy stops or a listener is removed."
+  )
+  private static let handover = Flag.string(
+    "handover-socket",
+    "Path of a Unix socket. A proxy that is started with the same path takes over the listeners of this one.")
+  private static let managed = Flag.bool(
+    "managed",
+    "Set by the agent: end when the proxy is deregistered and, without -handover-socket, when the agent ends.")
+  private static let reserved = Flag.strings(
+    "reserved", "Set by the agent: a port, Unix socket or folder in which the proxy must not listen. May be repeated.")
+  private static let profile = Flag.string("pprof-addr", "Has no effect.")
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul connect proxy [options]",
+      about: """
+        Runs the built-in proxy until it is interrupted: as the sidecar of a service, or as a gateway.
+
+            $ consul connect proxy -sidecar-for web
+            $ consul connect proxy -gateway mesh -register -address 10.0.0.7:8443
+
+        Without a registration, flags say what it does. This calls db as web, from local port 5432:
+
+            $ consul connect proxy -service web -upstream db:5432
+
+        The token needs service:write for the service that the proxy stands for.
+        """,
+      clientFlags: ClientFlags.query,
+      flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + DescribedProxy.flags + [
+        level.any, json.any, admin.any, concurrency.any, drain.any, handover.any, managed.any, reserved.any,
+        profile.any,
+      ]
+    ) { invocation in
+      guard invocation.arguments.isEmpty else { throw CommandFailure("==> Should have no non-flag arguments.") }
+      guard let threshold = LogLevel(invocation[level]) else {
+        throw CommandFailure(
+          "==> Invalid log level: \(invocation[level]). Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]")
+      }
+      if !invocation[managed], !invocation[json] { invocation.console.out("==> Consul Connect proxy starting...") }
+      let parent = getppid()
+      let (settings, source) = try await explaining("==> Error preparing configuration") {
+        try await prepare(invocation)
+      }
+      // Whoever reads the log may go away first.
+      signal(SIGPIPE, SIG_IGN)
+      LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
+      let proxy = MeshProxy(settings, transport: ProviderClient(), logger: source.logger)
+      try await explaining("==> Error running proxy") {
+        try await run(proxy, source, whileChildOf: invocation[managed] && settings.handover == nil ? parent : nil)
+      }
+      return 0
+    }
+  }
+
+  private static func prepare(_ invocation: Invocation) async throws -> (MeshProxy.Settings, SnapshotSource) {
+    guard (1...256).contains(invocation[concurrency]) else {
+      throw CommandFailure("-concurrency must be from 1 to 256")
+    }
+    var settings = MeshProxy.Settings()
+    (settings.workers, settings.drainTime) = (invocation[concurrency], max(invocation[drain], .zero).duration)
+    settings.reserved = ReservedPlaces(invocation[reserved])
+    if !invocation[handover].isEmpty { settings.handover = invocation[handover] }
+    if let place = try invocation.place(admin) { settings.administration.insert(.tcp(place.host, place.port)) }
+
+    var source = SnapshotSource(
+      client: try invocation.client(), id: ProxyChoice.id(invocation), endsWithRegistration: invocation[managed])
+    if source.id.isEmpty, ProxyChoice.service(invocation).isEmpty, invocation[GatewayRegistration.gateway].isEmpty {
+      let described = try DescribedProxy(invocation)
+      (source.id, source.described) = (described.service.id, described)
+      return (settings, source)
+    }
+    let gateway = try GatewayRegistration(invocation)
+    if let gateway, gateway.registers { source.id = try await gateway.register(source.id, source.client) }
+    if let place = gateway?.readiness { settings.administration.insert(.tcp(place.host, place.port)) }
+    if source.id.isEmpty { source.id = try await ProxyChoice.find(invocation, gateway, source.client).id }
+    return (settings, source)
+  }
+
+  /// A second signal ends the process without waiting for its connections.
+  private static func run(_ proxy: MeshProxy, _ source: SnapshotSource, whileChildOf parent: pid_t?) async throws {
+    do {
+      try await Interrupts.cancelling {
+        try await withThrowingTaskGroup(of: Void.self) { tasks in
+          defer { tasks.cancelAll() }
+          tasks.addTask { try await source.feed(proxy) }
+          tasks.addTask { await proxy.waitUntilReplaced() }
+          if let parent {
+            tasks.addTask { while getppid() == parent { try await Task.sleep(for: .milliseconds(250)) } }
+          }
+          try await tasks.next()
+          try Task.checkCancellation()
+        }
+      }
+    } catch is CancellationError {
+      if source.described?.registers == true { try? await source.client.agent.deregister(service: source.id) }
+    }
+    source.logger.info("draining connections")
+    await proxy.stop()
+  }
+}
+
+extension Invocation {
+  /// Nil if the flag is not given.
+  func place(_ flag: Flag<String>) throws(CommandFailure) -> HostPort? {
+    if self[flag].isEmpty { return nil }
+    guard let place = HostPort(self[flag]), (1...65535).contains(place.port) else {
+      throw CommandFailure("-\(flag.name): \(self[flag].goQuoted) is not an address with a port")
+    }
+    return place
+  }
+}

@@ -1,0 +1,138 @@
+import ConsulClient
+import Glibc
+import Model
+import ProconsulSnapshotArchive
+
+/// `consul debug`: collects diagnostic data from an agent.
+enum DebugCommand {
+  private static let durationFlag = Flag<GoDuration?>.optionalDuration(
+    "duration", "How long to capture logs and metrics: at least 10s, by default 2m.")
+  private static let intervalFlag = Flag<GoDuration?>.optionalDuration(
+    "interval", "Time between two diagnoses: at least 5s, by default 30s.")
+  private static let capture = Flag.strings(
+    "capture",
+    "What to capture: agent, host, members, metrics, logs or diagnosis. May be given several times; by default all.")
+  private static let output = Flag.string(
+    "output", placeholder: "path", "Output path; by default a name with the time, in the current directory."
+  )
+  private static let archive = Flag.bool(
+    "archive", default: true, "Write a compressed archive instead of a directory.")
+
+  private static let targets = ["agent", "diagnosis", "host", "logs", "members", "metrics"]
+  /// Consul's other names. There is no Go runtime to profile; diagnoses and slow requests answer the same question.
+  private static let aliases = ["cluster": "members", "pprof": "diagnosis"]
+  private static let shortestInterval = GoDuration.seconds(5)
+  private static let shortest = GoDuration.seconds(10)
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul debug [options]",
+      about: """
+        Collects diagnostic data from an agent: configuration, statistics, host, cluster members and, for some minutes,
+        metrics, the full log, and diagnoses with the busiest clients. Tokens, keys and passwords of the configuration are
+        redacted. The log has the names of keys and the output of checks, so read it before you share the archive.
+
+            $ consul debug -duration=5m -capture=metrics -capture=logs
+        """,
+      clientFlags: ClientFlags.connection,
+      flags: [durationFlag.any, intervalFlag.any, capture.any, output.any, archive.any],
+      run: run)
+  }
+
+  @Sendable
+  private static func run(_ invocation: Invocation) async throws -> Int32 {
+    if let extra = invocation.arguments.first { throw CommandFailure("Too many arguments: \(extra)") }
+    let duration = invocation[durationFlag] ?? .minutes(2)
+    guard duration >= shortest else {
+      throw CommandFailure("Capture validation failed: duration must be longer than \(shortest)")
+    }
+    let interval = invocation[intervalFlag] ?? min(.seconds(30), duration)
+    guard interval >= shortestInterval else {
+      throw CommandFailure("Capture validation failed: interval must be longer than \(shortestInterval)")
+    }
+    guard interval <= duration else {
+      throw CommandFailure(
+        "Capture validation failed: duration (\(duration)) must be longer than interval (\(interval))")
+    }
+    let wanted = invocation[capture].isEmpty ? targets : invocation[capture].map { aliases[$0] ?? $0 }
+    if let unknown = wanted.first(where: { !targets.contains($0) }) {
+      throw CommandFailure("Capture validation failed: unknown target: \(unknown)")
+    }
+    let client = try invocation.client()
+    let agent = try await explaining("error querying target agent") { try await client.agent.describe() }
+    let now = Int64(time(nil))
+    let path = invocation[output].isEmpty ? "consul-debug-\(fileTime(now))" : invocation[output]
+    let console = invocation.console
+    console.out(
+      "==> Collecting \(wanted.joined(separator: ", ")) of \(agent["Config"]?["NodeName"]?.string ?? "the agent")")
+    console.out("    for \(duration); interrupt to stop earlier.")
+    let files = DebugFiles()
+    files.set("index.json", index(agent, wanted, duration, interval))
+    if wanted.contains("agent") { files.set("agent.json", pretty(agent)) }
+    let capture = DebugCapture(client: client, files: files, console: console)
+    if wanted.contains("host") { try await capture.fetch("host", "/v1/agent/host") }
+    if wanted.contains("members") {
+      let isServer = agent["Config"]?["Server"]?.bool == true
+      try await capture.fetch("members", "/v1/agent/members", ["wan": isServer ? "1" : nil])
+      if isServer { try await capture.fetch("members-lan", "/v1/agent/members") }
+    }
+    try await capture.follow(wanted, for: duration, every: interval)
+    try save(files, to: path, isArchive: invocation[archive], time: now, console)
+    return 0
+  }
+
+  // MARK: - Files
+
+  private static func index(_ agent: Dynamic, _ targets: [String], _ duration: GoDuration, _ interval: GoDuration)
+    -> [UInt8]
+  {
+    pretty([
+      "AgentVersion": .string(agent["Config"]?["Version"]?.string ?? ""), "Duration": .string(duration.description),
+      "Interval": .string(interval.description), "Targets": .array(targets.map { .string($0) }),
+    ])
+  }
+
+  static func pretty(_ json: Dynamic) -> [UInt8] {
+    Array(json.json.utf8).withUnsafeBytes { Array(prettyJSON($0)) }
+  }
+
+  /// `2026-01-02T03-04-05Z`
+  static func fileTime(_ seconds: Int64) -> String {
+    Timestamp(unixSeconds: seconds).description.replacing(":", with: "-")
+  }
+
+  private static func save(
+    _ files: DebugFiles, to path: String, isArchive: Bool, time: Int64, _ console: Console
+  ) throws {
+    let folder = path.split(separator: "/").last.map(String.init) ?? path
+    if isArchive {
+      let file = path.hasSuffix(".tar.gz") ? path : path + ".tar.gz"
+      let name = folder.hasSuffix(".tar.gz") ? String(folder.dropLast(7)) : folder
+      let content = files.all.map { (name: "\(name)/\($0.name)", content: $0.content) }
+      try write(try FileArchive.make(content, modified: time), to: file)
+      console.out("Saved debug archive: \(file)")
+    } else {
+      guard mkdir(path, 0o755) == 0 else { throw failure(path) }
+      for (name, content) in files.all { try write(content, to: "\(path)/\(name)") }
+      console.out("Saved debug directory: \(path)")
+    }
+  }
+
+  /// Never overwrites a file.
+  private static func write(_ bytes: [UInt8], to path: String) throws {
+    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+    guard descriptor >= 0 else { throw failure(path) }
+    defer { close(descriptor) }
+    var rest = bytes[...]
+    while !rest.isEmpty {
+      let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+      if count < 0, errno == EINTR { continue }
+      guard count > 0 else { throw failure(path) }
+      rest = rest.dropFirst(count)
+    }
+  }
+
+  private static func failure(_ path: String) -> CommandFailure {
+    CommandFailure("Cannot write \(path): \(String(cString: strerror(errno)))")
+  }
+}

@@ -1,0 +1,153 @@
+import ConsulClient
+import Model
+import ProconsulAgentConfiguration
+
+/// `consul services …`: services of the agent.
+enum ServicesCommands {
+  static let group = CommandGroup(
+    usage: "Usage: consul services <subcommand> [options] [args]",
+    about: """
+      Manages the services registered with the agent. For the services of the whole datacenter, see "consul catalog".
+
+      For the options of a subcommand, use -h.
+      """,
+    entries: [
+      .command("deregister", "Removes services from the agent") { deregister },
+      .command("export", "Lets other clusters use a service") { ExportCommand.command },
+      .command("exported-services", "Lists the services exported to peers") { ExportedServicesCommand.command },
+      .command("register", "Registers services with the agent") { register },
+    ])
+
+  private static let address = Flag.string("address", "Address of the service; defaults to the agent's.")
+  private static let id = Flag.string("id", "Id of the service; defaults to its name.")
+  private static let kind = Flag.string("kind", "Kind of the service, such as mesh-gateway.")
+  private static let meta = Flag.map("meta", "Metadata of the service. May be given several times.")
+  private static let name = Flag.string("name", "Name of the service.")
+  private static let port = Flag.int("port", "Port of the service.")
+  private static let socket = Flag.string(
+    "socket", "Unix domain socket of the service, instead of address and port.")
+  private static let tag = Flag.strings("tag", "Tag of the service. May be given several times.")
+  private static let taggedAddress = Flag.map(
+    "tagged-address", placeholder: "tag=address",
+    "Tagged address, such as lan=10.0.0.1:80 or wan=[2001:db8::1]:80. May be given several times.")
+
+  // MARK: - Register
+
+  static var register: Command {
+    Command(
+      usage: "Usage: consul services register [options] [FILE...]",
+      about: """
+        Registers a service defined by flags, or the services defined in HCL or JSON files. They stay registered, also
+        across restarts, until they are deregistered.
+
+            $ consul services register -name=web -port=80
+            $ consul services register web.hcl
+        """,
+      clientFlags: ClientFlags.connection,
+      flags: ClientFlags.tenancy + [
+        address.any, id.any, kind.any, meta.any, name.any, port.any, socket.any, tag.any, taggedAddress.any,
+      ]
+    ) { invocation in
+      let definitions = try definitions(invocation)
+      let agent = try invocation.client().agent
+      for definition in definitions {
+        let name = definition["Name"]?.string ?? ""
+        try await explaining("Error registering service \"\(name)\"") { try await agent.register(service: definition) }
+        invocation.console.out("Registered service: \(name)")
+      }
+      return 0
+    }
+  }
+
+  private static func definitions(_ invocation: Invocation) throws -> [Dynamic] {
+    let describes = !invocation[name].isEmpty || !invocation[id].isEmpty
+    guard describes || !invocation.arguments.isEmpty else {
+      throw CommandFailure("Service registration requires at least one argument or flags.")
+    }
+    guard !describes || invocation.arguments.isEmpty else {
+      throw CommandFailure("Service registration requires arguments or -id, not both.")
+    }
+    guard describes else {
+      return try services(in: invocation.arguments).map { definition in
+        do {
+          return try Dynamic(json: Array(definition.json.utf8))
+        } catch {
+          throw CommandFailure("Error: \(error)")
+        }
+      }
+    }
+    return [try definition(invocation)]
+  }
+
+  /// The service defined by flags, in API form.
+  private static func definition(_ invocation: Invocation) throws(CommandFailure) -> Dynamic {
+    var members = DynamicObject()
+    for (member, text) in [
+      ("Kind", invocation[kind]), ("ID", invocation[id]),
+      ("Name", invocation[name].isEmpty ? invocation[id] : invocation[name]), ("Address", invocation[address]),
+      ("SocketPath", invocation[socket]),
+    ] where !text.isEmpty {
+      members.append(member, .string(text))
+    }
+    if invocation[port] != 0 { members.append("Port", .int(Int64(invocation[port]))) }
+    if !invocation[tag].isEmpty { members.append("Tags", .array(invocation[tag].map { .string($0) })) }
+    if !invocation[meta].isEmpty {
+      members.append(
+        "Meta", .object(DynamicObject(invocation[meta].sorted { $0.key < $1.key }.map { ($0, .string($1)) })))
+    }
+    var addresses = DynamicObject()
+    for (tag, text) in invocation[taggedAddress].sorted(by: { $0.key < $1.key }) {
+      addresses.append(tag, try self.taggedAddress(text, defaultPort: invocation[port]))
+    }
+    if !addresses.isEmpty { members.append("TaggedAddresses", .object(addresses)) }
+    return .object(members)
+  }
+
+  /// `address:port`, or just an address to use the service's port.
+  static func taggedAddress(_ text: String, defaultPort: Int) throws(CommandFailure) -> Dynamic {
+    guard let place = HostPort(text, defaultPort: defaultPort), place.port <= 65535, !place.host.isEmpty else {
+      throw CommandFailure("Invalid tagged address: \(text)")
+    }
+    return ["Address": .string(place.host), "Port": .int(Int64(place.port))]
+  }
+
+  private static func services(in paths: [String]) throws(CommandFailure) -> [ServiceDefinition] {
+    do {
+      return try ConfigurationLoader.services(in: paths)
+    } catch {
+      throw CommandFailure("Error: \(error)")
+    }
+  }
+
+  // MARK: - Deregister
+
+  static var deregister: Command {
+    Command(
+      usage: "Usage: consul services deregister [options] [FILE...]",
+      about: """
+        Deregisters a service by id, or the services defined in files for "consul services register".
+
+            $ consul services deregister -id=web
+            $ consul services deregister web.hcl
+        """,
+      clientFlags: ClientFlags.connection,
+      flags: ClientFlags.tenancy + [id.any]
+    ) { invocation in
+      guard !invocation[id].isEmpty || !invocation.arguments.isEmpty else {
+        throw CommandFailure("Service deregistration requires at least one argument or -id.")
+      }
+      guard invocation[id].isEmpty || invocation.arguments.isEmpty else {
+        throw CommandFailure("Service deregistration requires arguments or -id, not both.")
+      }
+      let ids =
+        invocation[id].isEmpty
+        ? try services(in: invocation.arguments).map { $0.id.isEmpty ? $0.name : $0.id } : [invocation[id]]
+      let agent = try invocation.client().agent
+      for id in ids {
+        try await explaining("Error deregistering service \"\(id)\"") { try await agent.deregister(service: id) }
+        invocation.console.out("Deregistered service: \(id)")
+      }
+      return 0
+    }
+  }
+}

@@ -1,0 +1,141 @@
+/// The permissions of one token. Immutable: a changed token gets a new authorizer.
+package protocol Authorizer: Sendable {
+  /// The accessor ID of the token, for error messages; "" if there is none.
+  var accessorID: String { get }
+  /// Whether everything is allowed, so that results need no filtering.
+  var isUnlimited: Bool { get }
+  /// Equal for authorizers with the same rules; nil if unknown.
+  var identity: ObjectIdentifier? { get }
+  func allows(_ permission: Permission) -> Bool
+  /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
+  func allowsReadingKeys(under prefix: String) -> Bool?
+}
+
+extension Authorizer {
+  package var accessorID: String { "" }
+  package var isUnlimited: Bool { false }
+  package var identity: ObjectIdentifier? { nil }
+  package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
+}
+
+/// Allows everything, for agents without ACLs.
+package final class AllowAll: Authorizer {
+  package static let shared = AllowAll()
+  package init() {}
+  package var isUnlimited: Bool { true }
+  package func allows(_ permission: Permission) -> Bool { true }
+}
+
+/// Denies everything.
+package final class DenyAll: Authorizer {
+  package static let shared = DenyAll()
+  package init() {}
+  package func allows(_ permission: Permission) -> Bool { false }
+}
+
+/// Resolves the token of a request to its permissions. Called for each request on its event loop: answers from memory.
+package protocol AuthorizerResolver: Sendable {
+  /// - Parameter token: the secret ID; "" for the anonymous token.
+  /// - Throws: `AccessControlError.notFound` or `.notBootstrapped` if no valid token has this secret.
+  func authorizer(for token: String) throws(AccessControlError) -> any Authorizer
+
+  /// Whether `authorizer` has the token in memory. If not, call `find` first.
+  func knows(_ token: String) -> Bool
+
+  /// Fetches the token; `done` runs on any thread once `authorizer` can answer.
+  func find(_ token: String, _ done: @escaping @Sendable () -> Void)
+
+  /// The remaining lifetime of the token in nanoseconds; nil if it never expires.
+  func lifetime(of token: String) -> Int64?
+}
+
+extension AuthorizerResolver {
+  package func knows(_ token: String) -> Bool { true }
+  package func find(_ token: String, _ done: @escaping @Sendable () -> Void) { done() }
+  package func lifetime(of token: String) -> Int64? { nil }
+}
+
+/// Allows everything, with any token or none.
+package struct OpenResolver: AuthorizerResolver {
+  package init() {}
+  package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer { AllowAll.shared }
+}
+
+/// Why a token was rejected.
+package enum AccessControlError: Error, Equatable {
+  /// No token has this secret.
+  case notFound
+  /// The same before the ACL system was bootstrapped: there are no tokens at all.
+  case notBootstrapped
+  case denied(Permission)
+
+  /// The error for a request with a token before the ACL system was bootstrapped.
+  package static let notBootstrappedText =
+    "ACL system must be bootstrapped before making any requests that require authorization: ACL not found"
+}
+
+/// A missing permission: the token, the access level and the resource.
+package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertible {
+  package var permission: Permission
+  /// "" if the token has no accessor ID.
+  package var accessor: String
+  /// Whether the request carried no token.
+  package var isAnonymous: Bool
+
+  package init(_ permission: Permission, accessor: String, isAnonymous: Bool) {
+    self.permission = permission
+    self.accessor = accessor
+    self.isAnonymous = isAnonymous
+  }
+
+  /// The description without "Permission denied: ".
+  package var reason: String {
+    let right = permission.words
+    let lack =
+      "lacks permission '\(right.access)'" + (right.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
+    if isAnonymous {
+      return "anonymous token \(lack). The anonymous token is used implicitly when a request does not specify a token."
+    }
+    return accessor.isEmpty ? "token \(lack)" : "token with AccessorID '\(accessor)' \(lack)"
+  }
+
+  package var description: String { "Permission denied: " + reason }
+
+  /// Parses a description; nil for other texts. Servers exchange errors as text.
+  package init?(described text: String) {
+    guard let start = text.firstRange(of: "Permission denied: ") else { return nil }
+    var rest = text[start.upperBound...]
+    func skip(_ words: String) -> Bool {
+      guard rest.hasPrefix(words) else { return false }
+      rest.removeFirst(words.count)
+      return true
+    }
+    accessor = ""
+    isAnonymous = skip("anonymous token ")
+    if !isAnonymous {
+      guard skip("token ") else { return nil }
+      if skip("with AccessorID '") {
+        guard let end = rest.firstIndex(of: "'") else { return nil }
+        accessor = String(rest[..<end])
+        rest = rest[end...]
+        guard skip("' ") else { return nil }
+      }
+    }
+    guard skip("lacks permission '"), let end = rest.firstIndex(of: "'") else { return nil }
+    let access = rest[..<end].split(separator: ":")
+    rest = rest[end...]
+    guard access.count == 2, skip("'") else { return nil }
+    var name: String?
+    if skip(" on \""), let end = rest.lastIndex(of: "\"") { name = String(rest[..<end]) }
+    guard let permission = Permission(resource: access[0], access: access[1], named: name) else { return nil }
+    self.permission = permission
+  }
+
+  /// The same in machine-readable form: accessor, access level, resource.
+  package var header: String {
+    let right = permission.words
+    let missing = right.access + (right.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
+    let who = isAnonymous ? "anonymous" : accessor
+    return who.isEmpty ? missing : "\(who) \(missing)"
+  }
+}

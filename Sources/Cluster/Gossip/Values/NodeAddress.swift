@@ -1,0 +1,21 @@
+import Basics
+
+/// Where a node of gossip listens, over UDP and TCP alike.
+package struct NodeAddress: Sendable, Hashable, CustomStringConvertible {
+  package var ip: IPAddress
+  package var port: UInt16
+
+  package init(_ ip: IPAddress, _ port: UInt16) {
+    self.ip = ip
+    self.port = port
+  }
+
+  /// Reads `10.0.0.1:8301` or `[::1]:8301`; nil for anything else.
+  package init?(_ text: some StringProtocol) {
+    guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else { return nil }
+    guard let ip = IPAddress(String(text[..<colon])) else { return nil }
+    self.init(ip, port)
+  }
+
+  package var description: String { ip.with(port: Int(port)) }
+}

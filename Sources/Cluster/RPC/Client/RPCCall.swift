@@ -1,0 +1,58 @@
+import NIOCore
+import ProconsulRequests
+import ProconsulTelemetry
+import Synchronization
+
+/// A pending RPC. Completed once, or cancelled.
+final class RPCCall: PendingQuery, @unchecked Sendable {
+  // Sendable: `completion` is behind a lock; `stream` and `timer` are used on the connection's loop only.
+
+  let method: String
+  let body: ByteBuffer
+  let timeout: TimeAmount
+  let span: OpenSpan?
+  /// The loop for the completion.
+  private let loop: any EventLoop
+  private weak var connection: RPCConnection?
+  private let completion: Mutex<(@Sendable (Result<ByteBuffer, RPCError>) -> Void)?>
+
+  /// The stream of the call.
+  var stream: UInt32?
+  var timer: Scheduled<Void>?
+
+  init(
+    _ method: String, _ body: ByteBuffer, timeout: TimeAmount, on loop: any EventLoop, _ connection: RPCConnection,
+    _ completion: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
+  ) {
+    self.method = method
+    span = Tracer.shared.step(method, .client)
+    self.body = body
+    self.timeout = timeout
+    self.loop = loop
+    self.connection = connection
+    self.completion = Mutex(completion)
+  }
+
+  /// Whether the call is completed or cancelled.
+  var isOver: Bool { completion.withLock { $0 == nil } }
+
+  func finish(_ result: Result<ByteBuffer, RPCError>) {
+    timer?.cancel()
+    timer = nil
+    let completion = completion.withLock { completion in
+      defer { completion = nil }
+      return completion
+    }
+    guard let completion else { return }
+    span?.end(with: result)
+    if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
+  }
+
+  func cancel() {
+    let wasWaiting = completion.withLock { completion in
+      defer { completion = nil }
+      return completion != nil
+    }
+    if wasWaiting { connection?.cancel(self) }
+  }
+}

@@ -1,0 +1,70 @@
+import ProconsulAuthorization
+import ProconsulRequests
+
+/// Why an RPC failed.
+package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
+  /// Connecting failed; the request was never sent.
+  case connecting(String)
+  /// The connection broke during the call: the request may or may not have been executed.
+  case broken(String)
+  /// No response in time. The request may or may not have been executed.
+  case timeout
+  /// The error returned by the other server.
+  case remote(String)
+  /// The response could not be decoded.
+  case malformed(String)
+  /// `limits.rpc_rate` is exceeded; nothing was sent.
+  case rateLimited
+  case shutDown
+
+  package var description: String {
+    switch self {
+    case .connecting(let reason): "rpc error getting client: failed to get conn: \(reason)"
+    case .broken(let reason), .remote(let reason), .malformed(let reason): "rpc error making call: \(reason)"
+    case .timeout: "rpc error making call: i/o deadline reached"
+    case .rateLimited: "RPC rate limit exceeded"
+    case .shutDown: "rpc error getting client: failed to get conn: rpc: is shut down"
+    }
+  }
+}
+
+extension ServerError {
+  /// Converts an RPC error to a server error. Errors travel as text, and every hop adds a prefix.
+  init(_ error: RPCError) {
+    if error == .rateLimited {
+      self = .tooManyCalls
+      return
+    }
+    guard case .remote(let text) = error else {
+      self = .rejected(error.description)
+      return
+    }
+    if text.contains("RPC rate limit exceeded") {
+      self = .tooManyCalls
+    } else if text.contains("No cluster leader") {
+      self = .noLeader
+    } else if text.contains(AccessControlError.notBootstrappedText) {
+      self = .notBootstrapped
+    } else if let place = text.firstRange(of: "ACL not found: ") {
+      self = .accessObjectNotFound(String(text[place.upperBound...]))
+    } else if text.contains("ACL not found") {
+      self = .tokenNotFound
+    } else if let refusal = AccessRefusal(described: text) {
+      self = .denied(refusal)
+    } else if let place = text.firstRange(of: "Permission denied") {
+      self = .permissionDenied(String(text[place.upperBound...].drop { $0 == ":" || $0 == " " }))
+    } else if text.contains("agent is overloaded") {
+      self = .overloaded(elsewhere: text.contains("against a different server"))
+    } else if text.contains("try again later or against a different server") {
+      self = .rateLimited(elsewhere: true)
+    } else if text.contains("Rate limit reached, try again later") {
+      self = .signingLimit
+    } else if text.contains(ServerError.meshDisabled.description) {
+      self = .meshDisabled
+    } else if text.contains("rate limit exceeded") {
+      self = .rateLimited(elsewhere: false)
+    } else {
+      self = .rejected(error.description)
+    }
+  }
+}

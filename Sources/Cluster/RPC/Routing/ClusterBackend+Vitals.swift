@@ -1,0 +1,38 @@
+import Model
+import NIOCore
+import ProconsulRequests
+
+extension ClusterBackend {
+  private static let vitalsTimeout = TimeAmount.seconds(3)
+
+  /// Asks one server directly, whether or not there is a leader. One that will not tell its vitals, such as a server of Consul,
+  /// is asked for its leader and peers; the result then has no time.
+  package func vitals(of address: String, token: String, on loop: any EventLoop) async throws -> Vitals {
+    var request = DCSpecificRequest()
+    request.options.token = token
+    do {
+      return try await ask(address, Vitals.method, request, on: loop)
+    } catch RPCError.remote {
+      var vitals = Vitals()
+      vitals.leader = try await ask(address, "Status.Leader", request, on: loop)
+      vitals.voters = try await (ask(address, "Status.Peers", request, on: loop) as RPCList<String>).elements
+      return vitals
+    }
+  }
+
+  private func ask<Reply: FieldValue>(
+    _ address: String, _ method: String, _ request: DCSpecificRequest, on loop: any EventLoop
+  ) async throws -> Reply {
+    let promise = loop.makePromise(of: ByteBuffer.self)
+    let call = client.call(method, argument(request), to: address, on: loop) {
+      promise.completeWith($0.mapError { $0 })
+    }
+    // Includes the time to connect.
+    let deadline = loop.scheduleTask(in: Self.vitalsTimeout) {
+      call?.cancel()
+      promise.fail(RPCError.timeout)
+    }
+    defer { deadline.cancel() }
+    return try Reply(decoding: try await promise.futureResult.get())
+  }
+}

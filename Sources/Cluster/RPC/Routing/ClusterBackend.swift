@@ -1,0 +1,332 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulRequests
+import ProconsulServer
+import ProconsulState
+import Synchronization
+
+/// The datacenter's servers as one backend: executes a request on this agent's own server or forwards it to another one
+/// (wire/rpc.md, section 7.1).
+///
+///     stale read  ──▶ this server, once it has heard from a leader
+///     other       ──▶ the leader; held for a while if there is none
+///     client      ──▶ one of the servers, always the same until it fails or loses the leader (`ServerMonitor`)
+package final class ClusterBackend: Sendable {
+  package let datacenter: String
+  /// Nil on client agents.
+  package let server: ServerNode?
+  package let client: RPCClient
+  /// The servers that a client uses; unused on servers.
+  package let servers: ServerList
+  /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
+  let holdTimeout: TimeAmount
+  let monitor: ServerMonitor
+  let clientView = Mutex(ClusterView())
+  /// This agent's gossip, once it runs.
+  package let gossip = GossipHandle()
+
+  /// The backend of a server.
+  package init(_ server: ServerNode, client: RPCClient, holdTimeout: TimeAmount = .seconds(7)) {
+    datacenter = server.datacenter
+    self.server = server
+    self.client = client
+    let servers = ServerList()
+    self.servers = servers
+    self.holdTimeout = holdTimeout
+    monitor = ServerMonitor(client: client, servers: servers, members: server.members)
+    server.raft.observeLeader { [users = servers.users] leader in
+      guard let leader else { return }
+      // A former leader that is cut off or stuck would keep forwarded calls until they time out.
+      for former in users.servers where former.datacenter.isEmpty && former.address != leader.address {
+        users.evict(from: former)
+      }
+    }
+    server.secondary?.connect(self)
+    server.catchUp.connect(
+      CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
+        if let self { leaderIndex(done) } else { done(nil) }
+      })
+  }
+
+  /// The backend of a client.
+  package init(datacenter: String, servers: ServerList, client: RPCClient, holdTimeout: TimeAmount = .seconds(7)) {
+    self.datacenter = datacenter
+    server = nil
+    self.client = client
+    self.servers = servers
+    self.holdTimeout = holdTimeout
+    monitor = ServerMonitor(client: client, servers: servers, members: nil)
+  }
+
+  // MARK: Where to
+
+  /// - Parameter tried: servers of another datacenter that have already failed this request.
+  func destination(of requirements: RouteRequirements, tried: Set<String> = []) -> Destination {
+    guard let server else {
+      return servers.first.map { .server($0) } ?? .refused(.noServers)
+    }
+    if !isOwn(requirements.datacenter) { return destination(in: requirements.datacenter, server, tried: tried) }
+    if requirements.isForAnyServer || server.isLeader || (requirements.isStale && server.hasHeardFromLeader) {
+      return .local
+    }
+    guard let leader = server.raft.leader, leader.id != server.raftID else { return .unavailable(.noLeader) }
+    return .server(leader.address)
+  }
+
+  /// "" means this datacenter.
+  func isOwn(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == self.datacenter }
+
+  /// Whether a server forwards the request to another datacenter, whose servers hold it while they have no leader.
+  func isForOtherDatacenter(_ requirements: RouteRequirements) -> Bool {
+    server != nil && !isOwn(requirements.datacenter)
+  }
+
+  /// A server of another datacenter, which forwards to its own leader. Prefers servers that are alive in gossip, but falls back
+  /// to failed ones, which may have returned unnoticed.
+  private func destination(in datacenter: String, _ server: ServerNode, tried: Set<String>) -> Destination {
+    let all = server.members.candidates(in: datacenter)
+    if all.isEmpty { return .refused(.noPathToDatacenter(datacenter)) }
+    let untried = all.filter { !tried.contains($0.rpcAddress) }
+    let alive = servers.preferred(among: untried.filter { $0.status == .alive }.map(\.rpcAddress))
+    guard let other = alive.randomElement() ?? untried.randomElement()?.rpcAddress else {
+      return .refused(.datacenterUnreachable(datacenter))
+    }
+    return .server(other)
+  }
+
+  /// Deprioritises servers that failed.
+  func recordFailure(_ error: RouteError, at destination: Destination) {
+    guard server == nil, case .server(let address) = destination, case .remote(let error) = error else { return }
+    switch error {
+    case .connecting, .broken, .timeout:
+      ServerMetrics.callsFailed.increment()
+      servers.failed(address)
+    case .remote(let text) where text.contains("against a different server") || text.contains("No cluster leader"):
+      servers.failed(address)
+    case .remote, .malformed, .rateLimited, .shutDown: break
+    }
+  }
+
+  /// Executes a request on this server or another. `completion` runs on `loop`.
+  func route<Value: Sendable>(
+    _ requirements: RouteRequirements, on loop: any EventLoop, _ completion: @escaping RoutedCall<Value>.Completion,
+    local: @escaping RoutedCall<Value>.Local, remote: @escaping RoutedCall<Value>.Remote
+  ) -> (any PendingQuery)? {
+    let destination = destination(of: requirements)
+    guard destination == .local else {
+      // Requests executed here are subject to the limits of `ServerNode`.
+      if let server, !server.limiter.allows(requirements.isRead ? .read : .write, requirements.method) {
+        completion(.failure(.local(.rateLimited(elsewhere: true))))
+        return nil
+      }
+      if isForOtherDatacenter(requirements), requirements.isRead {
+        ServerMetrics.crossDatacenter.increment(requirements.datacenter)
+      }
+      let call = RoutedCall(requirements, self, on: loop, completion, local: local, remote: remote)
+      call.start()
+      return call
+    }
+    // Fast path on a leader. Only a loss of leadership requires a `RoutedCall`.
+    let isClient = server == nil
+    return local { result in
+      let result = result.mapError { RouteError.local($0) }
+      if case .failure(let error) = result, error.allowsRetry(of: requirements, byClient: isClient) {
+        RoutedCall(requirements, self, on: loop, completion, local: local, remote: remote).resume(
+          after: error, at: destination)
+      } else {
+        completion(result)
+      }
+    }
+  }
+
+  /// Executes a received request. `argument` is sent if the request has to be forwarded (see `forwarded`).
+  ///
+  /// - Parameter shortened: the argument of a blocking query with another wait, for when part of it has passed.
+  func route(
+    _ requirements: RouteRequirements, _ argument: RPCArgument,
+    shortened: (@Sendable (GoDuration) -> RPCArgument)? = nil, on loop: any EventLoop,
+    _ completion: @escaping RPCMethods.Completion,
+    local: @escaping RoutedCall<ByteBuffer>.Local
+  ) -> (any PendingQuery)? {
+    route(requirements, on: loop, { completion($0.mapError(\.failure)) }, local: local) { [self] address, done in
+      let argument = requirements.remainingWait.flatMap { shortened?($0) } ?? argument
+      return client.call(requirements.method, argument, to: address, timeout: timeout(of: requirements), on: loop, done)
+    }
+  }
+
+  /// Timeout of a forwarded request; nil for the default.
+  private func timeout(of requirements: RouteRequirements) -> TimeAmount? {
+    requirements.blockingTime.map { $0 + holdTimeout }
+  }
+}
+
+extension ClusterBackend: Backend {
+  package var leaderSilence: GoDuration? { if let server { server.leaderSilence } else { monitor.leaderSilence } }
+
+  @discardableResult
+  package func query<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    guard options.consistency == .stale, options.maxStale > .zero else {
+      return read(query, options, on: loop, completion)
+    }
+    let handle = ReplaceableQuery()
+    let requirements = RouteRequirements(Query.method, options)
+    let first = read(query, options, on: loop) { [self] result in
+      guard case .success(let answer) = result, answer.isOlder(than: options.maxStale) else {
+        return completion(result)
+      }
+      var fresh = requirements.continuing(options)
+      fresh.consistency = .leaseBased
+      handle.replace(by: read(query, fresh, on: loop, completion))
+    }
+    handle.begin(with: first)
+    return handle
+  }
+
+  private func read<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    if let (redirected, remoteOptions) = forPrimary(query, options) {
+      return routed(redirected, RouteRequirements(Query.method, remoteOptions), remoteOptions, on: loop, completion)
+    }
+    let requirements = RouteRequirements(Query.method, options)
+    // Fast path for requests that this server can answer.
+    if let server, case .local = destination(of: requirements) {
+      return server.query(query, options, on: loop) { [self] result in
+        guard case .failure(.noLeader) = result else { return completion(result) }
+        _ = routed(query, requirements, options, on: loop, completion)
+      }
+    }
+    return routed(query, requirements, options, on: loop, completion)
+  }
+
+  private func routed<Query: ReadQuery>(
+    _ query: Query, _ requirements: RouteRequirements, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    route(
+      requirements, on: loop,
+      { (result: Result<Answer<Query.Reply>, RouteError>) in completion(result.mapError(\.serverError)) },
+      local: { [server] done in
+        if let server { return server.query(query, requirements.continuing(options), on: loop, done) }
+        done(.failure(.noServers))
+        return nil
+      },
+      remote: { [self] address, done in
+        client.call(
+          Query.method, argument(of: query, requirements.continuing(options)), to: address,
+          timeout: timeout(of: requirements), on: loop
+        ) { result in
+          let size = (try? result.get())?.readableBytes ?? 0
+          LongReplies.work(isLong: size > LongReplies.bytes, on: loop, { Self.answer(to: query, result) }, done)
+        }
+      })
+  }
+
+  private func argument<Query: ReadQuery>(of query: Query, _ options: QueryOptions) -> RPCArgument {
+    var request = query.request
+    let filter = request.options.filter
+    request.options = RPCQueryOptions(options)
+    request.options.filter = filter
+    if request.datacenter.isEmpty || !isOwn(options.datacenter) { request.datacenter = options.datacenter }
+    if !isOwn(request.datacenter) { request.options.token = tokenForOtherDatacenter(options.token) }
+    return argument(request)
+  }
+
+  private static func answer<Query: ReadQuery>(
+    to query: Query, _ result: Result<ByteBuffer, RPCError>
+  ) -> Result<Answer<Query.Reply>, RPCError> {
+    switch result {
+    case .failure(.remote(let text)):
+      // Some replies travel as errors.
+      guard let reply = Query.reply(error: text) else { return .failure(.remote(text)) }
+      return .success(Answer(value: reply, index: .max))
+    case .failure(let error): return .failure(error)
+    case .success(let body):
+      do throws(MessagePackError) {
+        let response = try Query.Response(decoding: body, whole: Query.isReplicated)
+        var answer = Answer(value: Query.reply(response), index: 1)
+        if let meta = Query.meta(of: response) {
+          answer.index = max(meta.index, 1)
+          answer.knownLeader = meta.knownLeader
+          answer.isFiltered = meta.isFiltered
+          answer.lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
+        }
+        return .success(answer)
+      } catch {
+        return .failure(.malformed("\(error)"))
+      }
+    }
+  }
+
+  package func write<Request: WriteRequest>(
+    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    let requirements = RouteRequirements(
+      write: Request.method, datacenter: executingDatacenter(of: request, datacenter))
+    guard let server, case .local = destination(of: requirements) else {
+      return routed(request, requirements, token: token, on: loop, completion)
+    }
+    server.write(request, datacenter: "", token: token, on: loop) { [self] result in
+      guard case .failure(.noLeader) = result else { return completion(result) }
+      routed(request, requirements, token: token, on: loop, completion)
+    }
+  }
+
+  private func routed<Request: WriteRequest>(
+    _ request: Request, _ requirements: RouteRequirements, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    let datacenter = requirements.datacenter
+    _ = route(
+      requirements, on: loop,
+      { (result: Result<Request.Reply, RouteError>) in completion(result.mapError(\.serverError)) },
+      local: { [server] done in
+        guard let server else {
+          done(.failure(.noServers))
+          return nil
+        }
+        server.write(request, datacenter: "", token: token, on: loop, done)
+        return nil
+      },
+      remote: { [self] address, done in
+        var arguments = request.request
+        arguments.datacenter = datacenter
+        arguments.token = isOwn(datacenter) ? token : tokenForOtherDatacenter(token)
+        return client.call(Request.method, argument(arguments), to: address, on: loop) { result in
+          done(result.flatMap { Self.reply(to: request, $0) })
+        }
+      })
+  }
+
+  private static func reply<Request: WriteRequest>(
+    to request: Request, _ body: ByteBuffer
+  ) -> Result<Request.Reply, RPCError> {
+    do throws(MessagePackError) {
+      return .success(request.reply(try Request.Response(decoding: body)))
+    } catch {
+      return .failure(.malformed("\(error)"))
+    }
+  }
+}
+
+extension FieldValue {
+  /// Decodes one MessagePack value.
+  ///
+  /// - Parameter whole: whether a field that would be lost is an error.
+  init(decoding body: ByteBuffer, whole: Bool = false) throws(MessagePackError) {
+    let result = body.withUnsafeReadableBytes { bytes in
+      Result { () throws(MessagePackError) in
+        var reader = MessagePackReader(bytes)
+        guard whole else { return try Self(from: &reader) }
+        return try reader.whole { (reader) throws(MessagePackError) in try Self(from: &reader) }
+      }
+    }
+    self = try result.get()
+  }
+}

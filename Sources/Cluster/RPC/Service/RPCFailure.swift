@@ -1,0 +1,38 @@
+import Model
+import ProconsulRequests
+
+/// The error that the caller of an RPC receives.
+struct RPCFailure: Error, Equatable {
+  /// Consul's wording. Never ends in `EOF`, which callers take for a broken connection.
+  var text: String
+  /// Whether the session ends because the request was not understood.
+  var endsSession = false
+
+  init(_ text: String, endsSession: Bool = false) {
+    self.text = text.hasSuffix("EOF") ? text + "." : text
+    self.endsSession = endsSession
+  }
+
+  init(_ error: ServerError) {
+    self.init(error.description)
+    if case .rateLimited = error { endsSession = true }
+  }
+
+  static func unknownService(_ method: String) -> RPCFailure {
+    RPCFailure("rpc: can't find service \(method)", endsSession: true)
+  }
+
+  static func unknownMethod(_ method: String) -> RPCFailure {
+    RPCFailure("rpc: can't find method \(method)", endsSession: true)
+  }
+
+  static func illFormed(_ method: String) -> RPCFailure {
+    RPCFailure("rpc: service/method request ill-formed: \(method)", endsSession: true)
+  }
+
+  static func undecodable(_ error: any Error) -> RPCFailure {
+    // The request was well-formed: the other calls of the session are not affected.
+    if case MessagePackError.unknownField = error { return RPCFailure("\(error)") }
+    return RPCFailure("codec.decoder: \(error)", endsSession: true)
+  }
+}

@@ -1,0 +1,23 @@
+import Model
+import NIOCore
+import ProconsulRequests
+import ProconsulServer
+
+extension RPCMethodTable {
+  /// Available to agents with and without a certificate: the intro token authorizes the request.
+  mutating func registerAutoConfiguration() {
+    answer(InitialConfiguration.method) {
+      [backend, server] (call: AutoConfigCall, loop, completion: @escaping RPCAnswer<AutoConfigAnswer>) in
+      guard call.message.datacenter == server.datacenter else {
+        return completion(
+          .failure(
+            .invalid(
+              "invalid datacenter \(call.message.datacenter.goQuoted) - agent auto configuration cannot target a remote "
+                + "datacenter")))
+      }
+      backend.write(InitialConfiguration(call.message), datacenter: "", token: call.token, on: loop) { result in
+        completion(result.map { AutoConfigAnswer($0) })
+      }
+    }
+  }
+}

@@ -1,0 +1,158 @@
+import NIOCore
+import ProconsulAuthorization
+import ProconsulGRPC
+import ProconsulRequests
+import ProconsulServer
+import ProconsulState
+
+/// One subscriber, with its permissions and its unsent events.
+///
+/// Runs entirely on `loop`, that of its connection.
+final class Subscription: GRPCCallHandler, @unchecked Sendable {
+  // Sendable: mutable state is used on `loop` only.
+
+  /// The first events of a subscription.
+  enum Start: Sendable {
+    case resumed([PublishedEvent])
+    /// The complete content; `isUnexpected` if the subscriber tried to resume from an index that is no longer available.
+    case snapshot(UInt64, [TopicUpdate], [ByteBuffer], isUnexpected: Bool)
+  }
+
+  /// The token's permissions when the subscription started.
+  struct Permissions: Sendable {
+    let authorizer: any Authorizer
+    let audience: StreamAuthorization
+    /// Anonymous subscribers are not told that results were filtered.
+    let isAnonymous: Bool
+  }
+
+  /// Limit of unsent event bytes; beyond it the subscriber has to resubscribe.
+  private static let waitingBytesMax = 8 << 20
+
+  static let reset = GRPCStatus(
+    .aborted, "the subscription was reset: discard the view and subscribe again")
+
+  let loop: any EventLoop
+  private let call: GRPCServerCall
+  private let publisher: EventPublisher
+  private let store: StateStore
+  private let permissions: Permissions?
+  private var topic: Topic?
+  private var hasBegun = false
+  private var waiting = CircularBuffer<ByteBuffer>()
+  /// Bytes of the events in `waiting`, not counting the initial snapshot.
+  private var waitingBytes = 0
+  private var watch: Watch?
+  private var expiry: Scheduled<Void>?
+
+  /// - Parameter permissions: nil without ACLs.
+  init(_ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?) {
+    self.call = call
+    self.publisher = publisher
+    self.store = store
+    self.permissions = permissions
+    loop = call.loop
+  }
+
+  /// - Parameter seen: the last index that the subscriber knows.
+  func start(_ subject: TopicSubject, seen: UInt64) {
+    topic = publisher.subscribe(self, subject, seen: seen)
+    watchPermissions()
+    if let nanoseconds = permissions?.audience.lifetime() {
+      expiry = loop.scheduleTask(in: .nanoseconds(max(nanoseconds, 0))) { [weak self] in self?.finish(Self.reset) }
+    }
+  }
+
+  // MARK: Rights
+
+  /// Ends the subscription when the token's permissions change.
+  private func watchPermissions() {
+    guard let permissions, call.isOpen else { return }
+    while true {
+      let state = store.current
+      guard !permissions.audience.hasChanged() else { return finish(Self.reset) }
+      watch = store.register(StateSnapshot.accessWatch, seen: state) { [weak self] _ in
+        guard let self else { return }
+        loop.execute { self.watchPermissions() }
+      }
+      if watch != nil { return }
+    }
+  }
+
+  private func frame(_ event: PublishedEvent) -> ByteBuffer? {
+    guard let permissions, !permissions.authorizer.isUnlimited else { return event.frame }
+    let visible = visible(event.updates)
+    if visible.count == event.updates.count { return event.frame }
+    return StreamFrames.live(event.index, visible, isFiltered: !permissions.isAnonymous)
+  }
+
+  private func visible(_ updates: [TopicUpdate]) -> [TopicUpdate] {
+    guard let permissions, !permissions.authorizer.isUnlimited else { return updates }
+    return updates.filter { update in update.permissions.allSatisfy { permissions.authorizer.allows($0) } }
+  }
+
+  // MARK: Events
+
+  func begin(_ start: Start) {
+    guard call.isOpen, !hasBegun else { return }
+    hasBegun = true
+    call.sendHead()
+    switch start {
+    case .resumed(let events): for event in events { if let frame = frame(event) { send(frame) } }
+    case .snapshot(let index, let updates, let frames, let isUnexpected):
+      if isUnexpected { send(StreamFrames.newSnapshot) }
+      let visible = visible(updates)
+      let isFiltered = permissions.map { !$0.isAnonymous } ?? false
+      let own =
+        visible.count == updates.count ? frames : StreamFrames.snapshot(index, visible, isFiltered: isFiltered)
+      for frame in own { send(frame) }
+    }
+  }
+
+  func publish(_ event: PublishedEvent) {
+    guard call.isOpen, hasBegun else { return }
+    if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
+    guard let frame = frame(event) else { return }
+    if send(frame) { return }
+    waitingBytes += frame.readableBytes
+    if waitingBytes > Self.waitingBytesMax { finish(Self.reset) }
+  }
+
+  func sendReset() { finish(Self.reset) }
+
+  /// Sends a frame or queues it. Returns whether it was sent.
+  @discardableResult
+  private func send(_ frame: ByteBuffer) -> Bool {
+    guard waiting.isEmpty, call.isWritable else {
+      waiting.append(frame)
+      return false
+    }
+    call.send(frame)
+    return true
+  }
+
+  func becameWritable() {
+    while call.isWritable, let frame = waiting.popFirst() { call.send(frame) }
+    if waiting.isEmpty { waitingBytes = 0 }
+  }
+
+  // MARK: End
+
+  private func finish(_ status: GRPCStatus) {
+    call.finish(status)
+    ended()
+  }
+
+  func received(_ message: ByteBuffer) {}
+
+  func ended() {
+    waiting = CircularBuffer()
+    expiry?.cancel()
+    if let watch { store.cancel(watch) }
+    watch = nil
+    let topic = topic
+    self.topic = nil
+    guard let topic else { return }
+    publisher.unsubscribe(self, topic)
+  }
+}

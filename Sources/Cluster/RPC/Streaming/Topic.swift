@@ -1,0 +1,218 @@
+import NIOCore
+import ProconsulState
+import Synchronization
+
+/// A part of the catalog with subscribers. Reads the state once per relevant commit, for all subscribers, and publishes the
+/// difference.
+///
+/// Runs entirely on `loop`.
+final class Topic: @unchecked Sendable {
+  // Sendable: mutable state is used on `loop` only.
+
+  /// The subscribers on one event loop, which are notified together.
+  private final class SubscriberGroup {
+    let loop: any EventLoop
+    var subscribers: [ObjectIdentifier: Subscription] = [:]
+    init(_ loop: any EventLoop) { self.loop = loop }
+  }
+
+  let subject: TopicSubject
+  let loop: any EventLoop
+  private let store: StateStore
+  private var content = TopicContent.names([])
+  private var buffer = EventBuffer(at: 0)
+  private var watch: Watch?
+  private var isLoaded = false
+  /// The last version of the state that was read.
+  private var seenVersion: (generation: UInt64, index: UInt64)?
+  private var isOver = false
+  private var groups: [ObjectIdentifier: SubscriberGroup] = [:]
+  /// The encoded snapshot for new subscribers, until the content changes.
+  private var ready: (updates: [TopicUpdate], frames: [ByteBuffer])?
+
+  init(_ subject: TopicSubject, _ store: StateStore, on loop: any EventLoop) {
+    self.subject = subject
+    self.store = store
+    self.loop = loop
+  }
+
+  // MARK: Subscribers
+
+  /// - Parameter seen: the last index that the subscriber knows; 0 for none.
+  func add(_ subscriber: Subscription, seen: UInt64) {
+    guard !isOver else { return }
+    refresh()
+    let id = ObjectIdentifier(subscriber.loop)
+    let group = groups[id] ?? SubscriberGroup(subscriber.loop)
+    groups[id] = group
+    group.subscribers[ObjectIdentifier(subscriber)] = subscriber
+    let start: Subscription.Start
+    if seen > 0, let events = buffer.events(after: seen) {
+      start = .resumed(Array(events))
+    } else {
+      let ready = snapshot()
+      start = .snapshot(buffer.index, ready.updates, ready.frames, isUnexpected: seen > 0)
+    }
+    subscriber.loop.execute { subscriber.begin(start) }
+  }
+
+  func remove(_ subscriber: Subscription) {
+    let id = ObjectIdentifier(subscriber.loop)
+    groups[id]?.subscribers[ObjectIdentifier(subscriber)] = nil
+    if groups[id]?.subscribers.isEmpty == true { groups[id] = nil }
+  }
+
+  private func snapshot() -> (updates: [TopicUpdate], frames: [ByteBuffer]) {
+    if let ready { return ready }
+    let updates = content.updates
+    let new = (updates, StreamFrames.snapshot(buffer.index, updates))
+    ready = new
+    return new
+  }
+
+  /// Stops watching the state.
+  func end() {
+    isOver = true
+    if let watch { store.cancel(watch) }
+    watch = nil
+  }
+
+  // MARK: The state
+
+  /// Updates the topic to the current state and watches for the next change.
+  private func refresh() {
+    while !isOver {
+      let state = store.current
+      let version = (state.generation, state.appliedIndex)
+      if watch != nil, let seenVersion, seenVersion == version { return }
+      seenVersion = version
+      var result = subject.content(state)
+      result.index = max(result.index, state.restoredAt)
+      take(result)
+      // A watch that has fired or is pending: later changes arrive through `changed`.
+      if watch != nil { return }
+      watch = store.register(result.watch, seen: state) { [weak self] isRestored in
+        guard let self else { return }
+        loop.execute { self.changed(isRestored: isRestored) }
+      }
+      if watch != nil { return }
+    }
+  }
+
+  private func changed(isRestored: Bool) {
+    watch = nil
+    if isRestored { resetSubscribers() }
+    refresh()
+  }
+
+  private func take(_ result: QueryResult<TopicContent>) {
+    let index = max(result.index, 1)
+    let new = result.value
+    guard isLoaded else {
+      isLoaded = true
+      (content, buffer, ready) = (new, EventBuffer(at: index), nil)
+      return
+    }
+    let updates = new.updates(since: content)
+    content = new
+    guard let event = PublishedEvent(index, updates) else {
+      if index != buffer.index { ready = nil }
+      return buffer.advance(to: index)
+    }
+    ready = nil
+    buffer.append(event)
+    for group in groups.values {
+      let subscribers = Array(group.subscribers.values)
+      group.loop.execute { for subscriber in subscribers { subscriber.publish(event) } }
+    }
+  }
+
+  /// The whole state was replaced: indexes may have decreased, and earlier events are invalid.
+  private func resetSubscribers() {
+    isLoaded = false
+    for group in groups.values {
+      let subscribers = Array(group.subscribers.values)
+      group.loop.execute { for subscriber in subscribers { subscriber.sendReset() } }
+    }
+    groups = [:]
+  }
+}
+
+/// All topics with subscribers, and recent ones without, so that subscribers can resume.
+final class EventPublisher: Sendable {
+  private struct Entry {
+    let topic: Topic
+    var subscribers = 0
+    var expiry: Scheduled<Void>?
+  }
+
+  private struct State {
+    var topics: [TopicSubject: Entry] = [:]
+    /// Topics without subscribers.
+    var idle = 0
+  }
+
+  /// How long a topic without subscribers is kept.
+  private static let idleTime = TimeAmount.minutes(5)
+  /// Maximum number of topics without subscribers.
+  private static let idleMax = 4096
+
+  private let store: StateStore
+  private let group: any EventLoopGroup
+  private let state = Mutex(State())
+
+  /// - Parameter group: the event loops for topics.
+  init(_ store: StateStore, group: any EventLoopGroup) {
+    self.store = store
+    self.group = group
+  }
+
+  /// Number of topics.
+  var topicCount: Int { state.withLock { $0.topics.count } }
+
+  /// Subscribes to a topic, until `unsubscribe`.
+  func subscribe(_ subscriber: Subscription, _ subject: TopicSubject, seen: UInt64) -> Topic {
+    let topic = state.withLock { state in
+      var entry = state.topics[subject] ?? Entry(topic: Topic(subject, store, on: group.next()))
+      if let expiry = entry.expiry {
+        expiry.cancel()
+        entry.expiry = nil
+        state.idle -= 1
+      }
+      entry.subscribers += 1
+      state.topics[subject] = entry
+      return entry.topic
+    }
+    topic.loop.execute { topic.add(subscriber, seen: seen) }
+    return topic
+  }
+
+  func unsubscribe(_ subscriber: Subscription, _ topic: Topic) {
+    topic.loop.execute { topic.remove(subscriber) }
+    let isUnwanted = state.withLock { state in
+      guard var entry = state.topics[topic.subject], entry.topic === topic else { return false }
+      entry.subscribers -= 1
+      if entry.subscribers == 0 {
+        guard state.idle < Self.idleMax else {
+          state.topics[topic.subject] = nil
+          return true
+        }
+        state.idle += 1
+        entry.expiry = topic.loop.scheduleTask(in: Self.idleTime) { [weak self] in self?.expire(topic) }
+      }
+      state.topics[topic.subject] = entry
+      return false
+    }
+    if isUnwanted { topic.loop.execute { topic.end() } }
+  }
+
+  private func expire(_ topic: Topic) {
+    let isOver = state.withLock { state in
+      guard let entry = state.topics[topic.subject], entry.topic === topic, entry.subscribers == 0 else { return false }
+      state.topics[topic.subject] = nil
+      state.idle -= 1
+      return true
+    }
+    if isOver { topic.end() }
+  }
+}

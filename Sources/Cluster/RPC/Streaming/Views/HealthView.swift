@@ -1,0 +1,95 @@
+import Model
+import ProconsulRequests
+import ProconsulState
+
+/// The instances of a service, built from a stream of events. A value without connections or readers.
+struct HealthView: Sendable {
+  /// Ordered by node and id.
+  private(set) var instances: [ServiceInstance] = []
+  /// The index of `instances`; 0 until the first snapshot is complete.
+  private(set) var index: UInt64 = 0
+  /// Whether ACLs have hidden instances.
+  private(set) var isFiltered = false
+  /// The received part of an incomplete snapshot; nil while single events arrive.
+  private var incoming: [ServiceInstance]? = []
+
+  /// Whether a first snapshot has arrived.
+  var isComplete: Bool { index > 0 }
+
+  /// The index for the next subscription; 0 requests a snapshot.
+  private(set) var resumeIndex: UInt64 = 0
+
+  /// A new subscription was made, from `resumeIndex`.
+  mutating func subscribed() { incoming = resumeIndex == 0 ? [] : nil }
+
+  /// Makes the next subscription request a snapshot. The old content stays visible until then.
+  mutating func requireSnapshot() { resumeIndex = 0 }
+
+  /// Discards everything, after the token has lost its permissions.
+  mutating func clear() { self = HealthView() }
+
+  /// Applies an event. Returns whether the visible content has changed.
+  mutating func receive(_ event: StreamEvent) -> Bool {
+    if event.newSnapshotToFollow {
+      incoming = []
+      return false
+    }
+    if event.endOfSnapshot {
+      guard let all = incoming else { return false }
+      instances = all
+      incoming = nil
+      isFiltered = event.isFiltered
+      show(event.index)
+      return true
+    }
+    if var all = incoming {
+      // Moved out while it changes, so that it is not copied.
+      incoming = nil
+      Self.apply(event, to: &all)
+      incoming = all
+      return false
+    }
+    Self.apply(event, to: &instances)
+    if event.isFiltered { isFiltered = true }
+    show(event.index)
+    return true
+  }
+
+  private mutating func show(_ index: UInt64) {
+    self.index = max(index, 1)
+    resumeIndex = self.index
+  }
+
+  private static func apply(_ event: StreamEvent, to instances: inout [ServiceInstance]) {
+    if let update = event.serviceHealth { apply(update, to: &instances) }
+    // Batches are not nested.
+    for event in event.batch?.events ?? [] {
+      if let update = event.serviceHealth { apply(update, to: &instances) }
+    }
+  }
+
+  private static func apply(_ update: ServiceHealthUpdate, to instances: inout [ServiceInstance]) {
+    guard let instance = update.instance?.instance else { return }
+    let position = InstancePosition(instance)
+    let index = lowerBound(of: position, in: instances)
+    let exists = index < instances.count && InstancePosition(instances[index]) == position
+    if update.op == CatalogOp.deregister {
+      if exists { instances.remove(at: index) }
+    } else if exists {
+      instances[index] = instance
+    } else {
+      instances.insert(instance, at: index)
+    }
+  }
+
+  /// The first position not before `position`. Snapshots are sorted, so it is nearly always the end.
+  private static func lowerBound(of position: InstancePosition, in instances: [ServiceInstance]) -> Int {
+    if let last = instances.last, InstancePosition(last) < position { return instances.count }
+    var (low, high) = (0, instances.count)
+    while low < high {
+      let middle = (low + high) / 2
+      if InstancePosition(instances[middle]) < position { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+}

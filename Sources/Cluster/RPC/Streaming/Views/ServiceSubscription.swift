@@ -1,0 +1,324 @@
+import Model
+import NIOCore
+import ProconsulGRPC
+import ProconsulRequests
+import ProconsulState
+import Synchronization
+
+/// The subscription to one service: keeps its view current, notifies waiting queries, and resubscribes when the stream ends, at
+/// another server if one failed.
+final class ServiceSubscription: ServerUser, Sendable {
+  private struct State {
+    var view = HealthView()
+    var waiters: [ObjectIdentifier: ViewWaiter] = [:]
+    var usedAt = NIODeadline.now()
+    /// When the stream was lost; nil while it is open.
+    var disconnectedAt: NIODeadline? = .now()
+    var phase = Phase.resting
+    var failures = 0
+    /// The number of the current attempt. A server that was left may still answer an earlier one.
+    var attempt = 0
+  }
+
+  /// Receives the responses of one attempt.
+  private final class Responses: GRPCResponses, Sendable {
+    let subscription: ServiceSubscription
+    let attempt: Int
+
+    init(_ subscription: ServiceSubscription, attempt: Int) {
+      self.subscription = subscription
+      self.attempt = attempt
+    }
+
+    func begun() { subscription.state.withLock { if $0.attempt == attempt { $0.disconnectedAt = nil } } }
+    func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
+    func ended(_ status: GRPCStatus) { subscription.ended(status, attempt: attempt) }
+  }
+
+  private enum Phase {
+    /// Not subscribed.
+    case resting
+    /// Waiting to resubscribe.
+    case pausing(Scheduled<Void>)
+    case connecting(address: String)
+    case streaming(GRPCClientCall, address: String)
+    case over
+  }
+
+  let key: HealthViews.Key
+  private let views: HealthViews
+  /// The loop for reconnecting and expiry.
+  private let loop: any EventLoop
+  private let state = Mutex(State())
+
+  init(_ key: HealthViews.Key, _ views: HealthViews, on loop: any EventLoop) {
+    self.key = key
+    self.views = views
+    self.loop = loop
+    loop.execute { self.checkUseLater() }
+  }
+
+  // MARK: Readers
+
+  /// The current view, if its index is greater than `minIndex`.
+  func result(after minIndex: UInt64) -> ViewResult? {
+    let now = NIODeadline.now()
+    return state.withLock { state in
+      state.usedAt = now
+      guard state.view.isComplete, state.view.index > minIndex else { return nil }
+      let lost = state.disconnectedAt.map { UInt64(clamping: max((now - $0).nanoseconds, 0) / 1_000_000_000) }
+      return ViewResult(state.view, age: lost ?? 0)
+    }
+  }
+
+  /// Registers a waiting query and subscribes if necessary.
+  func wait(_ waiter: ViewWaiter) {
+    enum Step { case wait, subscribe, answer(ViewResult), useFallback }
+    let step: Step = state.withLock { state in
+      if case .over = state.phase { return .useFallback }
+      // The view may have changed in the meantime.
+      if state.view.isComplete, state.view.index > waiter.minIndex {
+        return .answer(ViewResult(state.view))
+      }
+      state.waiters[ObjectIdentifier(waiter)] = waiter
+      switch state.phase {
+      case .resting: return .subscribe
+      case .pausing(let pause) where !state.view.isComplete:
+        // A query without any result does not wait for the backoff to end.
+        pause.cancel()
+        state.phase = .resting
+        return .subscribe
+      default: return .wait
+      }
+    }
+    switch step {
+    case .wait: break
+    case .subscribe: loop.execute { self.subscribe() }
+    case .answer(let result): waiter.loop.execute { waiter.finish(.success(result)) }
+    case .useFallback: waiter.loop.execute { waiter.useFallback() }
+    }
+  }
+
+  func forget(_ waiter: ViewWaiter) {
+    state.withLock { _ = $0.waiters.removeValue(forKey: ObjectIdentifier(waiter)) }
+  }
+
+  /// Runs `body` for each waiter, once per event loop.
+  private static func notify(_ waiters: [ViewWaiter], _ body: @escaping @Sendable (ViewWaiter) -> Void) {
+    for group in Dictionary(grouping: waiters, by: { ObjectIdentifier($0.loop) }).values {
+      group.first?.loop.execute { for waiter in group { body(waiter) } }
+    }
+  }
+
+  private static func takeWaiters(
+    _ state: inout State, _ condition: (ViewWaiter) -> Bool = { _ in true }
+  ) -> [ViewWaiter] {
+    let chosen = state.waiters.values.filter(condition)
+    for waiter in chosen { state.waiters[ObjectIdentifier(waiter)] = nil }
+    return chosen
+  }
+
+  // MARK: The stream
+
+  private func subscribe() {
+    guard let address = views.servers.first else {
+      return failed(GRPCStatus(.unavailable, ServerError.noServers.description), error: .noServers, at: nil)
+    }
+    let attempt: Int? = state.withLock { state in
+      guard case .resting = state.phase else { return nil }
+      state.phase = .connecting(address: address)
+      state.attempt += 1
+      return state.attempt
+    }
+    guard let attempt else { return }
+    views.servers.users.add(self, at: ServerUsers.Server(address: address))
+    views.connections.connection(to: address) { [self] result in
+      switch result {
+      case .success(let connection):
+        connection.loop.execute { self.subscribe(on: connection, address, attempt: attempt) }
+      case .failure(let status): ended(status, attempt: attempt)
+      }
+    }
+  }
+
+  /// Runs on the connection's loop, so that nothing arrives before it is done.
+  private func subscribe(on connection: GRPCConnection, _ address: String, attempt: Int) {
+    let seen: UInt64? = state.withLock { state -> UInt64? in
+      guard state.attempt == attempt, case .connecting = state.phase else { return nil }
+      state.view.subscribed()
+      return state.view.resumeIndex
+    }
+    guard let seen else { return }
+    let call = connection.call(SubscribeService.path, request(seen: seen), Responses(self, attempt: attempt))
+    let isOver = state.withLock { state in
+      guard state.attempt == attempt else { return true }
+      switch state.phase {
+      case .connecting:
+        state.phase = .streaming(call, address: address)
+        return false
+      case .over: return true
+      // The call has already failed.
+      default: return false
+      }
+    }
+    if isOver { call.cancel() }
+  }
+
+  private func request(seen: UInt64) -> [UInt8] {
+    var request = SubscribeRequest()
+    request.topic = (key.connect ? StreamTopic.serviceHealthConnect : .serviceHealth).rawValue
+    request.token = key.token
+    request.index = seen
+    request.datacenter = key.datacenter
+    var subject = NamedSubject()
+    subject.key = key.service
+    request.namedSubject = subject
+    return request.protobuf()
+  }
+
+  func leave(server address: String) {
+    loop.execute { [self] in
+      let call: GRPCClientCall?? = state.withLock { state in
+        guard Self.address(state.phase) == address else { return nil }
+        defer { state.phase = .resting }
+        state.attempt += 1
+        if case .streaming(let call, _) = state.phase { return call }
+        return .some(nil)
+      }
+      guard let call else { return }
+      call?.cancel()
+      subscribe()
+    }
+  }
+
+  private static func address(_ phase: Phase) -> String? {
+    switch phase {
+    case .streaming(_, let address), .connecting(let address): address
+    case .resting, .pausing, .over: nil
+    }
+  }
+
+  private func received(_ message: ByteBuffer, attempt: Int) {
+    let event: StreamEvent
+    do throws(ProtobufError) {
+      event = try StreamEvent(message)
+    } catch {
+      let call: GRPCClientCall? = state.withLock { state in
+        guard state.attempt == attempt else { return nil }
+        state.view.requireSnapshot()
+        if case .streaming(let call, _) = state.phase { return call }
+        return nil
+      }
+      call?.cancel()
+      return ended(GRPCStatus(.internal, "grpc: error unmarshalling response: \(error)"), attempt: attempt)
+    }
+    let (waiters, result) = state.withLock { state in
+      let before = state.view.index
+      guard state.attempt == attempt, state.view.receive(event) else {
+        return ([ViewWaiter](), ViewResult(instances: [], index: 0))
+      }
+      state.failures = 0
+      state.disconnectedAt = nil
+      let index = state.view.index
+      // After a restore the index may be lower. Then all queries are answered.
+      let waiters = Self.takeWaiters(&state) { index > $0.minIndex || index < before }
+      return (waiters, ViewResult(state.view))
+    }
+    if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }
+  }
+
+  private func ended(_ status: GRPCStatus, attempt: Int) {
+    loop.execute { [self] in
+      guard let address = state.withLock({ $0.attempt == attempt ? Self.address($0.phase) : nil }) else { return }
+      views.servers.users.remove(self, at: ServerUsers.Server(address: address))
+      failed(status, at: address)
+    }
+  }
+
+  private func failed(_ status: GRPCStatus, error: ServerError? = nil, at address: String?) {
+    switch status.code {
+    case .unimplemented:
+      views.refused()
+      return end { $0.useFallback() }
+    case .unavailable, .unknown, .internal, .deadlineExceeded:
+      if let address { views.servers.failed(address) }
+    default: break
+    }
+    let error = error ?? ServerError(status)
+    let waiters: [ViewWaiter] = state.withLock { state in
+      if case .over = state.phase { return [] }
+      switch status.code {
+      case .aborted: state.view.requireSnapshot()
+      case .permissionDenied, .unauthenticated: state.view.clear()
+      default: break
+      }
+      if state.disconnectedAt == nil { state.disconnectedAt = .now() }
+      state.failures += 1
+      let pause = loop.scheduleTask(in: pause(after: state.failures)) { [weak self] () -> Void in
+        self?.resume()
+      }
+      state.phase = .pausing(pause)
+      // Queries with an existing view keep waiting; an aborted stream restarts soon.
+      return state.view.isComplete || status.code == .aborted ? [] : Self.takeWaiters(&state)
+    }
+    if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.failure(error)) } }
+  }
+
+  private func resume() {
+    let isDue = state.withLock { state in
+      guard case .pausing = state.phase else { return false }
+      state.phase = .resting
+      return true
+    }
+    if isDue { subscribe() }
+  }
+
+  /// One to two times the first delay, doubled with every failure.
+  private func pause(after failures: Int) -> TimeAmount {
+    let first = views.settings.firstPause.nanoseconds
+    let pause = Int64.random(in: first...first * 2) << Int64(min(failures - 1, 20))
+    return .nanoseconds(max(min(pause, views.settings.longestPause.nanoseconds), first))
+  }
+
+  // MARK: End
+
+  private func checkUseLater() {
+    loop.scheduleTask(in: views.settings.idleTime) { [weak self] in self?.checkUse() }
+  }
+
+  private func checkUse() {
+    let now = NIODeadline.now()
+    let isUsed = state.withLock { state in
+      if !state.waiters.isEmpty { state.usedAt = now }
+      return now - state.usedAt < views.settings.idleTime
+    }
+    if isUsed { checkUseLater() } else { end() }
+  }
+
+  /// Closes the stream. `last` is called for each waiting query.
+  func end(_ last: @escaping @Sendable (ViewWaiter) -> Void = { $0.finish(.failure(.shuttingDown)) }) {
+    views.forget(self)
+    let (phase, waiters) = state.withLock { state in
+      defer { state.phase = .over }
+      return (state.phase, Self.takeWaiters(&state))
+    }
+    if let address = Self.address(phase) { views.servers.users.remove(self, at: ServerUsers.Server(address: address)) }
+    switch phase {
+    case .pausing(let pause): pause.cancel()
+    case .streaming(let call, _): call.cancel()
+    case .resting, .connecting, .over: break
+    }
+    if !waiters.isEmpty { Self.notify(waiters, last) }
+  }
+}
+
+extension ServerError {
+  /// The error for queries that wait for the first response of a stream.
+  init(_ status: GRPCStatus) {
+    switch status.code {
+    case .unavailable where status.message == ServerError.noLeader.description: self = .noLeader
+    case .permissionDenied, .unauthenticated, .resourceExhausted: self = ServerError(RPCError.remote(status.message))
+    default: self = .rejected(status.description)
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import Model
+
+/// What every read says of how it wants to be answered (wire/rpc.md, section 7.2).
+package struct RPCQueryOptions: Record {
+  package var token = ""
+  /// An expression that the elements of the answer have to match.
+  package var filter = ""
+  /// Wait until the answer has a higher index.
+  package var minIndex: UInt64 = 0
+  /// How long to wait.
+  package var maxTime = GoDuration.zero
+  package var allowStale = false
+  package var requireConsistent = false
+  /// This and the next three are for the cache of agents; servers pass them over.
+  package var useCache = false
+  /// For the caller: an answer that is older is not taken.
+  package var maxStale = GoDuration.zero
+  package var maxAge = GoDuration.zero
+  package var mustRevalidate = false
+  package var staleIfError = GoDuration.zero
+  package var allowNotModified = false
+
+  package init() {}
+
+  package static let schema = Schema<RPCQueryOptions>("structs.QueryOptions") {
+    $0.field("Token", \.token)
+    $0.field("Filter", \.filter)
+    $0.field("MinQueryIndex", \.minIndex)
+    $0.field("MaxQueryTime", \.maxTime)
+    $0.field("AllowStale", \.allowStale)
+    $0.field("RequireConsistent", \.requireConsistent)
+    $0.field("UseCache", \.useCache)
+    $0.field("MaxStaleDuration", \.maxStale)
+    $0.field("MaxAge", \.maxAge)
+    $0.field("MustRevalidate", \.mustRevalidate)
+    $0.field("StaleIfError", \.staleIfError)
+    $0.field("AllowNotModifiedResponse", \.allowNotModified)
+  }
+}
+
+/// Where an answer comes from (wire/rpc.md, section 7.3).
+package struct RPCQueryMeta: Record {
+  package var index: UInt64 = 0
+  /// Since the answering server heard of the leader.
+  package var lastContact = GoDuration.zero
+  package var knownLeader = false
+  /// Never set by servers.
+  package var consistencyLevel = ""
+  package var notModified = false
+  /// 0: a blocking query.
+  package var backend = 0
+  package var isFiltered = false
+
+  package init() {}
+
+  package static let schema = Schema<RPCQueryMeta>("structs.QueryMeta") {
+    $0.field("Index", \.index)
+    $0.field("LastContact", \.lastContact)
+    $0.field("KnownLeader", \.knownLeader)
+    $0.field("ConsistencyLevel", \.consistencyLevel)
+    $0.field("NotModified", \.notModified)
+    $0.field("Backend", \.backend)
+    $0.field("ResultsFilteredByACLs", \.isFiltered)
+  }
+}
+
+extension RPCQueryOptions {
+  package init(_ options: QueryOptions) {
+    self.init()
+    token = options.token
+    minIndex = options.minIndex
+    maxTime = options.maxTime
+    maxStale = options.maxStale
+    allowStale = options.consistency == .stale
+    requireConsistent = options.consistency == .consistent
+  }
+
+  /// The same as the servers' own calls have it.
+  package func queryOptions(datacenter: String) -> QueryOptions {
+    var options = QueryOptions()
+    options.datacenter = datacenter
+    options.token = token
+    options.minIndex = minIndex
+    options.maxTime = maxTime
+    options.maxStale = maxStale
+    options.consistency = requireConsistent ? .consistent : allowStale ? .stale : .leaseBased
+    return options
+  }
+}
+
+extension RPCQueryMeta {
+  package init<Reply>(_ answer: Answer<Reply>) {
+    self.init()
+    // Answers that nobody can wait for have no index.
+    index = answer.index == .max ? 1 : answer.index
+    lastContact = GoDuration(nanoseconds: Int64(clamping: answer.lastContactMilliseconds.multipliedClamping(1_000_000)))
+    knownLeader = answer.knownLeader
+    isFiltered = answer.isFiltered
+  }
+}
+
+extension UInt64 {
+  fileprivate func multipliedClamping(_ factor: UInt64) -> UInt64 {
+    let (product, overflow) = multipliedReportingOverflow(by: factor)
+    return overflow ? .max : product
+  }
+}

@@ -1,0 +1,21 @@
+import Model
+
+/// An answer that travels as a raw string: what is in it can only be read in order, because a kind stands before what has that
+/// kind (wire/messagepack.md, "Wrapped types").
+package protocol WrappedReply: RPCReply {
+  func encodeContent(_ writer: inout MessagePackWriter)
+  init(content reader: inout MessagePackReader) throws(MessagePackError)
+}
+
+extension WrappedReply {
+  package func encode(_ writer: inout MessagePackWriter) {
+    var inner = MessagePackWriter()
+    encodeContent(&inner)
+    Bytes(inner.bytes).encode(&writer)
+  }
+
+  package init(from reader: inout MessagePackReader) throws(MessagePackError) {
+    var inner = MessagePackReader(try reader.rawString())
+    try self.init(content: &inner)
+  }
+}

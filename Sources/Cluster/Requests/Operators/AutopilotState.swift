@@ -1,0 +1,102 @@
+import Model
+import ProconsulRaft
+
+/// What is known of a server that consensus counts on.
+package struct ServerObservation: Sendable, Equatable {
+  package var id: String
+  package var name = ""
+  /// `ip:port`
+  package var address: String
+  /// As gossip knows it.
+  package var nodeStatus = "none"
+  package var version = ""
+  package var meta = StringMap()
+  package var isVoter = true
+  /// Since the leader heard of it; nil when it never did.
+  package var lastContact: GoDuration?
+  package var lastTerm: UInt64 = 0
+  package var lastIndex: UInt64 = 0
+
+  package init(id: String, address: String) {
+    self.id = id
+    self.address = address
+  }
+}
+
+/// The health of the servers, as their leader sees it. A pure core: time is passed in.
+package struct AutopilotState: Sendable, Equatable {
+  package struct Server: Sendable, Equatable {
+    package var observation: ServerObservation
+    package var isLeader = false
+    package var isHealthy = false
+    /// Since when `isHealthy` is what it is.
+    package var stableSince: Timestamp
+
+    package init(
+      observation: ServerObservation, isLeader: Bool = false, isHealthy: Bool = false, stableSince: Timestamp
+    ) {
+      self.observation = observation
+      self.isLeader = isLeader
+      self.isHealthy = isHealthy
+      self.stableSince = stableSince
+    }
+  }
+
+  /// In the order of the consensus configuration.
+  package private(set) var servers: [Server] = []
+  package private(set) var leader = ""
+
+  package init() {}
+
+  package init(leader: String, servers: [Server]) {
+    self.leader = leader
+    self.servers = servers
+  }
+
+  /// The next state. What does not change keeps its time.
+  ///
+  /// - Parameter leader: The id of the leader.
+  package func next(
+    _ observations: [ServerObservation], leader: String, configuration: AutopilotConfiguration, now: Timestamp
+  ) -> AutopilotState {
+    var state = AutopilotState()
+    state.leader = leader
+    let lead = observations.first { $0.id == leader }
+    state.servers = observations.map { observation in
+      var server = Server(observation: observation, stableSince: now)
+      server.isLeader = observation.id == leader
+      server.isHealthy = lead.map { Self.isHealthy(observation, behind: $0, configuration) } ?? false
+      if let before = servers.first(where: { $0.observation.id == observation.id }),
+        before.isHealthy == server.isHealthy
+      {
+        server.stableSince = before.stableSince
+      }
+      return server
+    }
+    return state
+  }
+
+  private static func isHealthy(
+    _ server: ServerObservation, behind leader: ServerObservation, _ configuration: AutopilotConfiguration
+  ) -> Bool {
+    guard server.nodeStatus == "alive", let contact = server.lastContact else { return false }
+    return contact <= configuration.lastContactThreshold && server.lastTerm == leader.lastTerm
+      && leader.lastIndex <= server.lastIndex &+ configuration.maxTrailingLogs
+  }
+
+  /// Whether every server is healthy. Without servers nobody can say so.
+  package var isHealthy: Bool { !servers.isEmpty && servers.allSatisfy(\.isHealthy) }
+
+  package var voters: [String] { servers.filter(\.observation.isVoter).map(\.observation.id) }
+
+  /// Voters that may fail while the others are still a majority.
+  package var failureTolerance: Int {
+    let voters = servers.filter(\.observation.isVoter)
+    return max(voters.filter(\.isHealthy).count - (voters.count / 2 + 1), 0)
+  }
+}
+
+extension AutopilotState.Server {
+  /// What the server is for consensus.
+  package var status: String { isLeader ? "leader" : observation.isVoter ? "voter" : "non-voter" }
+}

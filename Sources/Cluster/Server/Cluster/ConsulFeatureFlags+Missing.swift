@@ -1,0 +1,20 @@
+import Model
+import ProconsulState
+
+extension ConsulFeatureFlags {
+  /// The first release that has all the features.
+  private static let release = ReleaseNumber(1, 11, 2)
+
+  /// The commands that let followers that run Consul apply the log as this server does. A cluster without such followers gets
+  /// none: releases before 1.9 could not restore its archives any more.
+  static func missing(in state: StateSnapshot, for servers: [ServerMember]) -> [Command] {
+    let others = servers.filter(\.isActiveConsul)
+    guard !others.isEmpty, others.allSatisfy({ $0.software.consul >= release }) else { return [] }
+    return all.filter { state.systemMetadata($0.key) == nil }.map { flag in
+      var entry = SystemMetadataEntry()
+      entry.key = flag.key
+      entry.value = Secret(flag.value)
+      return .systemMetadata(SystemMetadataRequest(.upsert, entry))
+    }
+  }
+}

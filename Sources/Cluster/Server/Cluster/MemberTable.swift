@@ -1,0 +1,222 @@
+import Model
+import ProconsulState
+import Synchronization
+
+/// A change in a gossip pool.
+package enum MemberChange: Sendable, Equatable {
+  /// Joined, changed, failed, left or returned.
+  case changed(ClusterMember)
+  /// Reaped: gossip no longer knows the member.
+  case forgotten(ClusterMember)
+}
+
+/// The members of an agent's gossip pools. Written by the gossip driver, readable from any thread.
+package final class MemberTable: Sendable {
+  package enum Pool: Sendable { case lan, wan }
+
+  private struct State {
+    var lan = Roster()
+    var wan = Roster()
+    /// The servers among them, cached because every forwarded request needs them.
+    var lanServers: [ServerMember] = []
+    var outdatedServers: [ServerMember] = []
+    /// Ids of those that cannot join the Raft cluster.
+    var incompatible: Set<String> = []
+    var incompatibleObserver: (@Sendable () -> Void)?
+    var wanServers: [String: [ServerMember]] = [:]
+    var distances: [String: Double] = [:]
+    var observers: [@Sendable (MemberChange) -> Void] = []
+    var forceLeave: (@Sendable (String) -> Void)?
+
+    var outdatedPeers: [ServerMember] { outdatedServers.filter { !incompatible.contains($0.id) } }
+  }
+
+  package let datacenter: String
+  private let state = Mutex(State())
+  /// Whether any Raft peer is outdated. Outside the lock, because every write checks it.
+  private let mayHaveOutdatedPeers = Atomic<Bool>(false)
+  /// Outside the lock for the same reason.
+  private let includesConsul = Atomic<Bool>(false)
+
+  package init(datacenter: String) { self.datacenter = datacenter }
+
+  // MARK: writing
+
+  package func put(_ member: ClusterMember, in pool: Pool = .lan) { change(pool, .changed(member)) }
+
+  package func forget(_ member: ClusterMember, in pool: Pool = .lan) { change(pool, .forgotten(member)) }
+
+  private func change(_ pool: Pool, _ change: MemberChange) {
+    let observers = state.withLock { state in
+      switch pool {
+      case .lan:
+        state.lan.apply(change)
+        state.lanServers = Self.servers(state.lan).filter { $0.datacenter == datacenter }
+        includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
+        let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
+        state.outdatedServers = state.lanServers.filter { server in
+          // A renamed server remains in gossip for a while under its old name, as failed.
+          let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
+          return !isGone && !LogFeature.all.allSatisfy { $0.isKnown(to: server.software) }
+        }
+        updateOutdatedFlag(state)
+        return state.observers
+      case .wan:
+        state.wan.apply(change)
+        let staying = Self.servers(state.wan).filter { $0.status != .left }
+        state.wanServers = Dictionary(grouping: staying, by: \.datacenter)
+        return []
+      }
+    }
+    for observer in observers { observer(change) }
+  }
+
+  /// Sets the servers that cannot join the Raft cluster, so that no command waits for them.
+  func setIncompatible(_ ids: Set<String>) {
+    let observer = state.withLock { state -> (@Sendable () -> Void)? in
+      guard state.incompatible != ids else { return nil }
+      state.incompatible = ids
+      updateOutdatedFlag(state)
+      return state.incompatibleObserver
+    }
+    observer?()
+  }
+
+  /// Calls `observer` when the set of incompatible servers changes.
+  func observeIncompatible(_ observer: @escaping @Sendable () -> Void) {
+    state.withLock { $0.incompatibleObserver = observer }
+  }
+
+  private func updateOutdatedFlag(_ state: State) {
+    mayHaveOutdatedPeers.store(!state.outdatedPeers.isEmpty, ordering: .relaxed)
+  }
+
+  private static func servers(_ roster: Roster) -> [ServerMember] {
+    roster.members.compactMap { ServerMember($0) }.sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  /// Calls `observer` after every change in the LAN pool, on the thread that made it.
+  package func observe(_ observer: @escaping @Sendable (MemberChange) -> Void) {
+    state.withLock { $0.observers.append(observer) }
+  }
+
+  /// Sets the action that forces a failed member to leave.
+  package func setForceLeave(_ action: @escaping @Sendable (_ name: String) -> Void) {
+    state.withLock { $0.forceLeave = action }
+  }
+
+  /// Forces a failed member to leave.
+  func forceLeave(_ name: String) { state.withLock { $0.forceLeave }?(name) }
+
+  // MARK: reading
+
+  /// All members of a pool, sorted by name.
+  package func members(of pool: Pool = .lan) -> [ClusterMember] {
+    state.withLock { pool == .lan ? $0.lan.members : $0.wan.members }
+      .sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  /// The member with this name. If names differ only in case, an exact match is preferred, then a live member.
+  package func member(named name: String, in pool: Pool = .lan) -> ClusterMember? {
+    let claimants = claimants(of: name, in: pool)
+    return claimants.first { $0.name == name } ?? claimants.first { $0.status == .alive } ?? claimants.last
+  }
+
+  /// All members with this name, ignoring case, the longest without a status change first.
+  func claimants(of name: String, in pool: Pool = .lan) -> [ClusterMember] {
+    state.withLock { (pool == .lan ? $0.lan : $0.wan).claimants(of: name) }
+  }
+
+  /// The LAN member with this node id. If an agent was renamed, the live member.
+  package func member(ofNode id: String) -> ClusterMember? {
+    state.withLock { state in
+      let members = state.lan.members.filter { $0.nodeID == id }
+      return members.first { $0.status == .alive } ?? members.first
+    }
+  }
+
+  /// The name of the LAN member with this node id.
+  package func name(ofNode id: String) -> String? { member(ofNode: id)?.name }
+
+  /// The servers of this datacenter, sorted by name, including failed ones.
+  package var servers: [ServerMember] { state.withLock { $0.lanServers } }
+
+  /// The servers of this datacenter that do not support everything that this release logs. Includes failed servers, which
+  /// return and continue with the log.
+  var outdatedServers: [ServerMember] { state.withLock { $0.outdatedServers } }
+
+  /// Those that are, or can become, Raft peers.
+  var outdatedPeers: [ServerMember] {
+    mayHaveOutdatedPeers.load(ordering: .relaxed) ? state.withLock { $0.outdatedPeers } : []
+  }
+
+  /// The outdated peers that prevent a command from being logged; nil if there are none.
+  func outdatedPeers(for command: Command) -> OutdatedServers? {
+    guard mayHaveOutdatedPeers.load(ordering: .relaxed) else { return nil }
+    return outdatedPeers(for: command.features)
+  }
+
+  func outdatedPeers(for features: [LogFeature]) -> OutdatedServers? {
+    OutdatedServers(features, among: outdatedPeers)
+  }
+
+  /// Whether a server of this datacenter runs Consul.
+  var hasConsulServers: Bool { includesConsul.load(ordering: .relaxed) }
+
+  /// The origin that a leader gives its commands, so that all servers apply them alike.
+  var commandOrigin: CommandOrigin { outdatedPeers(for: [.rulesOfConsul]) == nil ? .current : .firstRelease }
+
+  /// The server with this id, preferably a live member.
+  package func server(id: String) -> ServerMember? {
+    let known = servers
+    return known.first { $0.id == id && $0.status == .alive } ?? known.first { $0.id == id }
+  }
+
+  /// The server with this RPC address, in any datacenter.
+  package func server(at address: String) -> ServerMember? {
+    state.withLock { state in
+      state.lanServers.first { $0.rpcAddress == address }
+        ?? state.wanServers.values.lazy.joined().first { $0.rpcAddress == address }
+    }
+  }
+
+  /// The servers of another datacenter, except those that left.
+  package func candidates(in datacenter: String) -> [ServerMember] {
+    state.withLock { $0.wanServers[datacenter] ?? [] }
+  }
+
+  /// All datacenters with servers in the WAN pool, sorted by name. Includes those whose servers have all failed.
+  package var datacenters: [String] { state.withLock { $0.wanServers.keys.sorted(by: bytewiseLess) } }
+
+  /// Known distances to other datacenters, in seconds.
+  package var distances: [String: Double] { state.withLock { $0.distances } }
+
+  package func setDistances(_ distances: [String: Double]) { state.withLock { $0.distances = distances } }
+}
+
+/// Members by name, ignoring case. Only gossip distinguishes names by case.
+private struct Roster: Sendable {
+  private var claimants: [String: [ClusterMember]] = [:]
+
+  var members: [ClusterMember] { claimants.values.flatMap { $0 } }
+
+  func claimants(of name: String) -> [ClusterMember] { claimants[name.folded] ?? [] }
+
+  mutating func apply(_ change: MemberChange) {
+    switch change {
+    case .changed(let member):
+      var others = claimants(of: member.name)
+      let place = others.firstIndex { $0.name == member.name }
+      if let place, others[place].status == member.status {
+        others[place] = member
+      } else {
+        if let place { others.remove(at: place) }
+        others.append(member)
+      }
+      claimants[member.name.folded] = others
+    case .forgotten(let member):
+      let others = claimants(of: member.name).filter { $0.name != member.name }
+      claimants[member.name.folded] = others.isEmpty ? nil : others
+    }
+  }
+}

@@ -1,0 +1,21 @@
+import ProconsulRaft
+
+/// Reads the state of Raft and changes its configuration.
+protocol RaftControl: AnyObject, Sendable {
+  /// This server.
+  var ownID: ServerID { get }
+  /// The latest configuration, committed or not.
+  var latestConfiguration: RaftConfiguration { get }
+  var currentStatus: RaftStatus { get }
+  /// Changes are executed one after another.
+  func change(_ change: ConfigurationChange, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void)
+}
+
+extension RaftNode: RaftControl {
+  var ownID: ServerID { options.id }
+  var latestConfiguration: RaftConfiguration { configuration.servers }
+
+  func change(_ change: ConfigurationChange, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void) {
+    self.change(change, expectedIndex: nil, completion: completion)
+  }
+}

@@ -1,0 +1,347 @@
+import Basics
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulState
+import ProconsulTelemetry
+import Synchronization
+
+extension ServerNode: Backend {
+  package var datacenter: String { settings.datacenter }
+  package var datacenters: [String] { [settings.datacenter] }
+  package var leaderAddress: String { raft.leader?.address ?? "" }
+  package var peerAddresses: [String] {
+    let known = raft.configuration.servers.servers.map(\.address)
+    // Servers that want to bootstrap a cluster ask for this. After the loss of a log the cluster exists, although its peers are
+    // unknown here.
+    return known.isEmpty && raft.isIncomplete ? [raft.options.address] : known
+  }
+
+  @discardableResult
+  package func query<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    guard isLocal(options.datacenter) else {
+      completion(.failure(.noPathToDatacenter(options.datacenter)))
+      return nil
+    }
+    if Query.needsMesh, settings.authority == nil {
+      completion(.failure(.meshDisabled))
+      return nil
+    }
+    if !query.isOpen, let access, !access.knows(options.token) {
+      let handle = DeferredQuery()
+      access.find(options.token, on: loop) { [self] in
+        handle.begin { execute(query, options, on: loop, completion) }
+      }
+      return handle
+    }
+    return execute(query, options, on: loop, completion)
+  }
+
+  /// Calls `done` once the token is resolved: immediately, unless only the leader or the primary datacenter has the token.
+  package func whenResolved(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
+    guard let access, !access.knows(token) else { return done() }
+    access.find(token, on: loop, done)
+  }
+
+  private func execute<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    if Query.needsLocalTokens, let secondary, !secondary.allowsLocalTokens {
+      completion(.failure(ForwardingContext.needsTokenReplication))
+      return nil
+    }
+    guard limiter.allows(.read, Query.method) else {
+      completion(.failure(.rateLimited(elsewhere: true)))
+      return nil
+    }
+    ServerMetrics.query.increment()
+    let query = query.with(facts)
+    switch options.consistency {
+    case .stale: return read(query, options, on: loop, completion)
+    case .leaseBased, .consistent:
+      // A new leader knows the committed state only after an entry of its own term is applied (Raft paper, section 8).
+      guard isLeader else {
+        completion(.failure(.noLeader))
+        return nil
+      }
+      if options.consistency == .consistent { return readVerified(query, options, on: loop, completion) }
+      return read(query, options, on: loop, completion)
+    }
+  }
+
+  private var facts: ServerContext {
+    ServerContext(datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault)
+  }
+
+  private func isLocal(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == settings.datacenter }
+
+  private func read<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    let access = query.isOpen ? nil : requestAccess(options.token)
+    let completion = query.needsRefining ? refining(query, token: options.token, on: loop, completion) : completion
+    if options.minIndex == 0 {
+      do throws(ServerError) {
+        let start = Query.duration == nil ? 0 : MetricClock.now
+        let found = try query.answer(store.current, for: try access?.reader())
+        Query.duration?.record(since: start)
+        query.count(found.result.value)
+        completion(.success(withMetadata(Answer(found))))
+      } catch {
+        completion(.failure(error))
+      }
+      return nil
+    }
+    guard settings.overload?.admitsWatch(beside: ServerMetrics.blockingQueries.value) ?? true else {
+      completion(.failure(.overloaded(elsewhere: true)))
+      return nil
+    }
+    let woken: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
+      // Leadership may have ended while the query waited; it then goes to the new leader.
+      let isAllowed = options.consistency == .stale || isLeader
+      completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
+    }
+    let blocking = BlockingQuery(
+      query, store: store, minIndex: options.minIndex, access: access, on: loop, completion: woken)
+    let timeout = BlockingTime.timeout(options.maxTime)
+    if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
+    return blocking
+  }
+
+  /// Has answers refined off the event loop before `completion` gets them.
+  private func refining<Query: ReadQuery>(
+    _ query: Query, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void {
+    { [store, overload = settings.overload] result in
+      guard case .success(let answer) = result else { return completion(result) }
+      let state = store.current
+      FilterThreads.run(for: [token, Query.method], overload, on: loop, then: completion) {
+        Result { () throws(ServerError) in
+          var refined = answer
+          refined.value = try query.refine(answer.value, in: state)
+          return refined
+        }
+      }
+    }
+  }
+
+  /// The permissions of a request's token; nil without ACLs.
+  package func requestAccess(_ token: String) -> RequestAuthorization? {
+    guard let tokens, let access else { return nil }
+    return RequestAuthorization(token, access, listsKeysByPolicy: tokens.settings.listsKeysByPolicy)
+  }
+
+  /// Adds the server's contact with the leader to an answer.
+  func withMetadata<Reply>(_ answer: Answer<Reply>) -> Answer<Reply> {
+    if isLeader || !answer.knownLeader { return answer }
+    let contact = raft.leaderContact
+    var answer = answer
+    answer.knownLeader = contact.isKnown
+    answer.lastContactMilliseconds = contact.age.map { UInt64(clamping: $0.milliseconds) } ?? 0
+    return answer
+  }
+
+  package var leaderSilence: GoDuration? {
+    guard !isLeader, let age = raft.leaderContact.age, age > LeaderSilence.limit else { return nil }
+    return GoDuration(age)
+  }
+
+  /// Whether this server has heard from a leader since it started. Until then its state may be of any age.
+  package var hasHeardFromLeader: Bool {
+    if hasHeardLeader.isSet { return true }
+    guard isLeader || raft.leader != nil else { return false }
+    hasHeardLeader.set()
+    return true
+  }
+
+  /// A linearizable read: a quorum confirms this server's leadership before the state is read (Raft paper, section 8).
+  private func readVerified<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    let handle = DeferredQuery()
+    let start = MetricClock.now
+    ServerMetrics.verifyLeader.increment()
+    raft.verifyLeader { result in
+      ServerMetrics.consistentRead.record(since: start)
+      loop.execute {
+        if case .failure(let error) = result { return completion(.failure(ServerError(error))) }
+        handle.begin { self.read(query, options, on: loop, completion) }
+      }
+    }
+    return handle
+  }
+
+  package func write<Request: WriteRequest>(
+    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    guard isLocal(datacenter) else { return completion(.failure(.noPathToDatacenter(datacenter))) }
+    guard isLeader else { return completion(.failure(.noLeader)) }
+    guard limiter.allows(.write, Request.method) else {
+      return completion(.failure(.rateLimited(elsewhere: false)))
+    }
+    whenResolved(token, on: loop) { [self] in
+      let start = MetricClock.now
+      do throws(ServerError) {
+        execute(Request.self, try request.authorised(writeContext(token: token)), since: start, on: loop, completion)
+      } catch {
+        completion(.failure(error))
+      }
+    }
+  }
+
+  private func execute<Request: WriteRequest>(
+    _ type: Request.Type, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
+    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    switch prepared {
+    case .immediate(let reply):
+      Request.duration?.record(since: start)
+      completion(.success(reply))
+    case .command(let command, let reply):
+      let overload = command.isEssential ? nil : settings.overload
+      let admitted = overload?.admitWrite()
+      if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
+      ServerMetrics.apply.increment()
+      let span = Tracer.shared.step("raft.apply", .internal)
+      propose(command) { result in
+        if let admitted { overload?.writeFinished(admitted) }
+        span?.end(["rpc.method": Request.method, "raft.index": String((try? result.get())?.index ?? 0)], with: result)
+        Request.duration?.record(since: start)
+        let answer = Self.answer(result, reply)
+        loop.execute { completion(answer) }
+      }
+    case .asynchronous(let begin):
+      begin { [self] result in
+        loop.execute {
+          switch result {
+          case .success(let prepared): self.execute(type, prepared, since: start, on: loop, completion)
+          case .failure(let error): completion(.failure(error))
+          }
+        }
+      }
+    }
+  }
+
+  private static func answer<Reply>(
+    _ result: Result<Applied, RaftError>, _ reply: (CommandResult) throws(ServerError) -> Reply
+  ) -> Result<Reply, ServerError> {
+    switch result {
+    case .failure(let error): return .failure(ServerError(error))
+    case .success(let applied):
+      do throws(ServerError) {
+        return .success(try reply(applied.result as? CommandResult ?? .done))
+      } catch {
+        return .failure(error)
+      }
+    }
+  }
+
+  private func writeContext(token: String) -> WriteContext {
+    var context = WriteContext(
+      state: store.current, datacenter: settings.datacenter, sessionTTLMinimum: settings.sessionTTLMinimum,
+      isLockDelayed: { [store] in store.isLockDelayed($0, now: MonotonicClock.now()) },
+      renewSession: { [leaderTasks] in leaderTasks.sessions.arm($0) },
+      updateCoordinate: { [leaderTasks] in leaderTasks.coordinates.add($0) })
+    context.access = requestAccess(token)
+    if let tokens {
+      context.minimumTokenTTL = tokens.settings.minimumTokenTTL
+      context.dataDirectory = tokens.settings.dataDirectory
+      context.logins = logins
+    }
+    if let secondary {
+      context.primaryDatacenter = secondary.primary.name
+      context.allowsLocalTokens = secondary.allowsLocalTokens
+    }
+    context.current = { [store] in store.current }
+    context.now = WallClock.now()
+    context.authority = leaderTasks.authority
+    context.hasMesh = leaderTasks.authority != nil
+    context.autoConfiguration = settings.autoConfiguration
+    return context
+  }
+}
+
+extension Command {
+  /// Whether operators need it to end an overload, so that it is never refused.
+  fileprivate var isEssential: Bool {
+    switch self {
+    case .accessControl(.deleteTokens), .accessControl(.setPolicies), .autopilot: true
+    default: false
+    }
+  }
+}
+
+extension AuthorizerResolver {
+  /// `done` runs on `loop`.
+  fileprivate func find(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
+    find(token) { loop.execute(done) }
+  }
+}
+
+extension Answer {
+  init(_ found: LimitedResult<Reply>) {
+    self.init(value: found.result.value, index: found.includesMetadata ? max(found.result.index, 1) : 1)
+    isFiltered = found.isFiltered
+    knownLeader = found.includesMetadata
+  }
+}
+
+extension Duration {
+  fileprivate var milliseconds: Int64 {
+    let (seconds, attoseconds) = components
+    return seconds.multipliedReportingOverflow(by: 1000).partialValue &+ attoseconds / 1_000_000_000_000_000
+  }
+}
+
+extension ServerError {
+  init(_ error: RaftError) {
+    switch error {
+    // A request rejected before it was logged may be retried; after `leadershipLost` it may be in the log.
+    case .notLeader, .leadershipTransferInProgress: self = .noLeader
+    case .shutDown: self = .shuttingDown
+    case .storage(let problem): self = .storage(problem.description)
+    default: self = .rejected(error.description)
+    }
+  }
+}
+
+/// A query that starts after an asynchronous step, such as verifying leadership.
+private final class DeferredQuery: PendingQuery {
+  private enum State {
+    case verifying
+    case waiting(any PendingQuery)
+    case cancelled
+  }
+  private let state = Mutex(State.verifying)
+
+  /// Runs `start` unless the query was cancelled.
+  func begin(_ start: () -> (any PendingQuery)?) {
+    if case .cancelled = state.withLock({ $0 }) { return }
+    guard let inner = start() else { return }
+    let isCancelled = state.withLock {
+      if case .cancelled = $0 { return true }
+      $0 = .waiting(inner)
+      return false
+    }
+    if isCancelled { inner.cancel() }
+  }
+
+  func cancel() {
+    let before = state.withLock {
+      let before = $0
+      $0 = .cancelled
+      return before
+    }
+    if case .waiting(let inner) = before { inner.cancel() }
+  }
+}

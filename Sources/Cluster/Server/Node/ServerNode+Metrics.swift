@@ -1,0 +1,56 @@
+import Basics
+import Model
+import ProconsulCertificates
+import ProconsulRaft
+import ProconsulState
+import ProconsulTelemetry
+
+extension ServerNode {
+  /// Updates the gauges of the server and its state.
+  package func collectMetrics(into registry: MetricsRegistry) {
+    let status = raft.currentStatus
+    registry.gauge("raft.applied_index").set(Double(status.appliedIndex))
+    registry.gauge("raft.last_index").set(Double(status.lastLogIndex))
+    registry.gauge("raft.peers").set(Double(status.latestConfiguration.servers.count))
+    for name in ["server.isLeader", "raft.leader"] { registry.gauge(name).set(isLeader ? 1 : 0) }
+    registry.gauge("session_ttl.active").set(Double(leaderTasks.sessions.activeCount))
+    if isLeader, let oldest = raft.oldestEntryTime {
+      let seconds = Double(SystemClock.wallTime().seconds) - Double(oldest.seconds)
+      registry.gauge("raft.leader.oldestLogAge").set(seconds * 1000)
+    }
+    if let (root, signing) = authorityExpiry {
+      registry.gauge("mesh.active-root-ca.expiry").set(Double(root) - Double(WallClock.seconds))
+      registry.gauge("mesh.active-signing-ca.expiry").set(Double(signing) - Double(WallClock.seconds))
+    }
+    collectStateMetrics(into: registry)
+  }
+
+  /// When the root of the mesh expires, and the certificate that signs this datacenter's leaves, in seconds since 1970.
+  package var authorityExpiry: (root: Int64, signing: Int64)? {
+    guard let root = store.current.activeCARoot else { return nil }
+    // In the primary datacenter, the root signs; its intermediates only bridge a rotation.
+    let own = secondary == nil ? nil : root.intermediateCerts.last.flatMap { try? SignedCertificate(pem: $0) }
+    return (root.notAfter.unixSeconds, own?.notAfter ?? root.notAfter.unixSeconds)
+  }
+
+  private func collectStateMetrics(into registry: MetricsRegistry) {
+    let datacenter = [MetricLabel("datacenter", settings.datacenter)]
+    let snapshot = store.current
+    let usage = snapshot.usage()
+    registry.gauge("state.nodes", datacenter).set(Double(usage.nodes))
+    registry.gauge("state.services", datacenter).set(Double(usage.services))
+    registry.gauge("state.service_instances", datacenter).set(Double(usage.serviceInstances))
+    registry.gauge("state.kv_entries", datacenter).set(Double(usage.kvEntries))
+    for kind in UsageCounts.meshKinds {
+      registry.gauge("state.connect_instances", datacenter + [MetricLabel("kind", kind)])
+        .set(Double(usage.instancesByKind[kind] ?? 0))
+    }
+    for kind in ConfigEntryKind.allCases {
+      registry.gauge("state.config_entries", datacenter + [MetricLabel("kind", kind.rawValue)])
+        .set(Double(snapshot.configEntries([kind]).value.count))
+    }
+    let servers = snapshot.serviceNodes("consul", tags: []).value.count
+    registry.gauge("state.billable_service_instances", datacenter)
+      .set(Double(usage.billableInstances(servers: servers)))
+  }
+}

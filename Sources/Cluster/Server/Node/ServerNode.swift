@@ -1,0 +1,192 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulAuthentication
+import ProconsulAuthorization
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulState
+import Synchronization
+
+/// A server: the replicated state, Raft, and the tasks of a leader.
+package final class ServerNode: Sendable {
+  package struct Settings: Sendable {
+    package var datacenter: String
+    /// This server as a gossip member.
+    package var member: ClusterMember
+    package var sessionTTLMinimum = GoDuration.seconds(10)
+    package var logger: Logger
+    /// The directory for temporary files.
+    package var temporaryDirectory = "/tmp"
+    /// The autopilot configuration of a new cluster.
+    package var autopilot = AutopilotConfiguration()
+    package var requestLimits = RequestLimits()
+    /// Nil admits everything.
+    package var overload: Overload?
+    package var coordinates = CoordinateBatching()
+    /// The primary datacenter, for replication; nil in the primary itself.
+    package var primary: PrimaryDatacenter?
+    /// Nil without ACLs.
+    package var accessControl: AccessControlSettings?
+    /// The transport to identity providers, for logins.
+    package var providers: any ProviderTransport = NoProviders()
+    /// Nil without a service mesh and its CA.
+    package var authority: AuthoritySettings?
+    /// Whether mesh services may connect without a matching intention.
+    package var allowsIntentionsByDefault = true
+    /// Config entries that are created if missing; existing ones are kept.
+    package var initialConfigEntries: [ConfigEntry] = []
+    /// Nil if `auto_config` is disabled.
+    package var autoConfiguration: AutoConfigService?
+    /// Ends the process after an unrecoverable error.
+    package var stop: @Sendable (_ reason: String) -> Never = { fatalError($0) }
+
+    package init(datacenter: String, member: ClusterMember, logger: Logger) {
+      self.datacenter = datacenter
+      self.member = member
+      self.logger = logger
+    }
+  }
+
+  package let settings: Settings
+  package let store: StateStore
+  package let raft: RaftNode
+  package let raftID: ServerID
+  let leaderTasks: LeaderTasks
+  let memberReconciler: MemberReconciler
+  private let leaderLogger: LeaderChangeLogger
+  private let watchdog: StallWatchdog
+  /// The members of this agent's gossip pools.
+  package let members: MemberTable
+  let leadership: Leadership
+  /// Set once this server has heard from a leader, or was one.
+  let hasHeardLeader = Latch()
+  package let limiter: RequestLimiter
+  /// Resolves tokens from this server's state; nil without ACLs.
+  package let tokens: TokenResolver?
+  /// The link to the primary datacenter; nil in the primary itself.
+  package let secondary: SecondaryDatacenter?
+  /// Waits until this server has caught up with the leader.
+  package let catchUp: CatchUp
+  /// Resolves the tokens of requests, including those that only the leader or the primary datacenter has yet. With
+  /// `acl.dry_run`, denials are only logged.
+  package let access: (any AuthorizerResolver)?
+  /// Identity providers and pending browser logins.
+  let logins: LoginService
+
+  /// Opens the log, recovers the state and starts Raft.
+  ///
+  /// - Parameters:
+  ///   - members: the gossip pools. This server is added.
+  ///   - storage: stores the log, the term and snapshots.
+  ///   - transport: sends Raft messages; nil for a server without peers.
+  ///   - loop: runs the leader's timers.
+  /// - Throws: `RaftError` if the stored data is unusable. Nothing is changed then.
+  package init(
+    settings: Settings, members: MemberTable? = nil, raftOptions: RaftOptions, storage: RaftStorage,
+    transport: (any RaftTransport)? = nil, loop: any EventLoop
+  ) throws(RaftError) {
+    let members = members ?? MemberTable(datacenter: settings.datacenter)
+    members.put(settings.member)
+    self.members = members
+    self.settings = settings
+    limiter = RequestLimiter(settings.requestLimits, logger: settings.logger)
+    let store = StateStore()
+    let tokens = settings.accessControl.map {
+      TokenResolver($0, datacenter: settings.datacenter) { store.current }
+    }
+    self.tokens = tokens
+    let secondary = (settings.primary ?? settings.accessControl?.primary).map {
+      SecondaryDatacenter($0, datacenter: settings.datacenter) { store.current }
+    }
+    self.secondary = secondary
+    let leadership = Leadership()
+    let catchUp = CatchUp(on: loop)
+    self.catchUp = catchUp
+    access = tokens.map { own in
+      let federated = secondary.map { FederatedTokenResolver(own, $0, datacenter: settings.datacenter, on: loop) }
+      let resolver = CatchUpTokenResolver(own, or: federated ?? own, catchUp) {
+        // Without token replication, no tokens arrive through the log.
+        !leadership.isLeading && secondary?.allowsLocalTokens ?? true
+      }
+      return own.settings.isDryRun ? DryRun.resolver(resolver, logger: settings.logger) : resolver
+    }
+    logins = LoginService(settings.providers, logger: settings.logger)
+    let proposals = LeaderProposals(logger: settings.logger, members: members)
+    let leaderTasks = LeaderTasks(
+      settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
+      holdsLease: { leadership.isLeading })
+    let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
+      proposals.propose($0)
+    }
+    self.store = store
+    self.leaderTasks = leaderTasks
+    self.memberReconciler = memberReconciler
+    self.leadership = leadership
+    leaderLogger = LeaderChangeLogger(members: members, on: loop, logger: settings.logger)
+    watchdog = StallWatchdog(logger: settings.logger)
+    raftID = raftOptions.id
+    raft = try RaftNode(
+      options: raftOptions, storage: storage,
+      machine: CommandApplier(store: store, logger: settings.logger, stop: settings.stop) { leaderTasks.applied($0) },
+      transport: transport, lease: leadership.lease,
+      observeLeadership: { change in
+        switch change {
+        case .gained(let term):
+          leaderTasks.startLeading()
+          memberReconciler.startLeading()
+          leadership.acquired(term: term)
+        case .lost:
+          leadership.lost()
+          memberReconciler.stopLeading()
+          leaderTasks.stopLeading()
+        }
+      })
+    proposals.start(
+      { [raft, members] in raft.propose($0, among: members, completion: $1) },
+      resume: { [weak leaderTasks] in leaderTasks?.resume() })
+    members.observe { [weak proposals] _ in proposals?.membersChanged() }
+    members.observeIncompatible { [weak proposals] in proposals?.membersChanged() }
+    raft.observeLeader { [hasHeardLeader] in if $0 != nil { hasHeardLeader.set() } }
+    memberReconciler.start(raft)
+    leaderLogger.start(raft)
+    watchdog.start(raft, on: loop)
+  }
+
+  /// For configuration reloads.
+  package func setRequestLimits(_ limits: RequestLimits) { limiter.set(limits) }
+
+  /// Sets the config entries that are created if missing; for configuration reloads.
+  package func setInitialConfigEntries(_ entries: [ConfigEntry]) { leaderTasks.initialConfigEntries = entries }
+
+  /// The state of ACL replication. Only a leader knows it.
+  package var replicationStatus: ACLReplicationStatus { secondary?.status ?? ACLReplicationStatus() }
+
+  /// Sets the token for requests to the primary datacenter; no effect in the primary itself.
+  package func setReplicationToken(_ secret: Secret) {
+    guard let secondary, secondary.replicationToken != secret else { return }
+    secondary.replicationToken = secret
+    leaderTasks.accessControl.replicationTokenChanged()
+  }
+
+  /// Whether this server may answer as the leader. It is checked against the clock, so it ends even if Raft's threads are stuck.
+  package var isLeader: Bool { leadership.isLeading }
+
+  /// Calls `observer` whenever this server becomes leader, and immediately if it already is.
+  package func observeLeadership(_ observer: @escaping @Sendable () -> Void) { leadership.observe(observer) }
+
+  /// Call it before the server's connections are closed; otherwise the log would report a lost leader.
+  package func willShutDown() {
+    leaderLogger.stop()
+    watchdog.stop()
+  }
+
+  /// Stops Raft. All acknowledged writes are on disk.
+  package func shutdown() {
+    willShutDown()
+    leadership.lost()
+    memberReconciler.stopLeading()
+    leaderTasks.stopLeading()
+    raft.shutdown()
+  }
+}

@@ -1,0 +1,156 @@
+import Dispatch
+import NIOCore
+import ProconsulRaft
+import ProconsulRequests
+import ProconsulSnapshotArchive
+import ProconsulState
+
+#if canImport(Glibc)
+  import Glibc
+#endif
+
+extension ServerNode: SnapshotBackend {
+  package func saveSnapshot(
+    _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) {
+    if let refusal = refusal(datacenter: options.datacenter, needsLeader: options.consistency != .stale) {
+      return completion(.failure(refusal))
+    }
+    if options.consistency == .stale { return archive(on: loop, completion) }
+    // A leader that was deposed without noticing may lack acknowledged writes.
+    raft.verifyLeader { [self] result in
+      switch result {
+      case .success: archive(on: loop, completion)
+      case .failure(let error): loop.execute { completion(.failure(ServerError(error))) }
+      }
+    }
+  }
+
+  private func archive(
+    on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) {
+    raft.snapshot { [self] result in
+      let answer: Result<Answer<any SnapshotArchiveStream>, ServerError>
+      switch result {
+      case .failure(let error): answer = .failure(ServerError(error))
+      case .success(let reader):
+        do throws(SnapshotArchiveError) {
+          let archive: any SnapshotArchiveStream = try ArchiveProduction(reader)
+          answer = .success(withMetadata(Answer(value: archive, index: reader.metadata.index)))
+        } catch {
+          answer = .failure(.storage(error.description))
+        }
+      }
+      loop.execute { completion(answer) }
+    }
+  }
+
+  package func restoreSnapshot(
+    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) {
+    if let refusal = refusal(datacenter: datacenter, needsLeader: true) { return completion(.failure(refusal)) }
+    let folder = settings.temporaryDirectory
+    ArchiveWork.queue.async { [self] in
+      let content: ArchiveWork.Content
+      do {
+        content = try ArchiveWork.unpack(archive, in: folder)
+        // Outdated peers that cannot restore the snapshot would stay behind.
+        for server in members.outdatedPeers {
+          _ = try CompatibilityFilter.adapt(content.file, for: server, in: folder)
+          try content.file.rewind()
+        }
+      } catch {
+        return loop.execute { completion(.failure(.rejected("\(error)"))) }
+      }
+      raft.restore(
+        content.file, size: content.size, lastIndex: content.lastIndex, ending: RestoredState.ending(restoredAt:),
+        prepared: content.streaming
+      ) { [leaderTasks] result in
+        let answer = result.map { _ in }.mapError { ServerError($0) }
+        if case .success = answer { leaderTasks.stateReplaced() }
+        loop.execute { completion(answer) }
+      }
+    }
+  }
+
+  private func refusal(datacenter: String, needsLeader: Bool) -> ServerError? {
+    if !datacenter.isEmpty, datacenter != settings.datacenter { return .noPathToDatacenter(datacenter) }
+    return needsLeader && !isLeader ? .noLeader : nil
+  }
+}
+
+/// File and CPU work on archives, which must not run on event loops.
+package enum ArchiveWork {
+  package static let queue = DispatchQueue(label: "snapshot-archives", qos: .utility, attributes: .concurrent)
+
+  /// The state of an archive, in a file and being decoded.
+  struct Content {
+    let file: SpoolFile
+    let size: Int64
+    /// The highest index of the cluster that the archive was taken from.
+    let lastIndex: UInt64
+    let streaming: StreamingRestore
+  }
+
+  /// Verifies a whole archive and extracts its state to a file.
+  static func unpack(_ archive: SpoolFile, in folder: String) throws -> Content {
+    let file = try SpoolFile(in: folder)
+    let streaming = StreamingRestore(file)
+    var beginning: [UInt8] = []
+    let reader = try SnapshotArchiveReader { bytes in
+      beginning += bytes.prefix(SnapshotDecoder.headerBytesMax - beginning.count)
+      try file.write(bytes)
+      streaming.grew(by: bytes.count)
+    }
+    try archive.rewind()
+    var buffer = [UInt8](repeating: 0, count: 1 << 20)
+    try buffer.withUnsafeMutableBytes { buffer throws in
+      while case let count = try archive.read(into: buffer), count > 0 {
+        try reader.consume(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+      }
+    }
+    let metadata = try reader.finish()
+    try file.rewind()
+    streaming.end()
+    // The tables may contain a higher index than the archive's metadata, if indexes had decreased in that cluster.
+    let lastIndex = max(metadata.index, SnapshotDecoder.lastIndex(in: beginning) ?? 0)
+    return Content(file: file, size: metadata.size, lastIndex: lastIndex, streaming: streaming)
+  }
+}
+
+/// Produces the archive of a stored snapshot on demand.
+private final class ArchiveProduction: SnapshotArchiveStream, @unchecked Sendable {
+  // Sendable: the writer is used by one call of `next` at a time, on the queue.
+  private let writer: SnapshotArchiveWriter
+
+  init(_ reader: any SnapshotReader) throws(SnapshotArchiveError) {
+    var time = timespec()
+    clock_gettime(CLOCK_REALTIME, &time)
+    let position = reader.metadata.position
+    let servers = position.configuration.servers.map {
+      SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)
+    }
+    let metadata = SnapshotArchiveMetadata(
+      index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
+      size: Int64(clamping: reader.metadata.size),
+      milliseconds: Int64(time.tv_sec) &* 1000 &+ Int64(time.tv_nsec) / 1_000_000)
+    writer = try SnapshotArchiveWriter(metadata, modified: Int64(time.tv_sec)) { try reader.read(into: $0) }
+  }
+
+  func next(
+    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<[UInt8]?, ServerError>) -> Void
+  ) {
+    ArchiveWork.queue.async { [self] in
+      let result: Result<[UInt8]?, ServerError>
+      do throws(SnapshotArchiveError) {
+        result = .success(try writer.next())
+      } catch {
+        result = .failure(.storage(error.description))
+      }
+      loop.execute { completion(result) }
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import Dispatch
+import Glibc
+import Synchronization
+
+/// Releases large unused objects on a separate thread: deallocating millions of rows blocks the caller.
+package enum Disposal {
+  private static let queue = DispatchQueue(label: "disposal", qos: .utility)
+  /// By then the caller and all readers have released their references, so that this one is the last.
+  private static let delay = DispatchTimeInterval.seconds(1)
+  private static let isReturnPlanned = Atomic(false)
+
+  /// Releases an object after its last use.
+  package static func release<Thing>(_ thing: Thing) {
+    // No other reference is used.
+    nonisolated(unsafe) let thing = thing
+    queue.asyncAfter(deadline: .now() + delay) { withExtendedLifetime(thing) {} }
+  }
+
+  /// Returns free memory to the system soon: the C library keeps free blocks between used ones.
+  package static func returnMemory() {
+    guard let trim, !isReturnPlanned.exchange(true, ordering: .relaxed) else { return }
+    queue.asyncAfter(deadline: .now() + .seconds(5)) {
+      isReturnPlanned.store(false, ordering: .relaxed)
+      _ = trim(0)
+    }
+  }
+
+  /// `malloc_trim(3)`, which only glibc has.
+  private static let trim = dlsym(nil, "malloc_trim").map {
+    unsafeBitCast($0, to: (@convention(c) (_ padding: Int) -> Int32).self)
+  }
+}
+
+/// Detects when enough rows were deleted to return their memory.
+struct Shrinkage: Sendable {
+  /// In rows, of a few hundred bytes each. Scanning for free memory takes milliseconds.
+  static let worthReturning = 20_000
+
+  /// The maximum number of rows since memory was last returned.
+  private var peak = 0
+
+  /// - Parameter rows: the current number of rows.
+  mutating func isWorthReturning(rows: Int) -> Bool {
+    peak = max(peak, rows)
+    guard peak - rows >= Self.worthReturning else { return false }
+    peak = rows
+    return true
+  }
+}

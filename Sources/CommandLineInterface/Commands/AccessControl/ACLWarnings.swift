@@ -1,6 +1,0 @@
-import AccessControl
-
-/// Warnings about accepted rules.
-enum ACLWarnings {
-  static func of(_ rules: String) -> [String] { (try? PolicyRules(rules))?.warnings ?? [] }
-}

@@ -1,0 +1,35 @@
+import Model
+import NIOCore
+import ProconsulProxySpec
+import ProconsulRequests
+
+/// What built-in proxies have said of themselves. They keep no stream open, but say it with each request for their snapshot.
+struct ProxyReports {
+  /// A proxy asks every ten seconds at least.
+  static let lifetime = TimeAmount.seconds(25)
+  /// Proxies without a registration choose their ids.
+  static let countMax = 4096
+
+  /// With the service, so that nobody can speak for the proxy of another.
+  private struct Key: Hashable {
+    let service: String
+    let id: String
+  }
+
+  private var entries: [Key: (status: ConnectedProxy, heardAt: NIODeadline)] = [:]
+
+  var proxies: [ConnectedProxy] { entries.values.map(\.status) }
+
+  /// - Returns: whether the proxy had closed parts and has none now, or the reverse.
+  mutating func take(_ status: ConnectedProxy, now: NIODeadline) -> Bool {
+    let key = Key(service: status.service, id: status.id)
+    let former = entries[key]?.status
+    guard former != nil || entries.count < Self.countMax else { return false }
+    var status = status
+    status.connectedAt = former?.connectedAt ?? status.connectedAt
+    entries[key] = (status, now)
+    return status.closed.isEmpty != (former?.closed.isEmpty ?? true)
+  }
+
+  mutating func expire(now: NIODeadline) { entries = entries.filter { now - $0.value.heardAt < Self.lifetime } }
+}

@@ -1,0 +1,360 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulGRPC
+import ProconsulProxyConfiguration
+import ProconsulProxySpec
+import ProconsulRequests
+import ProconsulXDS
+import Synchronization
+
+/// The stream of one Envoy: connects what it is to have (`ProxyPlan`, `SharedEndpoints`) with how it gets there
+/// (`ResourceDelivery`).
+///
+///     registration, answers ─▶ Computation ─▶ take(plan) ─┐
+///     SharedEndpoints ─▶ endpointsChanged ────────────────┼─▶ ResourceDelivery ─▶ responses
+///     Envoy's requests ─▶ received ───────────────────────┘
+final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
+  // Sendable: mutable state is used on the event loop of the call only, except for `shared`.
+
+  /// Read by others.
+  struct Shared: Sendable {
+    var status = ConnectedProxy()
+    var registration: ProxyRegistration?
+    /// The right that the caller is known to have.
+    var allowed: Permission?
+    /// What this Envoy has refused since it was last sent everything.
+    var refusals: Refusals = [:]
+  }
+
+  private struct Endpoints {
+    var key: SharedEndpoints.Key
+    var encoded: EncodedResource?
+  }
+
+  private let plane: ControlPlane
+  private let call: GRPCServerCall
+  let access: ProxyAccess
+  private let openedAt = NIODeadline.now()
+  private let shared = Mutex(Shared())
+  private var node: EnvoyNode?
+  private var registration: (any PendingQuery)?
+  private var computation: Computation<PlanResult>?
+  private var delivery = ResourceDelivery()
+  /// What the proxy is to have next, once the endpoints of all clusters in it are known.
+  private var next: ProxyPlan?
+  /// What the proxy is to have; nil once it has it all, to save memory. It can be made again.
+  private var resources: [EnvoyResourceType: [String: EncodedResource]]?
+  private var endpoints: [String: Endpoints] = [:]
+  /// Since when the same responses are on their way.
+  private var waitsSince: NIODeadline?
+  /// When Envoy refused something last, until that is sent once more.
+  private var refusedAt: NIODeadline?
+  private var retryTime = ProxyStream.retryTimeMin
+  /// Whether Envoy is being sent once more what it refused. What is wrong is shown until it has answered.
+  private var isRetrying = false
+  private var retried: (problems: [String], closed: [String])?
+
+  init(_ plane: ControlPlane, _ call: GRPCServerCall, token: String) {
+    self.plane = plane
+    self.call = call
+    access = ProxyAccess(resolver: plane.resolver, token: token)
+  }
+
+  var status: ConnectedProxy { shared.withLock { $0.status } }
+
+  // MARK: Envoy
+
+  func received(_ message: ByteBuffer) {
+    let request: DeltaDiscoveryRequest
+    do throws(ProtobufError) {
+      request = try DeltaDiscoveryRequest(protobuf: Array(message.readableBytesView))
+    } catch {
+      return call.finish(GRPCStatus(.invalidArgument, "malformed request: \(error)"))
+    }
+    if node == nil {
+      guard let node = request.node, !node.id.isEmpty else {
+        return call.finish(GRPCStatus(.invalidArgument, "the first request must name the node and its id"))
+      }
+      begin(node)
+    }
+    if let verdict = delivery.received(request) { note(verdict) }
+    deliver()
+  }
+
+  func receivedEnd() { call.finish(.ok) }
+
+  func becameWritable() { deliver() }
+
+  func ended() {
+    registration?.cancel()
+    computation?.stop()
+    for endpoints in endpoints.values { plane.endpoints.release(endpoints.key, self) }
+    endpoints = [:]
+    plane.remove(self)
+  }
+
+  private func begin(_ node: EnvoyNode) {
+    let hasUpstreamRBAC = node.has("envoy.filters.http.upstream_rbac")
+    var node = node
+    // Hundreds of names, which are not needed again.
+    node.extensions = []
+    self.node = node
+    if let version = node.build?.version, version < EnvoyVersion.oldest {
+      return call.finish(GRPCStatus(.invalidArgument, "Envoy \(version) is too old and is not supported by Consul"))
+    }
+    shared.withLock { shared in
+      shared.status.id = node.id
+      shared.status.node = plane.isOwn(node.nodeName) ? "" : node.nodeName
+      shared.status.envoyVersion = node.build?.version.description ?? ""
+      shared.status.connectedAt = WallClock.now()
+    }
+    access.check(nil, on: call.loop) { [self, node] refusal in
+      if let refusal { return call.finish(refusal) }
+      if call.isOpen { follow(node, hasUpstreamRBAC: hasUpstreamRBAC) }
+    }
+  }
+
+  /// Finds out what the proxy is, and makes its configuration.
+  private func follow(_ node: EnvoyNode, hasUpstreamRBAC: Bool) {
+    let isLocal = plane.isOwn(node.nodeName)
+    // Proxies of this agent have no other to go to.
+    guard isLocal || plane.share.add(self) else { return call.finish(ServerShare.exceeded) }
+    let computation = Computation(plane.followers, token: access.token, pace: plane.pace) {
+      [weak self, plane] inputs -> PlanResult in
+      guard let self else { return .unknown }
+      let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
+      return .make(
+        isLocal ? registration : plane.registration(of: node.id, on: node.nodeName, from: &inputs), allowed: allowed,
+        without: refusals, hasUpstreamRBAC: hasUpstreamRBAC, from: &inputs)
+    } made: { [weak self] result in
+      guard let self else { return }
+      call.onLoop { self.take(result) }
+    }
+    self.computation = computation
+    guard isLocal else { return computation.run() }
+    registration = plane.registrations.observe(node.id) { [weak self, weak computation] registration in
+      self?.shared.withLock { $0.registration = registration }
+      computation?.run()
+    }
+  }
+
+  // MARK: What the proxy is to have
+
+  private func take(_ result: PlanResult) {
+    guard call.isOpen else { return }
+    switch result {
+    case .unknown: shared.withLock { $0.status.waitsFor = ["registration"] }
+    case .waiting(let missing): shared.withLock { $0.status.waitsFor = missing.sorted() }
+    case .needs(let permission):
+      access.check(permission, on: call.loop) { [self] refusal in
+        if let refusal { return call.finish(refusal) }
+        shared.withLock { $0.allowed = permission }
+        computation?.run()
+      }
+    case .made(let plan): take(plan)
+    }
+  }
+
+  private func take(_ plan: ProxyPlan) {
+    if !delivery.isReady { ControlPlaneMetrics.streamStart.record(Self.milliseconds(since: openedAt)) }
+    shared.withLock { shared in
+      shared.status.kind = plan.kind
+      shared.status.service = plan.service
+      shared.status.waitsFor = []
+    }
+    if isRetrying {
+      retried = (plan.problems, plan.closed)
+    } else {
+      show(problems: plan.problems, closed: plan.closed)
+    }
+    next = plan
+    let before = endpoints
+    endpoints = [:]
+    for (cluster, source) in plan.endpoints {
+      let key = SharedEndpoints.Key(cluster: cluster, source: source, token: access.token)
+      if let known = before[cluster], known.key == key {
+        endpoints[cluster] = known
+      } else {
+        endpoints[cluster] = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
+      }
+    }
+    // Clusters that the proxy keeps go on following their instances.
+    if plan.isIncomplete { endpoints.merge(before) { new, _ in new } }
+    for (cluster, old) in before where endpoints[cluster]?.key != old.key { plane.endpoints.release(old.key, self) }
+    let refused = EnvoyResourceType.allCases.filter { !delivery[$0].refused.isEmpty }
+    want()
+    // Nobody may want any more what was refused, and then there is nothing to send either.
+    for type in refused { update(type) { _ in } }
+  }
+
+  private func show(problems: [String], closed: [String]) {
+    let before = status
+    shared.withLock { shared in
+      shared.status.problems = problems
+      shared.status.closed = closed
+    }
+    for problem in problems where !before.problems.contains(problem) {
+      log(.warning, "a part of the proxy's configuration is missing", problem)
+    }
+    for part in closed where !before.closed.contains(part) {
+      log(.error, "a part of the proxy is closed, because it cannot be enforced", part)
+    }
+    if closed.isEmpty != before.closed.isEmpty { plane.countClosed() }
+  }
+
+  func endpointsChanged(_ key: SharedEndpoints.Key, _ changed: EncodedResource) {
+    call.onLoop { [self] in
+      guard call.isOpen, endpoints[key.cluster]?.key == key else { return }
+      endpoints[key.cluster]?.encoded = changed
+      want()
+    }
+  }
+
+  /// Clusters without known endpoints would keep the proxy waiting, so all of them have to be there.
+  private func want() {
+    var known = ResourceVersions(minimumCapacity: endpoints.count)
+    for (cluster, endpoints) in endpoints {
+      guard let encoded = endpoints.encoded else { return }
+      known[cluster] = encoded.version
+    }
+    if let next {
+      resources = next.resources
+      var versions = next.resources.mapValues { $0.mapValues(\.version) }
+      versions[.endpoints] = known
+      delivery.want(versions, keepsOthers: next.isIncomplete)
+      self.next = nil
+    } else {
+      delivery[.endpoints].want(known)
+    }
+    deliver()
+  }
+
+  // MARK: Responses
+
+  private func deliver() {
+    guard call.isOpen, call.isWritable else { return }
+    if resources == nil, delivery.needsResources {
+      computation?.run()
+      return
+    }
+    for response in delivery.responses() {
+      let encoded = response.encoded { name in
+        response.type == .endpoints ? endpoints[name]?.encoded : resources?[response.type]?[name]
+      }
+      call.send(ByteBuffer(grpcMessage: encoded))
+      update(response.type) { $0.sentAt = WallClock.now() }
+      waitsSince = .now()
+    }
+    if delivery.isSettled { (resources, waitsSince) = (nil, nil) }
+    if next == nil, !delivery.awaitsAnswer, let (problems, closed) = retried.take() {
+      isRetrying = false
+      retryTime = Self.retryTimeMin
+      show(problems: problems, closed: closed)
+    }
+  }
+
+  private func note(_ verdict: ResourceDelivery.Verdict) {
+    waitsSince = .now()
+    switch verdict {
+    case .accepted(let type): update(type) { $0.acceptedAt = WallClock.now() }
+    case .refused(let type, let names, let reason):
+      refusedAt = .now()
+      isRetrying = false
+      retried = nil
+      log(.warning, "Envoy refused its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
+      update(type) { ($0.refusedAt, $0.refusal) = (WallClock.now(), reason) }
+      guard [.cluster, .listener, .routes].contains(type) else { return }
+      let versions = delivery[type].refused.values
+      shared.withLock { for version in versions { $0.refusals[version] = $0.refusals[version] ?? reason } }
+      computation?.run()
+    }
+  }
+
+  private func update(_ type: EnvoyResourceType, _ change: (inout DeliveredResources) -> Void) {
+    let progress = delivery[type]
+    shared.withLock { shared in
+      let place = shared.status.resources.firstIndex { $0.type == type.plural } ?? shared.status.resources.endIndex
+      if place == shared.status.resources.endIndex {
+        var new = DeliveredResources()
+        new.type = type.plural
+        shared.status.resources.append(new)
+      }
+      shared.status.resources[place].count = progress.known.count { $0.value != TypeProgress.absent }
+      shared.status.resources[place].refused = progress.refused.keys.sorted()
+      change(&shared.status.resources[place])
+    }
+  }
+
+  // MARK: Time
+
+  /// How long Envoy may take to ask for what it has to ask for next.
+  private static let patience = TimeAmount.seconds(5)
+  /// How long Envoy may take to answer.
+  private static let answerTime = TimeAmount.seconds(60)
+  /// After what time something is sent once more that Envoy refused: twice as long each time.
+  private static let retryTimeMin = TimeAmount.seconds(4)
+  private static let retryTimeMax = TimeAmount.seconds(60)
+
+  /// Looks after the stream. Called every few seconds.
+  func check() {
+    call.onLoop { [self] in
+      guard call.isOpen else { return }
+      access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
+        if let refusal = $0 { call.finish(refusal) }
+      }
+      if let refusedAt, NIODeadline.now() - refusedAt > retryTime {
+        self.refusedAt = nil
+        retryTime = min(retryTime * 2, Self.retryTimeMax)
+        isRetrying = true
+        shared.withLock { $0.refusals = [:] }
+        delivery.retry()
+        computation?.run()
+        deliver()
+      }
+      guard let waitsSince else { return }
+      let waited = NIODeadline.now() - waitsSince
+      if waited > Self.answerTime, delivery.awaitsAnswer {
+        log(.warning, "Envoy does not answer, it has to connect anew", "\(waited.nanoseconds / 1_000_000_000) s")
+        return call.finish(GRPCStatus(.deadlineExceeded, "no answer to the last configuration"))
+      }
+      if waited > Self.patience, !delivery.awaitsAnswer {
+        delivery.stopWaiting()
+        deliver()
+      }
+    }
+  }
+
+  /// Sends the proxy to another server.
+  func drain() { end(ServerShare.exceeded) }
+
+  func end(_ status: GRPCStatus) { call.onLoop { [call] in call.finish(status) } }
+
+  private static func milliseconds(since start: NIODeadline) -> Double {
+    Double((NIODeadline.now() - start).nanoseconds) / 1_000_000
+  }
+
+  private func log(_ level: Logger.Level, _ text: Logger.Message, _ reason: String) {
+    plane.logger.log(level: level, text, metadata: ["proxy": "\(node?.id ?? "")", "reason": "\(reason)"])
+  }
+}
+
+extension EnvoyResourceType {
+  var plural: String {
+    switch self {
+    case .cluster: "clusters"
+    case .endpoints: "endpoints"
+    case .listener: "listeners"
+    case .routes: "routes"
+    case .secret: "secrets"
+    case .filter: "filters"
+    }
+  }
+}
+
+extension EnvoyVersion {
+  /// What older ones do not understand is needed.
+  static let oldest = EnvoyVersion(1, 21, 0)
+}

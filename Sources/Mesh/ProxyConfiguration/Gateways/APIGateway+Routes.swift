@@ -1,0 +1,133 @@
+import Basics
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// The routes of all entries that concern a port, by host.
+struct RoutedHosts {
+  struct Host {
+    let name: String
+    let host: String
+    var routes: [ProxyRoute]
+
+    func virtualHost(port: Int) -> VirtualHost {
+      // Sorting keeps the order of routes that are equally special.
+      let ordered = routes.sorted { $0.match.precedence > $1.match.precedence }
+      return VirtualHost("\(name)-\(String(CRC32.checksum(host.utf8), radix: 16))", [host], port: port, ordered)
+    }
+  }
+
+  private(set) var all: [Host] = []
+
+  /// - Parameter name: of gateway and listener; the first to name the host counts.
+  mutating func add(_ routes: [ProxyRoute], to host: String, name: String) {
+    if let place = all.firstIndex(where: { $0.host == host }) {
+      all[place].routes += routes
+    } else {
+      all.append(Host(name: name, host: host, routes: routes))
+    }
+  }
+}
+
+extension ServiceRouteHTTPMatch? {
+  /// The more special of two matches counts, whatever their entries are called (Kubernetes Gateway API, "HTTPRouteRule").
+  fileprivate var precedence: (path: Int, length: Int, method: Int, headers: Int, parameters: Int) {
+    // The same as the path `/`.
+    guard let self else { return (0, 1, 0, 0, 0) }
+    let path = [self.pathPrefix, self.pathRegex, self.pathExact]
+    return (
+      path.lastIndex { !$0.isEmpty } ?? 0, path.map(\.utf8.count).max() ?? 0, self.methods.isEmpty ? 0 : 1,
+      self.header.count, self.queryParam.count
+    )
+  }
+}
+
+extension ServiceRouteHTTPMatch {
+  init(_ match: HTTPMatch) {
+    self.init()
+    switch match.path.match {
+    case "exact": pathExact = match.path.value
+    case "regex": pathRegex = match.path.value
+    default: pathPrefix = match.path.value
+    }
+    methods = match.method.isEmpty ? [] : [match.method]
+    header = match.headers.map { header in
+      var result = ServiceRouteHTTPMatchHeader()
+      result.name = header.name
+      switch header.match {
+      case "exact": result.exact = header.value
+      case "prefix": result.prefix = header.value
+      case "suffix": result.suffix = header.value
+      case "regex": result.regex = header.value
+      default: result.present = true
+      }
+      return result
+    }
+    queryParam = match.query.map { parameter in
+      var result = ServiceRouteHTTPMatchQueryParam()
+      result.name = parameter.name
+      switch parameter.match {
+      case "exact": result.exact = parameter.value
+      case "regex": result.regex = parameter.value
+      default: result.present = true
+      }
+      return result
+    }
+  }
+}
+
+extension ProxyRoute {
+  /// - Parameter ways: how requests reach each service of the rule.
+  init(_ rule: HTTPRouteRule, _ ways: [(service: HTTPService, way: ProxyRoute)]) {
+    self.init()
+    handling.requestHeaders = HTTPHeaderModifiers(rule.filters.headers)
+    handling.responseHeaders = HTTPHeaderModifiers(rule.responseFilters.headers)
+    handling.requestTimeout = ways.map(\.way.handling.requestTimeout).max() ?? .zero
+    handling.apply(rule.filters)
+    hashPolicies = ways.first?.way.hashPolicies ?? []
+    let total = ways.reduce(0) { $0 + Double($1.service.weight) }
+    for (service, way) in ways {
+      // Of a path or a time there can be only one for all services of a rule.
+      if ways.count == 1 { handling.apply(service.filters) }
+      for part in way.clusters {
+        var cluster = part
+        let share = way.clusters.count == 1 ? 10_000 : Double(part.weight)
+        cluster.weight = Int((share * Double(service.weight) / total).rounded())
+        cluster.requestHeaders = HTTPHeaderModifiers(service.filters.headers, and: part.requestHeaders)
+        cluster.responseHeaders = HTTPHeaderModifiers(service.responseFilters.headers, and: part.responseHeaders)
+        clusters.append(cluster)
+      }
+    }
+    if clusters.count == 1 { clusters[0].weight = 0 }
+  }
+}
+
+extension ServiceRouteDestination {
+  /// What filters say of paths, times and retries.
+  fileprivate mutating func apply(_ filters: HTTPFilters) {
+    if let rewrite = filters.urlRewrite { prefixRewrite = rewrite.path }
+    if let timeouts = filters.timeoutFilter {
+      if timeouts.requestTimeout != .zero { requestTimeout = timeouts.requestTimeout }
+      if timeouts.idleTimeout != .zero { idleTimeout = timeouts.idleTimeout }
+    }
+    if let retries = filters.retryFilter {
+      numRetries = retries.numRetries
+      retryOn = retries.retryOn
+      retryOnStatusCodes = retries.retryOnStatusCodes
+      retryOnConnectFailure = retries.retryOnConnectFailure
+    }
+  }
+}
+
+extension HTTPHeaderModifiers {
+  /// All filters as one, with what is done anyway; nil where they change nothing.
+  fileprivate init?(_ filters: [HTTPHeaderFilter], and others: HTTPHeaderModifiers? = nil) {
+    self = others ?? HTTPHeaderModifiers()
+    for filter in filters {
+      for header in filter.add { add[header.key] = header.value }
+      for header in filter.set { set[header.key] = header.value }
+      remove += filter.remove.filter { !remove.contains($0) }
+    }
+    if isEmptyValue { return nil }
+  }
+}

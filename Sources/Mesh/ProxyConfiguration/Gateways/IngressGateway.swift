@@ -1,0 +1,125 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+import ProconsulRequests
+
+extension ProxySnapshot {
+  /// Lets callers from outside reach the services of the mesh that the gateway's config entry names.
+  mutating func addIngress(of gateway: Gateway, from inputs: inout some ProxyInputs) {
+    let links = (inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []).filter { $0.gatewayKind == kind }
+    guard let entry = inputs.entry(IngressGateway.self, gateway.name) else { return }
+    for listener in entry.listeners {
+      let services = links.filter { $0.port == listener.port }.compactMap { link -> IngressServiceParts? in
+        let name = link.service.name
+        let named = listener.services.first { $0.name.isSameName(as: name) }
+        // The wildcard has settings, too.
+        guard let settings = named ?? listener.services.first(where: { $0.name == "*" }) else { return nil }
+        let config = settings.upstreamConfig(defaults: entry.defaults)
+        return add(name, config, of: gateway, from: &inputs).map {
+          IngressServiceParts(name: name, settings: settings, parts: $0)
+        }
+      }
+      guard let first = services.first else { continue }
+      if ServiceProtocol.hasRequests(listener.protocol) {
+        let added = requestListeners(listener, services, entry, gateway)
+        listeners += added
+      } else if var chain = gateway.byteChain(first.parts) {
+        chain.tls = entry.tls(of: listener)
+        listeners += gateway.listeners(first.name, listener.port, [chain])
+      }
+    }
+  }
+
+  /// Services with a certificate of their own are told apart by the server name that callers ask for, all others by the host of
+  /// each request.
+  private mutating func requestListeners(
+    _ settings: IngressListener, _ services: [IngressServiceParts], _ entry: IngressGateway, _ gateway: Gateway
+  ) -> [ProxyListener] {
+    let tls = entry.tls(of: settings)
+    var chains = services.filter(\.hasCertificate).map { service in
+      let table = "\(settings.port)_\(service.name)"
+      routeTables.append(gateway.routeTable(table, [service.host(port: settings.port)]))
+      var chain = gateway.requestChain(settings.protocol, table, label: table)
+      chain.match.serverNames = service.settings.hostNames
+      chain.tls = tls ?? ListenerTLS()
+      chain.tls?.secret = entry.secret([service.settings.tls?.sds, settings.tls?.sds])
+      return chain
+    }
+    let others = services.filter { !$0.hasCertificate }
+    if !others.isEmpty {
+      let table = "\(settings.port)"
+      routeTables.append(gateway.routeTable(table, others.map { $0.host(port: settings.port) }))
+      var chain = gateway.requestChain(settings.protocol, table, label: table)
+      chain.tls = tls
+      chains.append(chain)
+    }
+    let hasNames = chains.contains { !$0.match.serverNames.isEmpty }
+    return gateway.listeners(settings.protocol, settings.port, chains, readsServerName: hasNames)
+  }
+}
+
+/// A service of the mesh as an ingress gateway shows it.
+private struct IngressServiceParts {
+  let name: String
+  let settings: IngressService
+  let parts: ChainParts
+
+  /// Whether there is one for its hosts alone.
+  var hasCertificate: Bool { settings.tls?.sds?.certResource.isEmpty == false && !settings.hosts.isEmpty }
+
+  func host(port: Int) -> VirtualHost {
+    // DNS answers such names with the addresses of the gateways, in each datacenter and under any domain.
+    let hosts = settings.hosts.isEmpty ? ["\(name).ingress.*"] : settings.hosts
+    var host = VirtualHost(name, hosts, port: port, parts.routes)
+    host.requestHeaders = settings.requestHeaders
+    host.responseHeaders = settings.responseHeaders
+    return host
+  }
+}
+
+extension IngressService {
+  /// How much the gateway asks of the service, where 0 leaves it to the defaults of the gateway.
+  fileprivate func upstreamConfig(defaults: IngressServiceConfig?) -> UpstreamConfig {
+    func limit(_ own: UInt32, _ general: UInt32?) -> Int? { [own, general ?? 0].first { $0 > 0 }.map { Int($0) } }
+    var limits = UpstreamLimits()
+    limits.maxConnections = limit(maxConnections, defaults?.maxConnections)
+    limits.maxPendingRequests = limit(maxPendingRequests, defaults?.maxPendingRequests)
+    limits.maxConcurrentRequests = limit(maxConcurrentRequests, defaults?.maxConcurrentRequests)
+    var config = UpstreamConfig()
+    config.limits = limits.isEmptyValue ? nil : limits
+    config.passiveHealthCheck = passiveHealthCheck ?? defaults?.passiveHealthCheck
+    return config
+  }
+}
+
+extension IngressGateway {
+  /// How a listener speaks TLS, nil where it does not. What it does not say itself the gateway says for all.
+  fileprivate func tls(of listener: IngressListener) -> ListenerTLS? {
+    let own = listener.tls ?? GatewayTLSConfig()
+    let secret = secret([own.sds])
+    guard tls.enabled || own.enabled || secret != nil else { return nil }
+    var result = ListenerTLS()
+    result.versions.tlsMinVersion = own.tlsMinVersion.isEmpty ? tls.tlsMinVersion : own.tlsMinVersion
+    result.versions.tlsMaxVersion = own.tlsMaxVersion.isEmpty ? tls.tlsMaxVersion : own.tlsMaxVersion
+    result.versions.cipherSuites = own.cipherSuites.isEmpty ? tls.cipherSuites : own.cipherSuites
+    result.secret = secret
+    return result
+  }
+
+  /// Where Envoy gets a certificate; nil without one. What the first settings leave out the next ones say, and the gateway last.
+  fileprivate func secret(_ settings: [GatewayTLSSDSConfig?]) -> GatewayTLSSDSConfig? {
+    let all = (settings + [tls.sds]).compactMap { $0 }
+    var secret = GatewayTLSSDSConfig()
+    secret.clusterName = all.map(\.clusterName).first { !$0.isEmpty } ?? ""
+    secret.certResource = all.map(\.certResource).first { !$0.isEmpty } ?? ""
+    return secret.certResource.isEmpty ? nil : secret
+  }
+
+  /// The DNS names under which callers know the gateway, for its certificate; none where it does not show that.
+  ///
+  /// - Parameter domain: of the cluster's DNS names, without a dot at its end.
+  func certifiedHosts(datacenter: String, domain: String) -> [String] {
+    let own = listeners.filter { listener in tls(of: listener).map { $0.secret == nil } ?? false }
+    return Self.dnsNames(of: own, datacenter: datacenter, domain: domain)
+  }
+}

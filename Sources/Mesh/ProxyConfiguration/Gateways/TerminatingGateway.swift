@@ -1,0 +1,100 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+import ProconsulRequests
+
+extension ProxySnapshot {
+  /// Lets the mesh reach the services outside that the gateway's config entry links. Callers ask for one by its server name.
+  mutating func addLinkedServices(of gateway: Gateway, from inputs: inout some ProxyInputs) {
+    let links = inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []
+    let global = inputs.entry(ProxyDefaults.self, "global")
+    var chains: [ListenerChain] = []
+    for link in links where link.gatewayKind == kind {
+      let name = link.service.name
+      let defaults = inputs.entry(ServiceDefaults.self, name)
+      let resolver = inputs.entry(ServiceResolver.self, name)
+      let callers = CallerPolicy(of: name, gateway.registration, from: &inputs)
+      var clusters = gateway.clusters(of: name, resolver, isOutsideMesh: true, from: &inputs)
+      if link.serviceKind == "destination", let destination = defaults?.destination {
+        clusters = gateway.clusters(of: name, at: destination)
+      }
+      for provider in callers.tokenProviders(from: &inputs) where !tokenProviders.contains(provider) {
+        tokenProviders.append(provider)
+      }
+      extensions += (defaults?.envoyExtensions ?? []).map { ProxyExtension($0, upstream: name) }
+      // Callers expect the service that they asked for, not the gateway.
+      let leaf = inputs.certificate(of: name, hosts: [])
+      if let leaf { certificates.append(ProxyCertificate(name, leaf)) }
+      let service = LinkedServiceParts(
+        link: link, protocol: ServiceProtocol.of(defaults, global), resolver: resolver, callers: callers,
+        certificates: leaf == nil ? [] : [name], scope: gateway.scope)
+      for cluster in clusters.map(service.cluster) {
+        self.clusters.append(cluster)
+        chains.append(service.chain(to: cluster))
+        if service.hasRequests { routeTables.append(service.routes(to: cluster)) }
+      }
+    }
+    listeners = gateway.listeners(.inbound, label: "terminating_gateway", chains)
+  }
+}
+
+/// A service outside the mesh as a terminating gateway stands for it.
+private struct LinkedServiceParts {
+  let link: GatewayService
+  let `protocol`: String
+  let resolver: ServiceResolver?
+  let callers: CallerPolicy
+  /// Those that show who the service is.
+  let certificates: [String]
+  let scope: MeshScope
+
+  var hasRequests: Bool { ServiceProtocol.hasRequests(`protocol`) }
+
+  /// With what the link says of TLS. Without a file of authorities the connection has none.
+  func cluster(_ instances: ProxyCluster) -> ProxyCluster {
+    var cluster = instances
+    cluster.protocol = `protocol`
+    if link.caFile.isEmpty { return cluster }
+    var tls = ClusterTLS()
+    tls.serverName = link.sni
+    tls.identities = link.sni.isEmpty ? [] : [link.sni]
+    tls.files = TLSFiles()
+    tls.files?.authorities = link.caFile
+    tls.files?.certificate = link.certFile
+    tls.files?.privateKey = link.keyFile
+    cluster.tls = tls
+    return cluster
+  }
+
+  /// Takes those who ask for the cluster, and judges them in place of the service.
+  func chain(to cluster: ProxyCluster) -> ListenerChain {
+    var chain = ListenerChain()
+    chain.match.serverNames = [cluster.name]
+    chain.tls = ListenerTLS()
+    chain.tls?.versions = scope.incomingTLS
+    chain.tls?.requiresCaller = true
+    chain.tls?.certificates = certificates
+    chain.callers = callers
+    chain.label = "upstream.\(TargetAddress(service: link.service.name, datacenter: scope.datacenter).id)"
+    guard hasRequests else {
+      chain.cluster = cluster.name
+      return chain
+    }
+    var http = HTTPHandling(`protocol`)
+    http.routeTable = cluster.name
+    http.tellsCaller = scope.tellsCallers(`protocol`)
+    http.normalization = scope.normalization
+    chain.http = http
+    return chain
+  }
+
+  func routes(to cluster: ProxyCluster) -> RouteTable {
+    var route = ProxyRoute()
+    route.clusters = [WeightedCluster(cluster.name)]
+    route.handling.requestTimeout = resolver?.requestTimeout ?? .zero
+    route.hashPolicies = resolver?.loadBalancer?.hashPolicies ?? []
+    // Only DNS gives an instance a name of its own.
+    route.rewritesHost = cluster.discovery == .dns && link.autoHostRewrite
+    return RouteTable(cluster.name, [route])
+  }
+}

@@ -1,0 +1,127 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// The way from callers to the service behind a sidecar.
+extension Sidecar {
+  /// The service itself.
+  var localCluster: ProxyCluster {
+    var cluster = cluster(
+      envoyName(in: options.envoyLocalClusterJSON) ?? "local_app", port: proxy.localServicePort, options.protocol)
+    cluster.service = proxy.destinationServiceName
+    if options.maxInboundConnections > 0 {
+      cluster.limits = UpstreamLimits()
+      cluster.limits?.maxConnections = options.maxInboundConnections
+    }
+    cluster.envoyJSON = options.envoyLocalClusterJSON
+    return cluster
+  }
+
+  /// - Parameter port: of the service; without one it listens on a Unix socket.
+  private func cluster(_ name: String, port: Int, _ protocol: String) -> ProxyCluster {
+    var endpoint = ProxyEndpoint()
+    if port == 0, !proxy.localServiceSocketPath.isEmpty {
+      endpoint.socketPath = proxy.localServiceSocketPath
+    } else {
+      endpoint.address = proxy.localServiceAddress.isEmpty ? "127.0.0.1" : proxy.localServiceAddress
+      endpoint.port = port
+    }
+    var cluster = ProxyCluster()
+    cluster.name = name
+    cluster.role = .local
+    // Some call it `localhost`.
+    cluster.discovery = endpoint.socketPath.isEmpty && IPAddress(endpoint.address) == nil ? .dns : .fixed
+    cluster.endpoints = [endpoint]
+    cluster.protocol = `protocol`
+    cluster.connectTimeout =
+      options.localConnectTimeoutMs > 0
+      ? GoDuration(configured: options.localConnectTimeoutMs) : DiscoveryChainCompiler.defaultConnectTimeout
+    return cluster
+  }
+
+  /// Where other proxies connect.
+  func publicListener(_ callers: CallerPolicy) -> ProxyListener {
+    let label = "public_listener"
+    let port = options.bindPort > 0 ? options.bindPort : registration.service.port
+    var listener = ProxyListener(label, address, port, .inbound)
+    listener.balancesConnections = options.balanceInboundConnections == exactBalance
+    listener.envoyJSON = options.envoyPublicListenerJSON
+    var chain = ListenerChain()
+    chain.tls = ListenerTLS()
+    chain.tls?.versions = scope.incomingTLS
+    chain.tls?.requiresCaller = true
+    chain.callers = callers
+    chain.connectionsMax = max(options.maxInboundConnections, 0)
+    chain.label = label
+    if ServiceProtocol.hasRequests(options.protocol) {
+      var http = HTTPHandling(options.protocol, RouteTable(label, to: localCluster.name, handling: localHandling))
+      http.tellsCaller = scope.tellsCallers(options.protocol)
+      http.normalization = scope.normalization
+      http.envoyTracingJSON = options.envoyListenerTracingJSON
+      chain.http = http
+    } else {
+      chain.cluster = localCluster.name
+    }
+    listener.chains = [chain]
+    if proxy.mutualTLSMode == "permissive" {
+      // Those who were redirected here on their way to the service itself need no certificate.
+      var open = ListenerChain()
+      open.match.destinationPort = proxy.localServicePort
+      open.label = "permissive_\(label)"
+      open.cluster = localCluster.name
+      listener.chains.append(open)
+      listener.isRedirected = true
+    }
+    return listener
+  }
+
+  private var localHandling: ServiceRouteDestination {
+    var handling = ServiceRouteDestination()
+    handling.requestTimeout = Self.timeout(options.localRequestTimeoutMs)
+    handling.idleTimeout = Self.timeout(options.localIdleTimeoutMs)
+    return handling
+  }
+
+  /// Routes wait for ever where the time is negative.
+  private static func timeout(_ milliseconds: Int?) -> GoDuration {
+    guard let milliseconds else { return .zero }
+    return GoDuration(configured: milliseconds > 0 ? milliseconds : -1)
+  }
+
+  private var address: String {
+    options.bindAddress.isEmpty ? registration.listeningAddress : options.bindAddress
+  }
+
+  // MARK: Exposed paths
+
+  /// Ports behind exposed paths that are not the one of the service.
+  var exposedClusters: [ProxyCluster] {
+    proxy.expose.paths.filter { $0.localPathPort != proxy.localServicePort }
+      .map { cluster(exposedCluster($0), port: $0.localPathPort, $0.protocol) }
+  }
+
+  private func exposedCluster(_ path: ExposePath) -> String {
+    path.localPathPort == proxy.localServicePort ? localCluster.name : "exposed_cluster_\(path.localPathPort)"
+  }
+
+  /// Single paths that callers reach without a certificate; those of health checks from the machine of the proxy only.
+  var exposedListeners: [ProxyListener] {
+    proxy.expose.paths.map { path in
+      let letters = path.path.filter { $0.isASCII && ($0.isLetter || $0.isNumber) }
+      let label = "exposed_path_filter_\(letters)_\(path.listenerPort)"
+      var listener = ProxyListener("exposed_path_\(letters)", address, path.listenerPort, .inbound)
+      var chain = ListenerChain()
+      chain.label = label
+      if path.parsedFromCheck {
+        let own = IPAddress(registration.node.address).map { "\($0)/\($0.isIPv4 ? 32 : 128)" }
+        chain.match.sources = ["127.0.0.1/8"] + (own.map { [$0] } ?? []) + ["::1/128"]
+      }
+      var match = ServiceRouteHTTPMatch()
+      match.pathExact = path.path
+      chain.http = HTTPHandling(
+        path.protocol.isEmpty ? "http" : path.protocol, RouteTable(label, to: exposedCluster(path), match: match))
+      listener.chains = [chain]
+      return listener
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+import ProconsulRequests
+
+/// An upstream of a sidecar, with what its registration and config entries say.
+struct UpstreamPlan {
+  enum Destination: Equatable { case service, query, peer }
+
+  let upstream: Upstream
+  let config: UpstreamConfig
+  let destination: Destination
+  /// Through which mesh gateways other datacenters are reached.
+  let gateways: MeshGatewayConfig
+
+  /// - Parameter gateways: what holds for all upstreams of the proxy.
+  init(_ upstream: Upstream, gateways: MeshGatewayConfig) {
+    self.upstream = upstream
+    var config = UpstreamConfig(opaque: upstream.config)
+    config.protocol = config.protocol.lowercased()
+    self.config = config
+    destination =
+      upstream.destinationType == "prepared_query" ? .query : upstream.destinationPeer.isEmpty ? .service : .peer
+    let modes = [upstream.meshGateway, config.meshGateway, gateways]
+    self.gateways = modes.first { !$0.mode.isEmpty } ?? MeshGatewayConfig()
+  }
+
+  var name: String { upstream.destinationName }
+  /// Whether it is reached at a port or socket of its own.
+  var hasOwnListener: Bool { upstream.hasOwnListener }
+
+  /// Names its listener and its routes.
+  var id: String {
+    switch destination {
+    case .query: "prepared_query:\(name)"
+    case .peer: "\(name)?peer=\(upstream.destinationPeer)"
+    case .service: upstream.datacenter.isEmpty ? name : "\(name)?dc=\(upstream.datacenter)"
+    }
+  }
+
+  /// The discovery chain as this caller wants it; nil while nobody has answered.
+  ///
+  /// - Throws: `ServerError` for config entries that make no chain.
+  func parts(_ scope: MeshScope, from inputs: inout some ProxyInputs) throws(ServerError) -> ChainParts? {
+    let overrides = DiscoveryChainOverrides(
+      protocol: config.protocol, connectTimeout: GoDuration(configured: config.connectTimeoutMs), meshGateway: gateways)
+    let place = upstream.datacenter == scope.datacenter ? "" : upstream.datacenter
+    let query = DiscoveryChainGet(name, evaluateIn: place, overrides: overrides)
+    guard let chain = try inputs.answer(query)?.get() else { return nil }
+    var parts = ChainParts(chain: chain, config: config, scope: scope)
+    for target in chain.targets.values where !target.peer.isEmpty {
+      parts.peers[target.id] = inputs.sharedService(target.service, at: target.peer)
+    }
+    return parts
+  }
+
+  /// - Parameter way: what happens to connections.
+  func listener(_ way: ListenerChain, envoyJSON: String) -> ProxyListener {
+    let address = upstream.localBindAddress.isEmpty ? "127.0.0.1" : upstream.localBindAddress
+    var listener = ProxyListener(id, address, upstream.localBindPort, .outbound)
+    if upstream.localBindPort == 0 {
+      listener.address = ""
+      listener.socketPath = upstream.localBindSocketPath
+      listener.socketMode = upstream.localBindSocketMode
+    }
+    listener.chains = [way]
+    listener.balancesConnections = config.balanceOutboundConnections == exactBalance
+    listener.envoyJSON = envoyJSON
+    return listener
+  }
+}
+
+extension Upstream {
+  var hasOwnListener: Bool { localBindPort > 0 || !localBindSocketPath.isEmpty }
+}
+
+extension ProxyInputs {
+  /// What another cluster says of a service that it shares; nil while it says nothing.
+  mutating func sharedService(_ name: String, at peer: String) -> PeeringServiceMeta? {
+    var query = HealthServiceNodes(service: name, connect: true)
+    query.peer = peer
+    return answer(query)?.lazy.compactMap { $0.service.value.connect.value.peerMeta?.value }.first
+  }
+}

@@ -1,0 +1,199 @@
+import Model
+
+/// Instances that are interchangeable, and how a proxy connects to them.
+package struct ProxyCluster: Record {
+  package var name = ""
+  package var role = ClusterRole.upstream
+  package var discovery = ClusterDiscovery.followed
+  /// Whose instances these are, for `.followed`.
+  package var source: EndpointSource?
+  /// For `.fixed` and `.dns`; for `.followed` after `ProxySnapshot.addEndpoints`.
+  package var endpoints: [ProxyEndpoint] = []
+  /// For `.dns`: whether every address that DNS knows is an instance of its own, instead of one after the other being used.
+  package var usesEveryAddress = false
+  /// For `.failover`: the names of other clusters, in the order in which they are tried.
+  package var clusters: [String] = []
+  /// The service behind it, as its discovery chain has it; "" where there is none.
+  package var service = ""
+  /// `http2` and `grpc` need HTTP/2.
+  package var `protocol` = ""
+  /// Zero leaves it to the proxy.
+  package var connectTimeout = GoDuration.zero
+  /// Nil leaves it to the operating system.
+  package var keepAlive: TCPKeepAlive?
+  package var limits: UpstreamLimits?
+  package var passiveHealthCheck: PassiveHealthCheck?
+  package var loadBalancer: LoadBalancer?
+  /// Nil for connections without TLS.
+  package var tls: ClusterTLS?
+  /// What Envoy gets in place of this cluster, as JSON. `tls` still applies.
+  package var envoyJSON = ""
+
+  package init() {}
+
+  package static let schema = Schema<ProxyCluster>("ProxyCluster") {
+    $0.field("Name", \.name)
+    $0.field("Role", \.role)
+    $0.field("Discovery", \.discovery)
+    $0.field("Source", \.source, .omitEmpty)
+    $0.field("Endpoints", \.endpoints, .omitEmpty)
+    $0.field("UsesEveryAddress", \.usesEveryAddress, .omitEmpty)
+    $0.field("Clusters", \.clusters, .omitEmpty)
+    $0.field("Service", \.service, .omitEmpty)
+    $0.field("Protocol", \.protocol, .omitEmpty)
+    $0.field("ConnectTimeout", \.connectTimeout, [.omitEmpty, .durationText])
+    $0.field("KeepAlive", \.keepAlive, .omitEmpty)
+    $0.field("Limits", \.limits, .omitEmpty)
+    $0.field("PassiveHealthCheck", \.passiveHealthCheck, .omitEmpty)
+    $0.field("LoadBalancer", \.loadBalancer, .omitEmpty)
+    $0.field("TLS", \.tls, .omitEmpty)
+    $0.field("EnvoyJSON", \.envoyJSON, .omitEmpty)
+  }
+}
+
+/// TCP keepalive. Zero leaves a value to the operating system.
+package struct TCPKeepAlive: Record {
+  /// Seconds until the first probe.
+  package var time = 0
+  /// Seconds between probes.
+  package var interval = 0
+  /// How many may go unanswered.
+  package var probes = 0
+
+  package init() {}
+
+  package static let schema = Schema<TCPKeepAlive>("TCPKeepAlive") {
+    $0.field("Time", \.time)
+    $0.field("Interval", \.interval)
+    $0.field("Probes", \.probes)
+  }
+}
+
+/// What a cluster leads to.
+package enum ClusterRole: String, FieldChoice {
+  /// Another service of the mesh.
+  case upstream
+  /// The service behind a sidecar.
+  case local
+  /// What a mesh or terminating gateway passes connections on to.
+  case forwarded
+}
+
+/// How a proxy learns the addresses of a cluster.
+package enum ClusterDiscovery: String, FieldChoice {
+  /// From the catalog, and again whenever they change.
+  case followed
+  /// They stand in the cluster.
+  case fixed
+  /// The cluster names a host, whose addresses DNS knows; with `usesEveryAddress` also several.
+  case dns
+  /// Each connection goes to the address that it had before it was redirected.
+  case original
+  /// From other clusters: the first that has a healthy instance.
+  case failover
+}
+
+/// How a proxy speaks TLS with the instances of a cluster.
+package struct ClusterTLS: Record {
+  package var versions = MeshDirectionalTLSConfig()
+  /// The SNI.
+  package var serverName = ""
+  /// The names of which the server's certificate must have one: SPIFFE URIs in the mesh, host names outside.
+  package var identities: [String] = []
+  /// Files instead of the identity and roots of the mesh, for services outside.
+  package var files: TLSFiles?
+
+  package init() {}
+
+  package static let schema = Schema<ClusterTLS>("ClusterTLS") {
+    $0.field("Versions", \.versions, .omitEmpty)
+    $0.field("ServerName", \.serverName, .omitEmpty)
+    $0.field("Identities", \.identities, .omitEmpty)
+    $0.field("Files", \.files, .omitEmpty)
+  }
+}
+
+/// Paths on the machine of the proxy.
+package struct TLSFiles: Record {
+  package var authorities = ""
+  package var certificate = ""
+  package var privateKey = ""
+
+  package init() {}
+
+  package static let schema = Schema<TLSFiles>("TLSFiles") {
+    $0.field("Authorities", \.authorities, .omitEmpty)
+    $0.field("Certificate", \.certificate, .omitEmpty)
+    $0.field("PrivateKey", \.privateKey, .omitEmpty)
+  }
+}
+
+/// One address of a cluster.
+package struct ProxyEndpoint: Record {
+  /// An IP address or, for `.dns`, a host name.
+  package var address = ""
+  package var port = 0
+  /// A Unix socket instead.
+  package var socketPath = ""
+  package var isHealthy = true
+  /// Relative to the other endpoints; 0 if not set.
+  package var weight = 0
+  package var locality: Locality?
+
+  package init() {}
+
+  package init(_ address: String, _ port: Int, isHealthy: Bool = true, weight: Int = 0) {
+    self.address = address
+    self.port = port
+    self.isHealthy = isHealthy
+    self.weight = weight
+  }
+
+  package static let schema = Schema<ProxyEndpoint>("ProxyEndpoint") {
+    $0.field("Address", \.address)
+    $0.field("Port", \.port)
+    $0.field("SocketPath", \.socketPath, .omitEmpty)
+    $0.field("IsHealthy", \.isHealthy)
+    $0.field("Weight", \.weight, .omitEmpty)
+    $0.field("Locality", \.locality, .omitEmpty)
+  }
+}
+
+/// Whose instances a cluster consists of. Clusters with equal sources have equal endpoints, whoever asks.
+package struct EndpointSource: Record, Hashable {
+  /// "" for the gateways themselves, where `gateways` names some.
+  package var service = ""
+  /// The name or id of a prepared query that finds the instances, instead of a service.
+  package var query = ""
+  /// Where the instances are; "" is the datacenter of the proxy.
+  package var datacenter = ""
+  /// Another cluster that shares the service.
+  package var peer = ""
+  /// Whether the service itself is reached, and not the proxies that speak for it.
+  package var isOutsideMesh = false
+  /// Which instances belong to the subset; "" for all.
+  package var filter = ""
+  /// Whether an instance with a warning counts as unhealthy.
+  package var onlyPassing = false
+  /// Through which gateways the way leads: those of the proxy's datacenter or of the other one.
+  package var gateways = GatewaySide.none
+
+  package init() {}
+
+  package static let schema = Schema<EndpointSource>("EndpointSource") {
+    $0.field("Service", \.service)
+    $0.field("Query", \.query, .omitEmpty)
+    $0.field("Datacenter", \.datacenter, .omitEmpty)
+    $0.field("Peer", \.peer, .omitEmpty)
+    $0.field("IsOutsideMesh", \.isOutsideMesh, .omitEmpty)
+    $0.field("Filter", \.filter, .omitEmpty)
+    $0.field("OnlyPassing", \.onlyPassing, .omitEmpty)
+    $0.field("Gateways", \.gateways, .omitEmpty)
+  }
+}
+
+/// The side on which mesh gateways take traffic to another datacenter.
+package enum GatewaySide: String, FieldChoice {
+  case none = ""
+  case local, remote
+}

@@ -1,0 +1,60 @@
+import Model
+
+extension ProxyListener {
+  /// Unique in a snapshot. Changing the address makes it another listener, because Envoy cannot move one.
+  package var id: String { socketPath.isEmpty ? "\(name):\(address):\(port)" : "\(name):\(socketPath)" }
+
+  /// With the default chain last.
+  package var allChains: [ListenerChain] { defaultChain.map { chains + [$0] } ?? chains }
+
+  package init(_ name: String, _ address: String, _ port: Int, _ direction: TrafficDirection) {
+    self.init()
+    self.name = name
+    self.address = address
+    self.port = port
+    self.direction = direction
+  }
+}
+
+extension HTTPHandling {
+  package init(_ protocol: String, _ routes: RouteTable? = nil) {
+    self.init()
+    self.protocol = `protocol`
+    self.routes = routes
+  }
+}
+
+extension RouteTable {
+  /// The names of those that its routes lead to.
+  package var clusters: [String] { hosts.flatMap(\.routes).flatMap(\.clusters).map(\.name) }
+
+  /// A table for all host names.
+  package init(_ name: String, host: String? = nil, _ routes: [ProxyRoute]) {
+    self.init()
+    self.name = name
+    var all = VirtualHost()
+    all.name = host ?? name
+    all.domains = ["*"]
+    all.routes = routes
+    hosts = [all]
+  }
+
+  /// A table with one route to one cluster.
+  package init(
+    _ name: String, to cluster: String, match: ServiceRouteHTTPMatch? = nil,
+    handling: ServiceRouteDestination = ServiceRouteDestination()
+  ) {
+    var route = ProxyRoute()
+    route.match = match
+    route.handling = handling
+    route.clusters = [WeightedCluster(cluster)]
+    self.init(name, [route])
+  }
+}
+
+extension WeightedCluster {
+  package init(_ name: String) {
+    self.init()
+    self.name = name
+  }
+}

@@ -1,0 +1,54 @@
+import Model
+
+/// The address of a target: a service or subset, in a datacenter or at a peer.
+package struct TargetAddress: Hashable {
+  var service: String
+  var subset: String
+  /// "" for a peer.
+  var datacenter: String
+  var peer: String
+
+  package init(service: String, subset: String = "", datacenter: String, peer: String = "") {
+    self.service = service
+    self.subset = subset
+    self.datacenter = datacenter
+    self.peer = peer
+  }
+
+  /// The id of the target. Namespace and partition are always `default`.
+  package var id: String {
+    let place = peer.isEmpty ? datacenter : "external.\(peer)"
+    return "\(subset.isEmpty ? "" : subset + ".")\(service).default.default.\(place)"
+  }
+
+  /// The name and SNI of the target in proxies. "" for a peer, which has its own trust domain.
+  package func serverName(trustDomain: String) -> String {
+    guard peer.isEmpty else { return "" }
+    return "\(subset.isEmpty ? "" : subset + ".")\(service).default.\(datacenter).internal.\(trustDomain)"
+  }
+
+  /// The address with some parts replaced.
+  ///
+  /// A subset belongs to its service: changing the service drops it. An address at a peer returns to the local cluster unless a
+  /// peer is given.
+  /// - Parameter home: the local datacenter.
+  func changed(
+    service: String = "", subset: String = "", datacenter: String = "", peer: String = "", home: String
+  ) -> TargetAddress {
+    var address = self
+    if !service.isEmpty, service != address.service {
+      address.service = service
+      address.subset = ""
+    }
+    if !subset.isEmpty { address.subset = subset }
+    address.peer = peer
+    if !peer.isEmpty {
+      address.datacenter = ""
+    } else if !datacenter.isEmpty {
+      address.datacenter = datacenter
+    } else if address.datacenter.isEmpty {
+      address.datacenter = home
+    }
+    return address
+  }
+}

@@ -1,0 +1,23 @@
+import Model
+
+/// # Mesh
+///
+/// The semantics of config entries: validation of single entries (`Entries`) and of their dependencies (`EntryGraph`),
+/// discovery chains (`DiscoveryChain`), the binding of routes to API gateways (`Gateways`), and intentions (`Intentions`). Pure
+/// functions over the records of `Model`. This room does not know the state store, requests, sockets, clocks, or Envoy.
+
+/// The source of config entries.
+package protocol ConfigEntrySource {
+  /// The entry with this kind and name, compared case-insensitively.
+  func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind?
+  /// All entries of this kind, in byte order of their lower-case names.
+  func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind]
+}
+
+/// Why a config entry was rejected.
+package struct ConfigEntryError: Error, Equatable, CustomStringConvertible {
+  /// Names the invalid field and the reason.
+  package let description: String
+
+  package init(_ description: String) { self.description = description }
+}

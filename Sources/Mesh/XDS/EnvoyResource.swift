@@ -1,0 +1,39 @@
+import Basics
+import Crypto
+
+/// # Envoy
+///
+/// What Envoy is sent: a `ProxySnapshot` as clusters, endpoints, listeners, routes and secrets, with the names and settings that
+/// Consul gives them. Pure functions; the control plane decides when to send what.
+
+/// A part of the configuration that Envoy gets by name.
+package struct EnvoyResource: Sendable, Equatable {
+  package var type: EnvoyResourceType
+  package var name: String
+  /// The message in protobuf, without its type.
+  package var bytes: [UInt8]
+  /// Equal for equal bytes.
+  package var version: String
+
+  package init(_ type: EnvoyResourceType, _ name: String, _ bytes: [UInt8], version: String) {
+    self.type = type
+    self.name = name
+    self.bytes = bytes
+    self.version = version
+  }
+
+  init(_ type: EnvoyResourceType, _ name: String, _ bytes: [UInt8]) {
+    self.init(type, name, bytes, version: Hexadecimal.text(SHA256.hash(data: bytes).prefix(16)))
+  }
+}
+
+/// The kinds of resources, in the order in which Envoy has to learn of them: what is referred to comes first.
+package enum EnvoyResourceType: String, Sendable, CaseIterable {
+  case cluster = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
+  case endpoints = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
+  case listener = "type.googleapis.com/envoy.config.listener.v3.Listener"
+  case routes = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
+  case secret = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"
+  /// The settings of a filter, which change under open connections, too.
+  case filter = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig"
+}

@@ -1,0 +1,101 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// A built-in extension at work on what a proxy is sent (Consul documentation, "Envoy extensions").
+///
+/// Which versions of Envoy and Consul an extension asks for does not matter: Consul applies it all the same.
+struct ExtensionRun {
+  let arguments: ExtensionArguments
+  /// Whether traffic stops rather than passing without the extension.
+  let isRequired: Bool
+  /// The upstream whose entry asks for it; "" for the service of the proxy.
+  let upstream: String
+  /// One of `ServiceKind`.
+  let proxyKind: String
+  var messages: [EnvoyMessage]
+  /// What the extension asks for in vain, without being wrong.
+  var remarks: [String] = []
+
+  private static let builtIn: [String: @Sendable (inout ExtensionRun) throws(ExtensionError) -> Void] = [
+    "builtin/aws/lambda": { (run) throws(ExtensionError) in try run.callLambda() },
+    "builtin/ext-authz": { (run) throws(ExtensionError) in try run.askForAuthorization() },
+    "builtin/lua": { (run) throws(ExtensionError) in try run.runScript() },
+    "builtin/otel-access-logging": { (run) throws(ExtensionError) in try run.sendAccessLogs() },
+    "builtin/property-override": { (run) throws(ExtensionError) in try run.overrideProperties() },
+    "builtin/wasm": { (run) throws(ExtensionError) in try run.runPlugin() },
+    LocalRateLimit.name: { (run) throws(ExtensionError) in try run.limitRate() },
+  ]
+
+  /// Changes the messages as the extension wants it.
+  init(_ item: ProxyExtension, on messages: [EnvoyMessage], proxyKind: String) throws(ExtensionError) {
+    arguments = ExtensionArguments(item.settings.arguments.members)
+    isRequired = item.settings.required
+    upstream = item.upstream
+    self.proxyKind = proxyKind
+    self.messages = messages
+    guard let change = Self.builtIn[item.settings.name] else { throw ExtensionError("there is no such extension") }
+    try change(&self)
+  }
+
+  // MARK: Listeners
+
+  /// Changes the filters of each chain on one side of the proxy.
+  mutating func changeChains(
+    _ side: String, _ change: (inout FilterChain) throws(ExtensionError) -> Void
+  ) throws(ExtensionError) {
+    for index in messages.indices where messages[index].type == .listener && isOn(side, messages[index]) {
+      try messages[index].changeChains(change)
+    }
+  }
+
+  /// All listeners of an API gateway are of one kind. Paths that are open to callers outside of the mesh stay as they are.
+  func isOn(_ side: String, _ message: EnvoyMessage) -> Bool {
+    if proxyKind == ServiceKind.apiGateway, message.type == .listener { return true }
+    return message.direction.rawValue == (side.isEmpty ? "inbound" : side) && !message.name.hasPrefix("exposed_path_")
+  }
+
+  // MARK: Clusters
+
+  /// The cluster of an upstream of the proxy.
+  func cluster(of service: String) throws(ExtensionError) -> String {
+    let clusters = messages.filter { $0.type == .cluster && $0.direction == .outbound && $0.upstream == service }
+    guard let cluster = clusters.first(where: { $0.name.hasPrefix(service + ".") }) ?? clusters.first else {
+      throw ExtensionError("\(service) is no upstream of the proxy")
+    }
+    return cluster.name
+  }
+
+  /// The cluster that a `Target` means: an upstream, or a program beside the proxy, which gets a cluster called `name`.
+  mutating func cluster(
+    _ target: ExtensionArguments, _ name: String, speaksGRPC: Bool
+  ) throws(ExtensionError) -> String {
+    let service = target.at("Service")["Name"]
+    if !service.isEmpty { return try cluster(of: service) }
+    let address = target["URI"]
+    guard let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...]) else {
+      throw ExtensionError("Target.URI \(address.goQuoted) has no port")
+    }
+    let host = address[..<colon] == "localhost" ? "127.0.0.1" : String(address[..<colon])
+    messages.removeAll { $0.type == .cluster && $0.name == name }
+    let message: Dynamic = [
+      "name": .string(name), "type": "STATIC",
+      "loadAssignment": .assignment([ProxyEndpoint(host, port)], of: name),
+      "typedExtensionProtocolOptions": speaksGRPC ? Self.http2 : .null,
+    ]
+    messages.append(EnvoyMessage(.cluster, name, message, direction: .unspecified))
+    return name
+  }
+
+  private static let http2: Dynamic = [
+    "envoy.extensions.upstreams.http.v3.HttpProtocolOptions": .typed(
+      "upstreams.http.v3.HttpProtocolOptions", ["explicitHttpConfig": ["http2ProtocolOptions": [:]]])
+  ]
+}
+
+/// Why an extension cannot do its work.
+struct ExtensionError: Error, Equatable, CustomStringConvertible {
+  let description: String
+
+  init(_ description: String) { self.description = description }
+}

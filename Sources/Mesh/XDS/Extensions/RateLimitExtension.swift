@@ -1,0 +1,28 @@
+import Model
+import ProconsulMeshRules
+
+extension ExtensionRun {
+  /// `builtin/http/localratelimit`. The filter stands behind the intentions, so that denied callers use up no tokens.
+  mutating func limitRate() throws(ExtensionError) {
+    let limit = LocalRateLimit(arguments)
+    if let complaint = limit.complaints.first { throw ExtensionError(complaint) }
+    func share(_ percent: Int) -> Dynamic { ["defaultValue": ["numerator": .int(Int64(percent))]] }
+    let filter = Dynamic.part(
+      "envoy.filters.http.local_ratelimit", "filters.http.local_ratelimit.v3.LocalRateLimit",
+      [
+        "statPrefix": "local_ratelimit",
+        "tokenBucket": .message([
+          "maxTokens": .number(limit.maxTokens), "tokensPerFill": .number(limit.tokensPerFill),
+          "fillInterval": .duration(.seconds(limit.fillInterval)),
+        ]),
+        "filterEnabled": share(limit.enabled), "filterEnforced": share(limit.enforced),
+      ])
+    var isApplied = false
+    try changeChains("inbound") { (chain) throws(ExtensionError) in
+      guard chain.isHTTP else { return }
+      try chain.insert(filter)
+      isApplied = true
+    }
+    if !isApplied { remarks.append("the service does not speak HTTP, so nothing is limited") }
+  }
+}

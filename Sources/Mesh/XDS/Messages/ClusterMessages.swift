@@ -1,0 +1,146 @@
+import Model
+import ProconsulProxySpec
+
+extension Translation {
+  func message(_ cluster: ProxyCluster) -> Dynamic {
+    let isUpstream = cluster.role == .upstream && cluster.discovery != .original
+    let hasInstances = cluster.discovery != .original && cluster.discovery != .failover
+    return .message([
+      "name": .string(cluster.name),
+      "type": cluster.type,
+      "edsClusterConfig": cluster.discovery == .followed ? ["edsConfig": fromControlPlane] : nil,
+      "clusterType": cluster.discovery == .failover ? Self.aggregate(of: cluster.clusters) : nil,
+      "connectTimeout": cluster.connectTimeout > .zero ? .duration(cluster.connectTimeout) : nil,
+      "upstreamConnectionOptions": cluster.keepAlive.map { ["tcpKeepalive": $0.message] },
+      "dnsRefreshRate": cluster.discovery == .dns ? "10s" : nil,
+      "dnsLookupFamily": cluster.discovery == .dns ? "V4_ONLY" : nil,
+      "lbPolicy": cluster.balancing,
+      "ringHashLbConfig": cluster.loadBalancer?.ringHashConfig?.message,
+      "leastRequestLbConfig": cluster.loadBalancer?.leastRequestConfig?.message,
+      "circuitBreakers": hasInstances ? cluster.limits?.message ?? (isUpstream ? [:] : nil) : nil,
+      "outlierDetection": hasInstances && cluster.role != .local
+        ? cluster.passiveHealthCheck?.message ?? [:] : nil,
+      "transportSocket": cluster.tls.map(message),
+      // Without a healthy instance callers get an error at once, instead of one of the others.
+      "commonLbConfig": isUpstream && hasInstances ? ["healthyPanicThreshold": [:]] : nil,
+      "altStatName": isUpstream ? .string(cluster.name) : nil,
+      "loadAssignment": cluster.assignment,
+      "typedExtensionProtocolOptions": cluster.protocolOptions,
+    ])
+  }
+
+  /// Envoy asks for it over the stream on which it got what refers to it.
+  var fromControlPlane: Dynamic {
+    .message([
+      "ads": [:], "resourceApiVersion": "V3",
+      "initialFetchTimeout": snapshot.fetchTimeout == .zero ? nil : .duration(snapshot.fetchTimeout),
+    ])
+  }
+
+  private static func aggregate(of clusters: [String]) -> Dynamic {
+    .part("envoy.clusters.aggregate", "clusters.aggregate.v3.ClusterConfig", ["clusters": .list(clusters)])
+  }
+}
+
+extension TCPKeepAlive {
+  fileprivate var message: Dynamic {
+    .message([
+      "keepaliveTime": .number(time), "keepaliveInterval": .number(interval), "keepaliveProbes": .number(probes),
+    ])
+  }
+}
+
+extension ProxyCluster {
+  fileprivate var type: Dynamic? {
+    switch discovery {
+    case .followed: "EDS"
+    case .fixed: "STATIC"
+    case .dns: usesEveryAddress ? "STRICT_DNS" : "LOGICAL_DNS"
+    case .original: "ORIGINAL_DST"
+    case .failover: nil
+    }
+  }
+
+  fileprivate var assignment: Dynamic? {
+    switch discovery {
+    case .fixed: .assignment(endpoints, of: name)
+    case .dns: .assignment(endpoints.map(\.weighted), of: name)
+    case .followed, .original, .failover: nil
+    }
+  }
+
+  fileprivate var balancing: Dynamic? {
+    if discovery == .original || discovery == .failover { return "CLUSTER_PROVIDED" }
+    return switch loadBalancer?.policy {
+    case "random": "RANDOM"
+    case "least_request": "LEAST_REQUEST"
+    case "ring_hash": "RING_HASH"
+    case "maglev": "MAGLEV"
+    default: nil
+    }
+  }
+
+  /// HTTP/2, where the protocol needs it. The service behind a sidecar is spoken to as the caller speaks.
+  fileprivate var protocolOptions: Dynamic? {
+    guard isHTTP2(`protocol`) else { return nil }
+    let isLocalService = role == .local && name == "local_app"
+    return [
+      "envoy.extensions.upstreams.http.v3.HttpProtocolOptions": .typed(
+        "upstreams.http.v3.HttpProtocolOptions",
+        [
+          "useDownstreamProtocolConfig": isLocalService
+            ? ["httpProtocolOptions": [:], "http2ProtocolOptions": [:]] : nil,
+          "explicitHttpConfig": isLocalService ? nil : ["http2ProtocolOptions": [:]],
+        ])
+    ]
+  }
+}
+
+/// Whether a protocol of config entries runs over HTTP/2.
+func isHTTP2(_ protocol: String) -> Bool { `protocol` == "http2" || `protocol` == "grpc" }
+
+extension UpstreamLimits {
+  /// Zero is a limit like any other; a number below says nothing.
+  fileprivate var message: Dynamic {
+    func limit(_ value: Int?) -> Dynamic? { value.flatMap { $0 < 0 ? nil : .int(Int64($0)) } }
+    return [
+      "thresholds": [
+        .message([
+          "maxConnections": limit(maxConnections),
+          "maxPendingRequests": limit(maxPendingRequests),
+          "maxRequests": limit(maxConcurrentRequests),
+        ])
+      ]
+    ]
+  }
+}
+
+// Envoy refuses all clusters for one value out of range, and nobody checks what registrations say of upstreams.
+
+extension PassiveHealthCheck {
+  fileprivate var message: Dynamic {
+    func percent(_ value: UInt32?) -> Dynamic? { value.map { .int(Int64(min($0, 100))) } }
+    func time(_ value: GoDuration?) -> Dynamic? { value.flatMap { $0 > .zero ? .duration($0) : nil } }
+    return .message([
+      "interval": time(interval),
+      "consecutive5xx": .number(maxFailures),
+      "enforcingConsecutive5xx": percent(enforcingConsecutive5xx),
+      "maxEjectionPercent": percent(maxEjectionPercent),
+      "baseEjectionTime": time(baseEjectionTime),
+    ])
+  }
+}
+
+extension RingHashConfig {
+  fileprivate var message: Dynamic {
+    // Numbers of 64 bits are texts in the JSON of messages.
+    func size(_ value: UInt64) -> Dynamic? { value == 0 ? nil : .string(String(min(value, 8 << 20))) }
+    return .message(["minimumRingSize": size(minimumRingSize), "maximumRingSize": size(maximumRingSize)])
+  }
+}
+
+extension LeastRequestConfig {
+  fileprivate var message: Dynamic {
+    .message(["choiceCount": choiceCount == 0 ? nil : .int(Int64(max(choiceCount, 2)))])
+  }
+}

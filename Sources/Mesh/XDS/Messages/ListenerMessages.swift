@@ -1,0 +1,89 @@
+import Model
+import ProconsulProxySpec
+
+extension Translation {
+  func message(_ listener: ProxyListener) -> Dynamic {
+    .message([
+      "name": .string(listener.id),
+      "address": .address(
+        listener.address, listener.port, socketPath: listener.socketPath,
+        mode: Int(listener.socketMode, radix: 8) ?? 0),
+      "filterChains": .list(listener.chains.map(message)),
+      "defaultFilterChain": listener.defaultChain.map(message),
+      "listenerFilters": .list(listener.filters),
+      "trafficDirection": listener.direction == .unspecified ? nil : .string(listener.direction.rawValue.uppercased()),
+      "connectionBalanceConfig": listener.balancesConnections ? ["exactBalance": [:]] : nil,
+      "accessLog": listenerLog,
+    ])
+  }
+
+  private func message(_ chain: ListenerChain) -> Dynamic {
+    .message([
+      "filterChainMatch": chain.match.message,
+      "filters": .array(filters(of: chain)),
+      "transportSocket": chain.tls.map { message($0, for: chain.http) },
+    ])
+  }
+
+  private func filters(of chain: ListenerChain) -> [Dynamic] {
+    var filters: [Dynamic] = []
+    if chain.http == nil, let callers = chain.callers { filters.append(connectionRules(callers)) }
+    if let limit = chain.connectionLimit { filters.append(limit) }
+    if chain.goesByServerName {
+      filters.append(.part("envoy.filters.network.sni_cluster", "filters.network.sni_cluster.v3.SniCluster"))
+    }
+    if let requests = chain.http {
+      filters.append(connectionManager(requests, of: chain))
+    } else {
+      filters.append(
+        .part(
+          "envoy.filters.network.tcp_proxy", "filters.network.tcp_proxy.v3.TcpProxy",
+          ["statPrefix": .string(chain.label), "cluster": .string(chain.cluster ?? ""), "accessLog": filterLog]))
+    }
+    return filters
+  }
+}
+
+extension ListenerChain {
+  var connectionLimit: Dynamic? {
+    guard connectionsMax > 0 else { return nil }
+    return .part(
+      "envoy.filters.network.connection_limit", "filters.network.connection_limit.v3.ConnectionLimit",
+      ["statPrefix": "inbound_connection_limit", "maxConnections": .string(String(connectionsMax))])
+  }
+}
+
+extension ProxyListener {
+  fileprivate var filters: [Dynamic] {
+    var filters: [Dynamic] = []
+    if isRedirected {
+      filters.append(
+        .part("envoy.filters.listener.original_dst", "filters.listener.original_dst.v3.OriginalDst"))
+    }
+    if readsServerName {
+      filters.append(
+        .part("envoy.filters.listener.tls_inspector", "filters.listener.tls_inspector.v3.TlsInspector"))
+    }
+    return filters
+  }
+}
+
+extension ChainMatch {
+  fileprivate var message: Dynamic? {
+    if isEmptyValue { return nil }
+    return .message([
+      "serverNames": .list(serverNames),
+      "prefixRanges": .list(destinations.map(Self.range)),
+      "destinationPort": .number(destinationPort),
+      "sourcePrefixRanges": .list(sources.map(Self.range)),
+    ])
+  }
+
+  /// `address/bits` as a message. Without bits it is that address alone.
+  private static func range(_ text: String) -> Dynamic {
+    let parts = text.split(separator: "/", maxSplits: 1)
+    let address = parts.first.map(String.init) ?? ""
+    let bits = parts.count == 2 ? Int64(parts[1]) : nil
+    return ["addressPrefix": .string(address), "prefixLen": .int(bits ?? (address.contains(":") ? 128 : 32))]
+  }
+}

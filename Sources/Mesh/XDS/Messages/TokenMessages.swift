@@ -1,0 +1,151 @@
+import Basics
+import Model
+import ProconsulProxySpec
+
+extension Translation {
+  /// The filter that verifies tokens and keeps what they say, so that the rules behind it can go by that. It lets everybody
+  /// pass; nil where no intention asks for a token.
+  func tokenFilter(_ callers: CallerPolicy) -> Dynamic? {
+    let providers = callers.tokenProviderNames.compactMap { name in snapshot.tokenProviders.first { $0.name == name } }
+    if providers.isEmpty { return nil }
+    let checks = providers.map { provider -> Dynamic in
+      ["requiresAny": ["requirements": [["providerName": .string(provider.name)], ["allowMissingOrFailed": [:]]]]]
+    }
+    let messages = providers.map { (key: $0.name, value: $0.message) }
+    return .part(
+      "envoy.filters.http.jwt_authn", "filters.http.jwt_authn.v3.JwtAuthentication",
+      [
+        "providers": .object(DynamicObject(messages)),
+        "rules": [
+          [
+            "match": ["prefix": "/"],
+            "requires": checks.count == 1 ? checks[0] : ["requiresAll": ["requirements": .array(checks)]],
+          ]
+        ],
+      ])
+  }
+
+  /// Matches callers with a verified token of one of the providers and the required claims; nil if none is required.
+  func tokens(_ requirement: IntentionJWTRequirement?, _ conditions: Conditions) -> Dynamic? {
+    guard let requirement, !requirement.providers.isEmpty else { return nil }
+    return conditions.any(
+      requirement.providers.map { provider in
+        let issuer = snapshot.tokenProviders.first { $0.name == provider.name }?.issuer ?? ""
+        let issued = Dynamic.claim(["iss"], of: provider.name, issuer)
+        let claims: [Dynamic] = provider.verifyClaims.map { .claim($0.path, of: provider.name, $0.value) }
+        return conditions.all([issued] + (claims.isEmpty ? [["any": true]] : claims))
+      })
+  }
+}
+
+extension Dynamic {
+  /// Matches verified tokens in which a claim has this value, or any value for "".
+  fileprivate static func claim(_ path: [String], of provider: String, _ value: String) -> Dynamic {
+    let keys = ["jwt_payload_\(provider)"] + path
+    return [
+      "metadata": [
+        "filter": "envoy.filters.http.jwt_authn",
+        "path": .array(keys.map { ["key": .string($0)] }),
+        "value": value.isEmpty ? ["presentMatch": true] : ["stringMatch": ["exact": .string(value)]],
+      ]
+    ]
+  }
+}
+
+extension JWTProvider {
+  fileprivate var message: Dynamic {
+    .message([
+      "issuer": .text(issuer),
+      "audiences": .list(audiences),
+      "clockSkewSeconds": .number(clockSkewSeconds),
+      "localJwks": jsonWebKeySet?.local?.message,
+      "remoteJwks": jsonWebKeySet?.remote?.message(cluster: keyClusterName),
+      "fromHeaders": .list(
+        locations.compactMap(\.header).map {
+          .message(["name": .string($0.name), "valuePrefix": .text($0.valuePrefix)])
+        }),
+      "fromParams": .list(locations.compactMap { $0.queryParam?.name }),
+      "fromCookies": .list(locations.compactMap { $0.cookie?.name }),
+      "forward": .flag(locations.contains { $0.header?.forward == true }),
+      "forwardPayloadHeader": .text(forwarding?.headerName ?? ""),
+      "padForwardPayloadHeader": .flag(forwarding?.padForwardPayloadHeader ?? false),
+      "payloadInMetadata": .string("jwt_payload_\(name)"),
+    ])
+  }
+
+  private var keyClusterName: String { "jwks_cluster_\(name)" }
+
+  /// The server that has the keys; nil for keys that are known beforehand.
+  var keyCluster: Dynamic? {
+    guard let remote = jsonWebKeySet?.remote, let server = WebAddress(remote.uri) else { return nil }
+    let settings = remote.jwksCluster
+    let discovery = settings?.discoveryType ?? ""
+    let timeout = settings?.connectTimeout ?? .zero
+    let security: Dynamic = .part(
+      "tls", "transport_sockets.tls.v3.UpstreamTlsContext",
+      [
+        "commonTlsContext": ["validationContext": settings?.tlsCertificates?.message ?? [:]],
+        "sni": remote.useSNI ? .string(server.host) : nil,
+      ])
+    return .message([
+      "name": .string(keyClusterName),
+      "type": .string(discovery.isEmpty ? "STRICT_DNS" : discovery),
+      "connectTimeout": .duration(timeout > .zero ? timeout : .seconds(5)),
+      "transportSocket": server.isSecure ? security : nil,
+      "loadAssignment": .assignment([ProxyEndpoint(server.host, server.port)], of: keyClusterName),
+    ])
+  }
+}
+
+extension LocalJWKS {
+  fileprivate var message: Dynamic {
+    if !filename.isEmpty { return ["filename": .string(filename)] }
+    guard case .success(let bytes) = Base64.decode(jwks) else { return ["inlineString": .string(jwks)] }
+    return ["inlineString": .string(String(decoding: bytes, as: UTF8.self))]
+  }
+}
+
+extension RemoteJWKS {
+  /// Consul passes on whole seconds of the time limit. Without any, Envoy waits.
+  fileprivate func message(cluster: String) -> Dynamic {
+    .message([
+      "httpUri": [
+        "uri": .string(uri), "cluster": .string(cluster),
+        "timeout": .duration(.seconds(Int(Int32(clamping: requestTimeoutMs)) / 1000)),
+      ],
+      "cacheDuration": cacheDuration > .zero ? .duration(cacheDuration) : nil,
+      "asyncFetch": .message(["fastListener": .flag(fetchAsynchronously)]),
+      "retryPolicy": retryPolicy?.message,
+    ])
+  }
+}
+
+extension JWKSRetryPolicy {
+  fileprivate var message: Dynamic {
+    let pause = retryPolicyBackOff.flatMap { pause -> Dynamic? in
+      guard pause.baseInterval > .zero else { return nil }
+      return .message([
+        "baseInterval": .duration(pause.baseInterval),
+        "maxInterval": pause.maxInterval > .zero ? .duration(pause.maxInterval) : nil,
+      ])
+    }
+    return .message(["numRetries": .number(numRetries), "retryBackOff": pause])
+  }
+}
+
+extension JWKSTLSCertificate {
+  fileprivate var message: Dynamic {
+    .message([
+      "caCertificateProviderInstance": caCertificateProviderInstance.map {
+        .message(["instanceName": .text($0.instanceName), "certificateName": .text($0.certificateName)])
+      },
+      "trustedCa": trustedCA.map {
+        .message([
+          "filename": .text($0.filename), "environmentVariable": .text($0.environmentVariable),
+          "inlineString": .text($0.inlineString),
+          "inlineBytes": $0.inlineBytes.bytes.isEmpty ? nil : .string(Base64.encode($0.inlineBytes.bytes)),
+        ])
+      },
+    ])
+  }
+}

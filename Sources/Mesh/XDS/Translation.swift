@@ -1,0 +1,104 @@
+import Model
+import ProconsulEnvoyMessages
+import ProconsulProxySpec
+
+/// A snapshot as messages of Envoy.
+struct Translation {
+  let snapshot: ProxySnapshot
+  /// Whether the Envoy has `envoy.filters.http.upstream_rbac`.
+  let hasUpstreamRBAC: Bool
+  let identity: IdentityMessages
+  private(set) var filterLog: Dynamic?
+  private(set) var listenerLog: Dynamic?
+  /// What users wrote about traces, by its text: all listeners of a proxy share it.
+  private(set) var tracing: [String: Dynamic] = [:]
+
+  private(set) var messages: [EnvoyMessage] = []
+  /// What is left out, and why.
+  private(set) var problems: [String] = []
+  /// What users wrote in place of a listener or a cluster, and nobody can read.
+  private(set) var closures = Closures()
+
+  init(_ snapshot: ProxySnapshot, hasUpstreamRBAC: Bool = true) {
+    self.hasUpstreamRBAC = hasUpstreamRBAC
+    self.snapshot = snapshot
+    identity = IdentityMessages(snapshot.identity)
+    do {
+      filterLog = try snapshot.accessLogs.filterLog()
+      listenerLog = try snapshot.accessLogs.listenerLog()
+    } catch {
+      problems.append("access logs: \(error)")
+    }
+    for text in Set(snapshot.listeners.flatMap(\.allChains).compactMap(\.http?.envoyTracingJSON)) where !text.isEmpty {
+      do {
+        tracing[text] = try Self.custom(text, as: Self.tracingType)
+      } catch {
+        problems.append("tracing: \(error)")
+      }
+    }
+    translateClusters()
+    translateListeners()
+    for certificate in snapshot.certificates {
+      if let message = certificate.secret { add(.secret, message, direction: .unspecified) }
+    }
+  }
+
+  private static let tracingType =
+    "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager.Tracing"
+
+  private mutating func translateClusters() {
+    for cluster in snapshot.clusters {
+      var message = message(cluster)
+      if !cluster.envoyJSON.isEmpty {
+        do { message = try custom(cluster) } catch { closures.clusters[cluster.name] = "\(error)" }
+      }
+      let isLocal = cluster.role == .local
+      add(
+        .cluster, message, for: cluster.name, upstream: isLocal ? "" : cluster.service,
+        direction: isLocal ? .inbound : .outbound)
+    }
+    if let traceCollector { add(.cluster, traceCollector, direction: .unspecified) }
+    for message in snapshot.tokenProviders.compactMap(\.keyCluster) { add(.cluster, message, direction: .unspecified) }
+  }
+
+  private mutating func translateListeners() {
+    let services = Dictionary(
+      snapshot.clusters.lazy.filter { $0.role != .local }.map { ($0.name, $0.service) }, uniquingKeysWith: { $1 })
+    let tables = Dictionary(snapshot.routeTables.lazy.map { ($0.name, $0) }, uniquingKeysWith: { $1 })
+    /// The service behind some clusters; "" for those of several.
+    func upstream(_ clusters: [String]) -> String {
+      let found = Set(clusters.compactMap { services[$0] })
+      return found.count == 1 ? found.first ?? "" : ""
+    }
+
+    var directions: [String: TrafficDirection] = [:]
+    for listener in snapshot.listeners {
+      var clusters: [String] = []
+      for chain in listener.allChains {
+        if let cluster = chain.cluster { clusters.append(cluster) }
+        guard let requests = chain.http else { continue }
+        if let routes = requests.routes ?? tables[requests.routeTable] { clusters += routes.clusters }
+        directions[requests.routeTable] = listener.direction
+      }
+      var message = message(listener)
+      if !listener.envoyJSON.isEmpty {
+        do { message = try custom(listener) } catch { closures.listeners[listener.id] = "\(error)" }
+      }
+      add(.listener, message, for: listener.id, upstream: upstream(clusters), direction: listener.direction)
+    }
+    for table in snapshot.routeTables {
+      add(
+        .routes, table.message, for: table.name, upstream: upstream(table.clusters),
+        direction: directions[table.name] ?? .unspecified)
+    }
+  }
+
+  private mutating func add(
+    _ type: EnvoyResourceType, _ message: Dynamic, for origin: String? = nil, upstream: String = "",
+    direction: TrafficDirection
+  ) {
+    var added = EnvoyMessage(type, message["name"]?.string ?? "", message, upstream: upstream, direction: direction)
+    added.origin = origin
+    messages.append(added)
+  }
+}

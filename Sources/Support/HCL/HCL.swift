@@ -1,0 +1,153 @@
+import ProconsulCodec
+
+/// # HCL
+///
+/// Parses HCL version 1 and JSON, the languages of the agent's files, into a tree with positions. This room owns the two
+/// grammars, their limits and error texts. It does not know the meaning of documents.
+
+/// HCL, version 1: the language of agent configuration files, service definitions, configuration entries and ACL rules.
+///
+/// `HCL.parse` returns an `HCLObject`: the entries in document order, with positions; repeated keys stay separate entries. JSON
+/// documents result in the same tree. Readers that need no labels and positions use the plain form (`HCLObject.plain`).
+package enum HCL {
+  /// Size limits; documents beyond them are rejected.
+  package struct Limits: Sendable, Equatable {
+    /// Maximum size of the document in bytes.
+    package var size: Int
+    /// Maximum nesting of objects and lists.
+    package var depth: Int
+
+    package init(size: Int = 16 << 20, depth: Int = Nesting.written) {
+      self.size = size
+      self.depth = depth
+    }
+  }
+
+  /// Parses an HCL document, or JSON if it starts with `{`.
+  package static func parse(_ bytes: [UInt8], limits: Limits = Limits()) throws(HCLError) -> HCLObject {
+    try check(bytes, limits)
+    if firstSignificantByte(bytes) == UInt8(ascii: "{") { return try parseJSON(bytes, limits: limits) }
+    var parser = HCLParser(bytes, depthLimit: limits.depth)
+    return try parser.document()
+  }
+
+  /// Parses an HCL (or JSON) document.
+  package static func parse(_ text: String, limits: Limits = Limits()) throws(HCLError) -> HCLObject {
+    try parse(Array(text.utf8), limits: limits)
+  }
+
+  /// Parses a JSON document with an object at the top level. An empty document is an empty object.
+  package static func parseJSON(_ bytes: [UInt8], limits: Limits = Limits()) throws(HCLError) -> HCLObject {
+    try check(bytes, limits)
+    if firstSignificantByte(bytes) == nil { return HCLObject(entries: [], position: .start) }
+    var parser = JSONDocumentParser(bytes, depthLimit: limits.depth)
+    do {
+      return try parser.document()
+    } catch {
+      var error = error
+      error.isInSingleLine = !bytes.dropLast().contains(UInt8(ascii: "\n"))
+      throw error
+    }
+  }
+
+  /// Parses an integer: decimal, hexadecimal (`0x1F`) or octal (`017`); nil for any other text.
+  package static func integer(_ text: String) -> Int64? { HCLScanner.integer(text) }
+
+  private static func check(_ bytes: [UInt8], _ limits: Limits) throws(HCLError) {
+    guard bytes.count <= limits.size else {
+      throw HCLError(.tooLarge(limit: limits.size), at: .start, language: .hcl)
+    }
+  }
+
+  private static func firstSignificantByte(_ bytes: [UInt8]) -> UInt8? {
+    bytes.dropFirst(byteOrderMarkLength(bytes)).first { !$0.isWhitespace }
+  }
+
+  /// Length of a UTF-8 byte order mark at the start: 3 or 0.
+  static func byteOrderMarkLength(_ bytes: [UInt8]) -> Int {
+    bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
+  }
+}
+
+/// A position in a document. Lines and columns start at 1; columns count characters, not bytes.
+package struct HCLPosition: Sendable, Equatable, CustomStringConvertible {
+  package var line: Int
+  package var column: Int
+
+  package init(line: Int, column: Int) {
+    self.line = line
+    self.column = column
+  }
+
+  package static let start = HCLPosition(line: 1, column: 1)
+
+  package var description: String { "\(line):\(column)" }
+}
+
+/// The entries between two braces, or of a whole document, in document order.
+package struct HCLObject: Sendable, Equatable {
+  package var entries: [HCLEntry]
+  package var position: HCLPosition
+
+  package init(entries: [HCLEntry], position: HCLPosition = .start) {
+    self.entries = entries
+    self.position = position
+  }
+
+  /// All entries with this key, in order; most readers treat a repeated key as a list.
+  package func entries(named key: String) -> [HCLEntry] { entries.filter { $0.key == key } }
+}
+
+/// `key = value`, `key { … }` or `key "label" { … }`.
+package struct HCLEntry: Sendable, Equatable {
+  package var key: String
+  /// The quoted or bare words between the key and the opening brace of a block.
+  package var labels: [String]
+  package var value: HCLValue
+  /// The position of the key.
+  package var position: HCLPosition
+
+  package init(key: String, labels: [String] = [], value: HCLValue, position: HCLPosition) {
+    self.key = key
+    self.labels = labels
+    self.value = value
+    self.position = position
+  }
+}
+
+/// A value and its position.
+package struct HCLValue: Sendable, Equatable {
+  package enum Kind: Sendable, Equatable {
+    /// Only in JSON.
+    case null
+    case bool(Bool)
+    case int(Int64)
+    case double(Double)
+    case string(String)
+    case list([HCLValue])
+    case object(HCLObject)
+  }
+
+  package var kind: Kind
+  package var position: HCLPosition
+
+  package init(_ kind: Kind, at position: HCLPosition = .start) {
+    self.kind = kind
+    self.position = position
+  }
+}
+
+extension UInt8 {
+  var isWhitespace: Bool { self == 0x20 || (0x09...0x0D).contains(self) }
+  var isDecimalDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
+
+  /// The value of a hexadecimal digit, nil for anything else.
+  var hexadecimalDigit: UInt32? {
+    switch self {
+    case UInt8(ascii: "0")...UInt8(ascii: "9"): UInt32(self - UInt8(ascii: "0"))
+    case UInt8(ascii: "a")...UInt8(ascii: "f"): UInt32(self - UInt8(ascii: "a")) + 10
+    case UInt8(ascii: "A")...UInt8(ascii: "F"): UInt32(self - UInt8(ascii: "A")) + 10
+    default: nil
+    }
+  }
+}

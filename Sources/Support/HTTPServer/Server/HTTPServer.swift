@@ -1,0 +1,180 @@
+import Glibc
+import NIOCore
+import NIOPosix
+import NIOSSL
+import ProconsulFileDescriptors
+import TransportSecurity
+
+/// Listening sockets and the connections that they accepted.
+package final class HTTPServer: Sendable {
+  private let group: any EventLoopGroup
+  private let limits: @Sendable () -> HTTPLimits
+  private let clients = ClientConnections()
+  private let surplusClients = ClientConnections()
+  private let loops: [ObjectIdentifier: LoopConnections]
+
+  /// - Parameters:
+  ///   - group: the event loops that connections run on; it outlives the server.
+  ///   - limits: asked for each connection that comes, so that others take effect while the server runs.
+  ///   - handler: makes what answers the requests of one event loop.
+  package init(
+    group: any EventLoopGroup, limits: @escaping @Sendable () -> HTTPLimits = { HTTPLimits() },
+    handler: (any EventLoop) -> any RequestHandler
+  ) {
+    self.group = group
+    self.limits = limits
+    var loops: [ObjectIdentifier: LoopConnections] = [:]
+    for loop in group.makeIterator() {
+      loops[ObjectIdentifier(loop)] = LoopConnections(loop: loop, handler: handler(loop))
+    }
+    self.loops = loops
+  }
+
+  /// Sockets that are open.
+  package struct Listening: Sendable {
+    package let channels: [any Channel]
+    fileprivate let unixPaths: [String]
+    fileprivate let server: HTTPServer
+
+    /// Where clients reach the server: with the ports that the system chose where 0 was asked for.
+    package var addresses: [SocketAddress] { channels.compactMap(\.localAddress) }
+
+    /// Stops accepting, lets responses that are under way go out, gives up those that depend on others.
+    ///
+    /// - Parameter grace: how long responses may take.
+    package func stop(grace: TimeAmount = .seconds(2)) async {
+      await stopAccepting()
+      await withTaskGroup(of: Void.self) { tasks in
+        for connections in server.loops.values {
+          tasks.addTask {
+            let drained = connections.loop.flatSubmit { connections.drain() }
+            let deadline = connections.loop.scheduleTask(in: grace) { connections.abort() }
+            try? await drained.get()
+            deadline.cancel()
+          }
+        }
+      }
+    }
+
+    /// Closes the sockets. Connections that exist go on.
+    package func stopAccepting() async {
+      for channel in channels { try? await channel.close() }
+      for path in unixPaths { unlink(path) }
+    }
+  }
+
+  /// Opens all sockets, or none.
+  ///
+  /// - Throws: `HTTPListenError` for the first that cannot be had.
+  package func start(_ listeners: [HTTPListener]) async throws -> Listening {
+    var channels: [any Channel] = []
+    do {
+      for listener in listeners {
+        do { channels.append(try await bind(listener)) } catch {
+          throw HTTPListenError(address: listener.address, isSecure: listener.tls != nil, cause: error)
+        }
+      }
+    } catch {
+      for channel in channels { try? await channel.close() }
+      throw error
+    }
+    let paths = listeners.compactMap { listener -> String? in
+      if case .unix(let path, _) = listener.address { path } else { nil }
+    }
+    return Listening(channels: channels, unixPaths: paths, server: self)
+  }
+
+  private func bind(_ listener: HTTPListener) async throws -> any Channel {
+    let bootstrap = ServerBootstrap(group: group)
+      .serverChannelOption(.backlog, value: 1024)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+      .serverChannelInitializer(ConnectionGate.install(for: .clients))
+      .childChannelOption(.maxMessagesPerRead, value: 4)
+      // Clients may say that they have nothing more to send before they read. Over TLS, that ends the connection.
+      .childChannelOption(.allowRemoteHalfClosure, value: listener.tls == nil)
+      // Requests are small: most fit into half a kilobyte, and every open connection keeps a buffer.
+      .childChannelOption(
+        .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 256, initial: 512, maximum: 64 * 1024)
+      )
+      .childChannelInitializer { [self] channel in
+        channel.eventLoop.makeCompletedFuture { try self.accept(channel, listener) }
+      }
+    switch listener.address {
+    case .tcp(let host, let port):
+      return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+        .bind(host: host, port: port).get()
+    case .unix(let path, let mode):
+      let channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
+      do {
+        // The owner first: changing it takes some of the permission bits away (chown(2)).
+        if listener.user != nil || listener.group != nil {
+          try Self.check(chown(path, listener.user ?? .max, listener.group ?? .max), "chown \(path)")
+        }
+        if let mode { try Self.check(chmod(path, mode), "chmod \(path)") }
+      } catch {
+        try? await channel.close()
+        throw error
+      }
+      return channel
+    }
+  }
+
+  private static func check(_ result: Int32, _ call: String) throws {
+    if result != 0 { throw IOError(errnoCode: errno, reason: call) }
+  }
+
+  private func accept(_ channel: any Channel, _ listener: HTTPListener) throws {
+    let limits = limits()
+    guard let connections = loops[ObjectIdentifier(channel.eventLoop)] else {
+      throw IOError(errnoCode: EINVAL, reason: "connection on a foreign event loop")
+    }
+    var surplus: SurplusConnection?
+    if let address = channel.remoteAddress?.ipAddress {
+      if clients.admit(address, limit: limits.connectionsPerClient) {
+        channel.closeFuture.whenComplete { [clients] _ in clients.release(address) }
+      } else if surplusClients.admit(address, limit: limits.surplusConnections) {
+        let admitted = SurplusConnection(address, limit: limits.connectionsPerClient, among: surplusClients)
+        channel.closeFuture.assumeIsolated().whenComplete { _ in admitted.release() }
+        surplus = admitted
+      } else {
+        connections.handler.refusedConnection(from: address, limit: limits.connectionsPerClient)
+        return try refuse(channel, listener)
+      }
+    }
+    if let tls = listener.tls {
+      guard let context = tls() else { throw IOError(errnoCode: ENOENT, reason: "no certificate") }
+      try channel.pipeline.syncOperations.addHandlers(
+        [PlainRequestGuard()] + ServerTLS(context).handlers + [HandshakeDeadline(timeout: listener.handshakeTimeout)])
+    }
+    try channel.pipeline.syncOperations.addHandler(
+      Connection(connections, headLimit: limits.headSize, surplus: surplus))
+  }
+
+  private func refuse(_ channel: any Channel, _ listener: HTTPListener) throws {
+    // Before a handshake there are no words for it.
+    guard listener.tls == nil else { throw IOError(errnoCode: EMFILE, reason: "too many connections of one client") }
+    let text = SurplusConnection.refusal
+    let response =
+      "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain; charset=utf-8\r\n"
+      + "Content-Length: \(text.utf8.count)\r\nConnection: close\r\n\r\n" + text
+    try channel.pipeline.syncOperations.addHandler(RefusedConnection(response: response))
+  }
+}
+
+/// Says why a connection is not served, and closes it.
+private final class RefusedConnection: ChannelInboundHandler {
+  typealias InboundIn = ByteBuffer
+  typealias OutboundOut = ByteBuffer
+
+  private let response: String
+
+  init(response: String) { self.response = response }
+
+  func channelActive(context: ChannelHandlerContext) {
+    context.writeAndFlush(wrapOutboundOut(ByteBuffer(string: response)), promise: nil)
+    context.close(mode: .output, promise: nil)
+    context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(500)) { context.close(promise: nil) }
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
+}

@@ -1,0 +1,146 @@
+import Basics
+import Logging
+import Synchronization
+
+#if canImport(Glibc)
+  import Glibc
+#endif
+
+/// A metrics server.
+package enum MetricsTarget: Sendable, Equatable {
+  /// Over UDP (`statsd_address`).
+  case statsd(String)
+  /// Over TCP (`statsite_address`).
+  case statsite(String)
+  /// Over UDP, with tags (`dogstatsd_addr`, `dogstatsd_tags`).
+  case dogstatsd(String, tags: [String])
+}
+
+/// Ends intervals on time and sends metrics, on its own thread, until the process exits.
+package final class MetricsDriver: Sendable {
+  /// How metrics are named, and where they are sent.
+  struct Plan: Equatable {
+    var settings: MetricsSettings
+    var targets: [MetricsTarget]
+  }
+
+  private let registry: MetricsRegistry
+  let plan: Mutex<Plan>
+  private let logger: Logger
+
+  package init(
+    _ registry: MetricsRegistry, settings: MetricsSettings, targets: [MetricsTarget], logger: Logger
+  ) {
+    self.registry = registry
+    plan = Mutex(Plan(settings: settings, targets: targets))
+    self.logger = logger
+    registry.declare(MetricDefinition.all)
+    setDetail()
+  }
+
+  /// Applies a reloaded configuration from the next second on.
+  package func update(_ settings: MetricsSettings, targets: [MetricsTarget]) {
+    plan.withLock { $0 = Plan(settings: settings, targets: targets) }
+    setDetail()
+  }
+
+  private func setDetail() {
+    let plan = plan.withLock { $0 }
+    var detail = MetricDetail()
+    if plan.settings.prometheusRetention > 0 || plan.settings.exportsOTLP { detail.insert(.quantiles) }
+    if plan.settings.allows(plan.settings.fullName("rpc.server.call", isGauge: false)) { detail.insert(.calls) }
+    if !plan.targets.isEmpty { detail.insert(.values) }
+    registry.detail.set(detail)
+  }
+
+  package func start() {
+    let driver = Unmanaged.passRetained(self)
+    var thread = pthread_t()
+    let result = pthread_create(
+      &thread, nil,
+      { context in
+        guard let context else { return nil }
+        Unmanaged<MetricsDriver>.fromOpaque(context).takeRetainedValue().run()
+        return nil
+      }, driver.toOpaque())
+    if result == 0 {
+      pthread_detach(thread)
+    } else {
+      driver.release()
+      logger.error("cannot start the metrics thread", metadata: ["errno": "\(result)"])
+    }
+  }
+
+  private static func sleepToNextSecond() {
+    var pause = timespec(tv_sec: 0, tv_nsec: Int(1_000_000_000 - WallClock.nanoseconds % 1_000_000_000))
+    var rest = timespec()
+    while nanosleep(&pause, &rest) != 0, errno == EINTR { pause = rest }
+  }
+
+  /// Sends every second, and ends the interval every ten seconds by the clock.
+  private func run() {
+    var followed = plan.withLock { $0 }
+    var connections = followed.targets.map { TargetConnection($0, settings: followed.settings) }
+    var interval = WallClock.seconds / MetricsRegistry.intervalSeconds
+    var isFirst = true
+    while true {
+      Self.sleepToNextSecond()
+      let now = WallClock.seconds
+      let wanted = plan.withLock { $0 }
+      if wanted != followed {
+        followed = wanted
+        connections = wanted.targets.map { TargetConnection($0, settings: wanted.settings) }
+      }
+      let isOver = now / MetricsRegistry.intervalSeconds != interval
+      if isOver || isFirst { registry.collect() }
+      isFirst = false
+      if isOver {
+        registry.endInterval(now: now, idleLimit: max(followed.settings.prometheusRetention, 60))
+        interval = now / MetricsRegistry.intervalSeconds
+      }
+      if !connections.isEmpty {
+        let changes = registry.takeChanges()
+        for outlet in connections { outlet.send(changes, logger) }
+      }
+    }
+  }
+}
+
+/// One target with its connection.
+private final class TargetConnection {
+  private let connection: MetricsConnection
+  private let lines: MetricsLines
+  private let packetLimit: Int
+  private let name: String
+  private var isBroken = false
+
+  init(_ target: MetricsTarget, settings: MetricsSettings) {
+    var dialect = MetricsLines.Dialect.plain
+    switch target {
+    case .statsd(let address):
+      name = address
+      connection = MetricsConnection(.udp, address: address)
+      packetLimit = MetricsConnection.datagramLimit
+    case .statsite(let address):
+      name = address
+      connection = MetricsConnection(.tcp, address: address)
+      packetLimit = 64 * 1024
+    case .dogstatsd(let address, let tags):
+      name = address
+      connection = MetricsConnection(.udp, address: address)
+      packetLimit = MetricsConnection.datagramLimit
+      dialect = .tagged(tags)
+    }
+    lines = MetricsLines(dialect: dialect, settings: settings)
+  }
+
+  func send(_ changes: [MetricChange], _ logger: Logger) {
+    var packer = LinePacker(limit: packetLimit)
+    for change in changes {
+      for line in lines.lines(change) { packer.add(line) }
+    }
+    let succeeded = connection.send(packer.packets)
+    if !succeeded, !isBroken { logger.warning("failed to send metrics", metadata: ["address": "\(name)"]) }
+    isBroken = !succeeded
+  }
+}

@@ -1,0 +1,74 @@
+import Basics
+import Dispatch
+import Synchronization
+
+/// Stands between the threads that log and a destination that can block: a pipe that nobody reads, a disk, syslog. What does not
+/// fit is dropped and counted, and the log says how much once it goes on.
+final class SinkQueue: Sendable {
+  private struct State {
+    var waitingBytes = 0
+    /// Lines that were dropped since the last one that was accepted.
+    var dropped = 0
+  }
+
+  static let bytesMax = 4 << 20
+  /// What a waiting line occupies beside its text.
+  private static let overhead = 128
+  /// The lines of all queues.
+  static let pending = DispatchGroup()
+  private static let dropped = MetricsRegistry.shared.counter("log.dropped")
+
+  private let queue = DispatchQueue(label: "log")
+  private let state = Mutex(State())
+  private let json: Bool
+  private let write: @Sendable (_ line: String, LogRecord) -> Void
+
+  /// - Parameter write: called on one thread at a time, in order.
+  init(json: Bool, write: @escaping @Sendable (_ line: String, LogRecord) -> Void) {
+    self.json = json
+    self.write = write
+  }
+
+  /// - Parameter text: written instead of the record's own line.
+  func add(_ record: LogRecord, as text: String? = nil) {
+    let line = text ?? (json ? record.json : record.line)
+    let size = line.utf8.count + Self.overhead
+    let missed: Int? = state.withLock { state in
+      guard state.waitingBytes < Self.bytesMax else {
+        state.dropped += 1
+        return nil
+      }
+      state.waitingBytes += size
+      defer { state.dropped = 0 }
+      return state.dropped
+    }
+    guard let missed else { return Self.dropped.increment() }
+    queue.async(group: Self.pending) { [self] in
+      reportDropped(missed)
+      write(line, record)
+      let missedSince = state.withLock { state in
+        state.waitingBytes -= size
+        guard state.waitingBytes == 0 else { return 0 }
+        defer { state.dropped = 0 }
+        return state.dropped
+      }
+      reportDropped(missedSince)
+    }
+  }
+
+  private func reportDropped(_ count: Int) {
+    guard count > 0 else { return }
+    let record = LogRecord(
+      level: .warn, name: "agent", message: "dropped log lines, because this destination did not take them in time",
+      fields: [("count", String(count))], time: WallClock.nanoseconds)
+    write(json ? record.json : record.line, record)
+  }
+
+  /// Blocks until everything that was added is written.
+  func flush() { queue.sync {} }
+}
+
+extension LogOutput {
+  /// Waits until all lines are written, but not for a destination that hangs. Call it before the process ends.
+  package static func flush() { _ = SinkQueue.pending.wait(timeout: .now() + .seconds(2)) }
+}

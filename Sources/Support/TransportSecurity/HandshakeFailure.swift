@@ -1,0 +1,94 @@
+import Basics
+import Glibc
+import NIOCore
+import NIOSSL
+import ProconsulCodec
+
+/// Explains why a TLS handshake failed. The library reports that a certificate was rejected, but not why; that is derived from
+/// the certificate, in the order of verification: time, names, CA.
+public struct HandshakeFailure: Sendable {
+  /// The name the certificate must contain: a DNS name or an IP address; "" for any.
+  public let expected: String
+  /// Seconds since 1970.
+  public let now: Int
+
+  public init(expected: String, now: Int) {
+    self.expected = expected
+    self.now = now
+  }
+
+  /// - Parameter certificate: what the peer presented, if the handshake got that far.
+  /// - Returns: `tls: …`, or `EOF` if the peer disconnected.
+  public func describe(_ error: any Error, certificate: NIOSSLCertificate?) -> String {
+    switch error {
+    case let error as IOError: return "tls: read: \(systemText(error.errnoCode))"
+    case NIOSSLError.uncleanShutdown, is ChannelError: return "EOF"
+    case let error as NIOSSLExtraError where error == .failedToValidateHostname:
+      return refused(certificate, fallback: "names do not match")
+    case NIOSSLError.handshakeFailed(let error): return describe(error, certificate: certificate)
+    case BoringSSLError.sslError(let stack), BoringSSLError.unknownError(let stack):
+      return describe(stack, certificate: certificate)
+    default: return "tls: \(error)"
+    }
+  }
+
+  private func describe(_ stack: NIOBoringSSLErrorStack, certificate: NIOSSLCertificate?) -> String {
+    let text = stack.map(\.description).joined(separator: "; ")
+    if stack.contains(.eofDuringHandshake) { return "EOF" }
+    if text.contains("CERTIFICATE_VERIFY_FAILED") {
+      return refused(certificate, fallback: "certificate signed by unknown authority")
+    }
+    if ["WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNEXPECTED_RECORD"].contains(where: text.contains) {
+      return "tls: first record does not look like a TLS handshake"
+    }
+    guard let reason = Self.reason(in: text) else { return "tls: \(text)" }
+    for prefix in ["tlsv1 alert ", "sslv3 alert "] where reason.hasPrefix(prefix) {
+      let alert = String(reason.dropFirst(prefix.count))
+      return "remote error: tls: \(Self.alerts[alert] ?? alert)"
+    }
+    return "tls: \(reason)"
+  }
+
+  /// `Error: 268436502 error:…:SSL routines:OPENSSL_internal:SSLV3_ALERT_HANDSHAKE_FAILURE at file:line`, in words.
+  private static func reason(in text: String) -> String? {
+    let part = text.split(separator: ":").first { $0.contains(" at ") }
+    return part?.split(separator: " ").first.map { $0.lowercased().split(separator: "_").joined(separator: " ") }
+  }
+
+  /// TLS alerts (RFC 8446, section 6.2) that Consul words differently.
+  private static let alerts = [
+    "protocol version": "protocol version not supported", "unknown ca": "unknown certificate authority",
+    "certificate expired": "expired certificate", "certificate revoked": "revoked certificate",
+    "certificate unknown": "unknown certificate",
+  ]
+
+  private func refused(_ certificate: NIOSSLCertificate?, fallback: String) -> String {
+    refusal(certificate) ?? "tls: failed to verify certificate: x509: \(fallback)"
+  }
+
+  /// Why a certificate is not valid for the expected peer now, regardless of its issuer; nil if it is.
+  public func refusal(_ certificate: NIOSSLCertificate?) -> String? {
+    certificate.flatMap(problem).map { "tls: failed to verify certificate: x509: \($0)" }
+  }
+
+  /// What is wrong with a certificate's validity period or names; nil if both are fine.
+  private func problem(_ certificate: NIOSSLCertificate) -> String? {
+    let expired = "certificate has expired or is not yet valid: current time \(moment(now))"
+    if now < certificate.notValidBefore { return "\(expired) is before \(moment(certificate.notValidBefore))" }
+    if now > certificate.notValidAfter { return "\(expired) is after \(moment(certificate.notValidAfter))" }
+    if expected.isEmpty { return nil }
+    let names = CertificateNames(certificate)
+    if let address = IPAddress(expected) {
+      if names.addresses.isEmpty {
+        return "cannot validate certificate for \(expected) because it doesn't contain any IP SANs"
+      }
+      if names.addresses.contains(address) { return nil }
+      return "certificate is valid for \(names.addresses.map(\.description).joined(separator: ", ")), not \(expected)"
+    }
+    if names.dnsNames.isEmpty { return "certificate is not valid for any names, but wanted to match \(expected)" }
+    if names.cover(expected) { return nil }
+    return "certificate is valid for \(names.dnsNames.joined(separator: ", ")), not \(expected)"
+  }
+
+  private func moment(_ seconds: Int) -> Timestamp { Timestamp(unixSeconds: Int64(seconds)) }
+}

@@ -1,9 +1,0 @@
-import Testing
-
-@testable import Envoy
-
-@Suite struct EnvoyResourceTests {
-  @Test func whatIsReferredToComesFirst() {
-    #expect(EnvoyResourceType.allCases == [.cluster, .endpoints, .listener, .routes, .secret, .filter])
-  }
-}

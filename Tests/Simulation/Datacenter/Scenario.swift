@@ -1,0 +1,116 @@
+@testable import ProconsulSimulation
+
+/// The scenarios of simulated datacenters.
+enum Scenario: String, CaseIterable, Sendable {
+  case three, five
+  /// Servers are added and removed.
+  case membership
+  /// Disks fail.
+  case disks
+  /// Agents use gossip, and the leader updates the catalog and the Raft configuration.
+  case agents
+  /// The same, with servers that restart with new addresses.
+  case addresses
+  /// The same, with reinstalled machines.
+  case reinstalled
+  /// An operator restores snapshots.
+  case restore
+  /// Threads are stuck, disks hang and servers are cut off, with time enough for elections, leases and sessions to run out.
+  case stalls
+
+  func plan(seed: UInt64) -> DatacenterSimulation.Plan {
+    var plan = DatacenterSimulation.Plan()
+    switch self {
+    case .three: break
+    case .five: plan.founders = 5
+    case .membership: plan.spares = 2
+    case .disks:
+      plan.disks.syncFailure = 5
+      plan.disks.writeFailure = 3
+    case .restore:
+      plan.founders = seed / 16 % 2 == 0 ? 3 : 5
+      plan.restores = true
+    case .stalls:
+      plan.founders = seed / 16 % 2 == 0 ? 3 : 5
+      plan.duration = 30_000_000_000
+      plan.pause = 20_000_000...200_000_000
+    case .agents, .addresses, .reinstalled:
+      plan.moves = self == .addresses
+      plan.reinstalls = self == .reinstalled
+      // In a mixed batch every sixteenth seed is one of these.
+      let kind = seed ^ seed >> 4
+      plan.founders = kind % 2 == 0 ? 3 : 5
+      plan.spares = Int(kind / 2 % 2)
+      plan.agents = 3
+      plan.raftMultiplier = 5
+      plan.duration = 120_000_000_000
+      plan.pause = 20_000_000...600_000_000
+    }
+    return plan
+  }
+
+  /// The scenario of a seed in a mixed batch.
+  init(seed: UInt64) {
+    let frequent: [Scenario] = [.three, .five, .membership, .disks]
+    let withAgents: [Scenario] = [.agents, .addresses, .reinstalled]
+    switch seed % 16 {
+    case 15: self = withAgents[Int(seed / 16 % 3)]
+    case 7: self = .restore
+    case 8: self = .stalls
+    default: self = frequent[Int(seed % 4)]
+    }
+  }
+
+  func run(seed: UInt64) throws -> Figures {
+    let simulation = DatacenterSimulation(seed: seed, plan: plan(seed: seed))
+    try simulation.run()
+    return simulation.figures
+  }
+}
+
+/// Statistics of simulations: a run without events proves nothing.
+struct Figures: Sendable, CustomStringConvertible {
+  var seeds = 0
+  var answered = 0
+  var silent = 0
+  var counts = 0
+  var watches = 0
+  var expired = 0
+  var snapshots = 0
+  var promoted = 0
+  var removed = 0
+  var moved = 0
+  var reinstalled = 0
+  var restored = 0
+
+  static func += (sum: inout Figures, figures: Figures) {
+    sum.seeds += figures.seeds
+    sum.answered += figures.answered
+    sum.silent += figures.silent
+    sum.counts += figures.counts
+    sum.watches += figures.watches
+    sum.expired += figures.expired
+    sum.snapshots += figures.snapshots
+    sum.promoted += figures.promoted
+    sum.removed += figures.removed
+    sum.moved += figures.moved
+    sum.reinstalled += figures.reinstalled
+    sum.restored += figures.restored
+  }
+
+  var description: String {
+    "\(seeds) seeds: \(answered) requests answered, \(silent) not, \(counts) counts behind a lock, "
+      + "\(watches) watches answered, \(expired) sessions expired, \(snapshots) snapshots installed, "
+      + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
+      + "\(reinstalled) machines set up anew, \(restored) archives restored"
+  }
+}
+
+extension DatacenterSimulation {
+  var figures: Figures {
+    Figures(
+      seeds: 1, answered: answered, silent: silent, counts: locks.counts.count, watches: oversight.watchesAnswered,
+      expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
+      removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count)
+  }
+}

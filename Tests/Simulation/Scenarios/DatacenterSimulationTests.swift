@@ -1,0 +1,144 @@
+import Testing
+
+@testable import ProconsulRPC
+@testable import ProconsulRequests
+@testable import ProconsulServer
+@testable import ProconsulSimulatedDatacenter
+@testable import ProconsulSimulation
+
+/// See `DatacenterSimulation`, and `Seeds` for running more seeds or replaying one.
+@Suite struct DatacenterSimulationTests {
+  @Test func threeServersSatisfyAllInvariants() throws { try run(.three, defaultCount: 150) }
+
+  @Test func fiveServersSatisfyAllInvariants() throws { try run(.five, defaultCount: 50) }
+
+  @Test func invariantsHoldDuringMembershipChanges() throws { try run(.membership, defaultCount: 75) }
+
+  @Test func invariantsHoldDespiteFailingDisks() throws { try run(.disks, defaultCount: 75) }
+
+  /// The leader's handling of crashed agents, and of failed and returning servers, from gossip to the catalog and the Raft
+  /// configuration.
+  @Test func theLeaderHandlesJoiningAndLeavingAgents() throws {
+    let figures = try run(.agents, defaultCount: 16)
+    #expect(figures.promoted > 0 && figures.removed > 0)
+  }
+
+  @Test func serversWithNewAddressesRejoin() throws {
+    let figures = try run(.addresses, defaultCount: 16)
+    #expect(figures.moved > 0)
+  }
+
+  /// They have new node ids and their old names, some of them new addresses.
+  @Test func reinstalledMachinesReplaceTheirPredecessors() throws {
+    let figures = try run(.reinstalled, defaultCount: 16)
+    #expect(figures.reinstalled > 0)
+  }
+
+  @Test func invariantsHoldAfterARestore() throws {
+    let figures = try run(.restore, defaultCount: 75)
+    #expect(figures.restored > 0)
+  }
+
+  @Test func invariantsHoldWhileThreadsStallAndDisksHang() throws {
+    let figures = try run(.stalls, defaultCount: 30)
+    #expect(figures.expired > 0)
+  }
+
+  @Test(arguments: [
+    (DatacenterSimulation.Lie.leadersWithoutLease, "answers as leader"), (.frozenContact, "last contact"),
+    (.loyalAgents, "of no use"),
+  ])
+  func outdatedServersAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
+    var caught = 0
+    for seed in UInt64(0)..<10 {
+      var plan = Scenario.stalls.plan(seed: seed)
+      plan.lie = lie
+      do {
+        try DatacenterSimulation(seed: seed, plan: plan).run()
+      } catch let violation as Violation {
+        if violation.what.contains(complaint) { caught += 1 }
+      }
+    }
+    #expect(caught >= 2)
+  }
+
+  @Test func aBatchOfSeedsHasEveryScenario() {
+    #expect(Set((UInt64(0)..<48).map { Scenario(seed: $0) }) == Set(Scenario.allCases))
+  }
+
+  /// The leader removes two servers at once, after two others were removed and returned.
+  @Test func completedRemovalsNoLongerCount() throws {
+    let figures = try Scenario.agents.run(seed: 56_047)
+    #expect(figures.removed > 2)
+  }
+
+  @Test(arguments: [(Scenario.membership, UInt64(8)), (.disks, 4), (.agents, 3), (.restore, 8), (.reinstalled, 2)])
+  func aSeedReplaysExactly(_ scenario: Scenario, count: UInt64) throws {
+    for seed in 0..<count {
+      let fingerprints = try (0..<2).map { _ in
+        let simulation = DatacenterSimulation(seed: seed, plan: scenario.plan(seed: seed))
+        try simulation.run()
+        return simulation.fingerprint
+      }
+      #expect(fingerprints[0] == fingerprints[1], "seed \(seed)")
+    }
+  }
+
+  /// Canaries: the checkers must notice these faults.
+  @Test(arguments: [
+    (DatacenterSimulation.Lie.unconfirmedReads, "linearizable"), (.queriesMissingChanges, "misses"),
+    (.shortSessions, "after it was renewed"),
+  ])
+  func violationsAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
+    var caught = 0
+    for seed in UInt64(0)..<20 {
+      do {
+        try DatacenterSimulation(seed: seed, plan: .init(lie: lie)).run()
+      } catch let violation as Violation {
+        #expect(violation.what.contains(complaint), "seed \(seed): \(violation.what.prefix(200))")
+        caught += 1
+      }
+    }
+    #expect(caught >= 5)
+  }
+
+  @Test(arguments: [
+    (DatacenterSimulation.Lie.carelessRemovals, "can only reach"), (.forgottenMembers, "condition not reached"),
+  ])
+  func neglectedLeaderDutiesAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
+    var caught = 0
+    for seed in UInt64(0)..<3 {
+      var plan = Scenario.agents.plan(seed: seed)
+      plan.lie = lie
+      do {
+        try DatacenterSimulation(seed: seed, plan: plan).run()
+      } catch let violation as Violation {
+        if violation.what.contains(complaint) { caught += 1 }
+      }
+    }
+    #expect(caught > 0)
+  }
+
+  @Test func reusedIndexesAfterARestoreAreDetected() throws {
+    var caught = 0
+    for seed in UInt64(0)..<20 {
+      var plan = Scenario.restore.plan(seed: seed)
+      plan.lie = .agelessArchives
+      do {
+        try DatacenterSimulation(seed: seed, plan: plan).run()
+      } catch let violation as Violation {
+        if violation.what.contains("was returned") { caught += 1 }
+      }
+    }
+    #expect(caught > 0)
+  }
+
+  @discardableResult private func run(_ scenario: Scenario, defaultCount: Int) throws -> Figures {
+    var figures = Figures()
+    for seed in Seeds.range(defaultCount: defaultCount) { figures += try scenario.run(seed: seed) }
+    print("\(scenario): \(figures)")
+    // A simulation without events proves nothing.
+    #expect(figures.answered > 0 && figures.counts > 0 && figures.watches > 0)
+    return figures
+  }
+}

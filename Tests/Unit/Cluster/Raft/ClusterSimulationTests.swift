@@ -1,0 +1,68 @@
+import Testing
+
+@testable import ProconsulRaft
+@testable import ProconsulSimulation
+
+@Suite struct ClusterSimulationTests {
+  @Test func threeServersAgreeDespiteFaults() throws { try run(.init(spares: 0, changesMembership: false)) }
+
+  @Test func fiveServersAgreeDespiteFaults() throws {
+    try run(.init(founders: 5, spares: 0, changesMembership: false))
+  }
+
+  @Test func serversAgreeWhileTheMembershipChanges() throws { try run(.init()) }
+
+  @Test func serversAgreeDespiteFailingDisks() throws {
+    var plan = ClusterSimulation.Plan()
+    plan.faults.syncFailure = 5
+    plan.faults.writeFailure = 3
+    try run(plan)
+  }
+
+  @Test func serversAgreeWhenTheyRunOutOfFileDescriptors() throws {
+    var plan = ClusterSimulation.Plan()
+    plan.faults.shortage = 30
+    try run(plan)
+  }
+
+  @Test func serversAgreeWhileOperatorsRestoreSnapshots() throws {
+    var plan = ClusterSimulation.Plan(spares: 0, changesMembership: false)
+    plan.restores = true
+    try run(plan)
+  }
+
+  @Test func aSeedReplaysExactly() throws {
+    for seed in UInt64(0)..<20 {
+      var first = ClusterSimulation(seed: seed, plan: .init())
+      try first.run()
+      var second = ClusterSimulation(seed: seed, plan: .init())
+      try second.run()
+      #expect(first.fingerprint == second.fingerprint, "seed \(seed)")
+    }
+  }
+
+  private func run(_ plan: ClusterSimulation.Plan) throws {
+    var acknowledged = 0
+    var verified = 0
+    var changed = 0
+    var transferred = 0
+    var installed = 0
+    var restored = 0
+    for seed in Seeds.range(defaultCount: 60) {
+      var simulation = ClusterSimulation(seed: seed, plan: plan)
+      try simulation.run()
+      acknowledged += simulation.acknowledgedCount
+      verified += simulation.verifiedCount
+      changed += simulation.changedCount
+      transferred += simulation.transferredCount
+      installed += simulation.snapshotsInstalled
+      restored += simulation.restoredCount
+    }
+    // A simulation without events proves nothing.
+    #expect(acknowledged > 0 && verified > 0)
+    #expect(restored > 0 || !plan.restores)
+    print(
+      "acknowledged \(acknowledged), verified \(verified), changes \(changed), transfers \(transferred), "
+        + "snapshots installed \(installed), restored \(restored)")
+  }
+}

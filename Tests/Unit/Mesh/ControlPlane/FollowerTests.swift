@@ -1,0 +1,87 @@
+import NIOCore
+import NIOEmbedded
+import ProconsulRequests
+import Synchronization
+import Testing
+
+@testable import ProconsulControlPlane
+
+@Suite struct FollowerTests {
+  private final class Listener: Dependent {
+    private let count = Mutex(0)
+    var changes: Int { count.withLock { $0 } }
+    func inputChanged() { count.withLock { $0 += 1 } }
+  }
+
+  /// Keeps questions until the test answers them.
+  private final class Server: Sendable {
+    typealias Completion = @Sendable (Result<Answer<String>, ServerError>) -> Void
+
+    private struct State {
+      var indexes: [UInt64] = []
+      var waiting: [Completion] = []
+    }
+
+    private let state = Mutex(State())
+    /// After which index each question waited.
+    var indexes: [UInt64] { state.withLock { $0.indexes } }
+
+    func ask(_ minIndex: UInt64, _ completion: @escaping Completion) {
+      state.withLock { state in
+        state.indexes.append(minIndex)
+        state.waiting.append(completion)
+      }
+    }
+
+    func answer(_ result: Result<Answer<String>, ServerError>) {
+      let waiting = state.withLock { state in
+        defer { state.waiting = [] }
+        return state.waiting
+      }
+      for completion in waiting { completion(result) }
+    }
+  }
+
+  @Test func answersAreFollowedAndOnlyNewsIsTold() {
+    let (loop, server, listener) = (EmbeddedEventLoop(), Server(), Listener())
+    let follower = Follower<String>("test", on: loop, waits: true) { minIndex, _, completion in
+      server.ask(minIndex, completion)
+      return nil
+    }
+    #expect(!follower.read(for: listener).isAnswered)
+    follower.begin()
+    loop.run()
+    server.answer(.success(Answer(value: "a", index: 5)))
+    loop.run()
+    #expect(server.indexes == [0, 5])
+    #expect(listener.changes == 1)
+    // The time of the question has passed without a change.
+    loop.advanceTime(by: .minutes(10))
+    server.answer(.success(Answer(value: "a", index: 5)))
+    loop.advanceTime(by: .seconds(1))
+    #expect(server.indexes == [0, 5, 5])
+    #expect(listener.changes == 1)
+    // Its time has not passed: the token may see more.
+    server.answer(.success(Answer(value: "ab", index: 5)))
+    loop.advanceTime(by: .seconds(1))
+    #expect(listener.changes == 2)
+    for error in [ServerError.noLeader, .tokenNotFound] {
+      server.answer(.failure(error))
+      loop.advanceTime(by: .seconds(1))
+      #expect(follower.read(for: listener).reply == "ab")
+    }
+    #expect(server.indexes == [0, 5, 5, 5, 5, 5])
+    server.answer(.failure(.permissionDenied("")))
+    let found = follower.read(for: listener)
+    #expect(found.reply == nil && found.isAnswered)
+    #expect(listener.changes == 3)
+    follower.release(listener)
+    #expect(!follower.isNeeded)
+    follower.end()
+  }
+
+  @Test(arguments: [(1000, 3, 400), (1000, 5, 223), (0, 3, 16), (1000, 1, Int.max), (1000, 0, Int.max)])
+  func serversCarryTheirPartOfTheProxiesAndSomeMore(proxies: Int, servers: Int, limit: Int) {
+    #expect(ServerShare.limit(proxies: proxies, servers: servers) == limit)
+  }
+}

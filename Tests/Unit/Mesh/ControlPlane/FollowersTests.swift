@@ -1,0 +1,50 @@
+import Model
+import NIOCore
+import NIOEmbedded
+import ProconsulRequests
+import Testing
+
+@testable import ProconsulControlPlane
+
+@Suite struct FollowersTests {
+  /// Never answers.
+  private final class Servers: Backend {
+    typealias Completion<Value> = @Sendable (Result<Value, ServerError>) -> Void
+
+    let datacenter = "dc1"
+    let datacenters = ["dc1"]
+    let leaderAddress = ""
+    let peerAddresses: [String] = []
+
+    func query<Query: ReadQuery>(
+      _: Query, _: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<Query.Reply>>
+    ) -> (any PendingQuery)? { nil }
+    func write<Request: WriteRequest>(
+      _: Request, datacenter: String, token: String, on: any EventLoop, _: @escaping Completion<Request.Reply>
+    ) {}
+    func saveSnapshot(_: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<any SnapshotArchiveStream>>) {}
+    func restoreSnapshot(
+      _: SpoolFile, datacenter: String, token: String, on: any EventLoop, _: @escaping Completion<Void>
+    ) {}
+  }
+
+  private final class Proxy: Dependent {
+    func inputChanged() {}
+  }
+
+  @Test func anAnswerIsFollowedUntilNobodyHasReadItForAWhile() {
+    let (loop, servers, proxy) = (EmbeddedEventLoop(), Servers(), Proxy())
+    let followers = Followers(
+      cache: AgentCache(backend: servers), leaves: LeafCertificates(backend: servers, on: loop), on: loop)
+    for _ in 0..<3 {
+      var inputs = FollowedInputs(followers, token: "", for: proxy)
+      _ = inputs.answer(ConnectCARoots(), in: "dc2", isRequired: false)
+      #expect(inputs.isProvisional && inputs.missing.isEmpty)
+      followers.release(Array(inputs.used.values), proxy)
+      loop.advanceTime(by: .seconds(20))
+      #expect(followers.count == 1)
+    }
+    loop.advanceTime(by: .seconds(20))
+    #expect(followers.count == 0)
+  }
+}

@@ -1,0 +1,92 @@
+import Model
+import NIOCore
+import ProconsulProxySpec
+import Testing
+
+@testable import ProconsulDataPlane
+
+@Suite struct BalancerTests {
+  private let start = NIODeadline.uptimeNanoseconds(1 << 50)
+
+  /// Instances are told apart by their ports, which count from 0.
+  private func balancer(
+    _ policy: Balancer.Policy, weights: [Int], home: Locality? = nil, _ change: (inout ProxyCluster) -> Void = { _ in }
+  ) -> Balancer {
+    var (cluster, balancer) = (ProxyCluster(), Balancer(seed: 7))
+    cluster.loadBalancer = LoadBalancer()
+    cluster.loadBalancer?.policy = policy.rawValue
+    cluster.endpoints = weights.enumerated().map { ProxyEndpoint("192.0.2.1", $0, isHealthy: $1 > 0, weight: $1) }
+    change(&cluster)
+    _ = balancer.update(cluster, home: home)
+    return balancer
+  }
+
+  private func choices(_ balancer: inout Balancer, after time: TimeAmount = .zero) -> [Int] {
+    (0..<4000).compactMap { balancer.choose(hash: stableHash(String($0)), start + time)?.endpoint.port }
+  }
+
+  private func fail(_ port: Int, _ balancer: inout Balancer, after time: TimeAmount = .zero) -> TimeAmount? {
+    (0..<5).compactMap { _ in balancer.record(balancer.instances[port], succeeded: false, in: .zero, start + time) }
+      .first
+  }
+
+  @Test(arguments: Balancer.Policy.allCases)
+  func healthyInstancesGetRequestsByTheirWeights(policy: Balancer.Policy) {
+    var balancer = balancer(policy, weights: [1, 0, 3])
+    let chosen = choices(&balancer)
+    #expect(Set(chosen) == [0, 2])
+    #expect((750...1250).contains(chosen.count { $0 == 0 }))
+    balancer = self.balancer(policy, weights: [0])
+    #expect(choices(&balancer).isEmpty)
+  }
+
+  @Test(arguments: [Balancer.Policy.ringHash, .maglev])
+  func keysStayWhereTheyAreWhenAnotherInstanceLeaves(policy: Balancer.Policy) {
+    var (all, fewer) = (balancer(policy, weights: [1, 1, 1, 1, 1]), balancer(policy, weights: [1, 1, 0, 1, 1]))
+    #expect(zip(choices(&all), choices(&fewer)).count { $0 != 2 && $0 != $1 } < 40)
+  }
+
+  @Test func aSlowInstanceIsAvoidedAndLaterTriedAgain() {
+    var balancer = balancer(.peakEWMA, weights: [1, 1, 1])
+    for (instance, time) in zip(balancer.instances, [2, 300, 3] as [Int64]) {
+      instance.observe(.milliseconds(time), start)
+    }
+    #expect(Set(choices(&balancer)) == [0, 2])
+    #expect(Set(choices(&balancer, after: .seconds(30))) == [0, 1, 2])
+  }
+
+  @Test func aBusyInstanceIsAvoided() {
+    var balancer = balancer(.leastRequest, weights: [1, 1, 1])
+    balancer.instances[0].active = 1
+    #expect(Set(choices(&balancer)) == [1, 2])
+  }
+
+  @Test func anOutlierLeavesForLongerEachTimeButNotTogetherWithTooManyOthers() {
+    var balancer = balancer(.roundRobin, weights: [1, 1, 1])
+    #expect(fail(0, &balancer) == .seconds(30))
+    #expect(fail(1, &balancer) == nil)
+    #expect(Set(choices(&balancer)) == [1, 2])
+    #expect(Set(choices(&balancer, after: .seconds(30))) == [0, 1, 2])
+    #expect(fail(0, &balancer, after: .seconds(31)) == .seconds(60))
+  }
+
+  @Test func allGetRequestsAgainWhenMostAreEjected() {
+    var balancer = balancer(.roundRobin, weights: [1, 1, 1]) {
+      $0.passiveHealthCheck = PassiveHealthCheck()
+      $0.passiveHealthCheck?.maxEjectionPercent = 100
+    }
+    for port in 0..<2 { #expect(fail(port, &balancer) != nil) }
+    #expect(Set(choices(&balancer)) == [0, 1, 2])
+  }
+
+  @Test(arguments: [([1, 1, 1], 0), ([0, 1, 1], 1), ([0, 0, 1], 2)])
+  func theNearestHealthyInstancesGetTheRequests(weights: [Int], port: Int) throws {
+    let places = try [("eu", "a"), ("eu", "b"), ("us", "a")].map {
+      try Locality(json: #"{"Region":"\#($0)","Zone":"\#($1)"}"#.utf8)
+    }
+    var balancer = balancer(.peakEWMA, weights: weights, home: places[0]) { cluster in
+      for index in places.indices { cluster.endpoints[index].locality = places[index] }
+    }
+    #expect(Set(choices(&balancer)) == [port])
+  }
+}
