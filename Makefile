@@ -65,6 +65,7 @@ example: build
 # TEST_ARGUMENTS='--filter NAME' runs some.
 test: sources
 	.ci/swift test --product proconsulPackageTests
+	.ci/swift test --product proconsul
 	.ci/unit_tests.py $(TEST_PRODUCTS)/proconsulPackageTests.xctest $(TEST_ARGUMENTS)
 
 # What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of

@@ -23,7 +23,8 @@ let cold: Set = ["ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration"
 
 /// Modules in which simulations spend their time. For all others, optimising takes longer than running the tests.
 let simulated: Set = [
-  "Basics", "ProconsulCodec", "Model", "ProconsulState", "ProconsulRaft", "ProconsulGossip", "ProconsulRequests",
+  "Basics", "ProconsulCodec", "Model", "ProconsulStore", "ProconsulKernel", "ProconsulSubjects", "ProconsulRaft",
+  "ProconsulGossip",
   "ProconsulServer", "ProconsulSimulation", "ProconsulSimulatedDatacenter", "ProconsulRaftTests",
   "ProconsulGossipTests",
 ]
@@ -32,7 +33,7 @@ let simulated: Set = [
 let sanitizedTests: Set = [
   "BasicsTests", "ModelTests", "ProconsulCodecTests", "ProconsulDNSTests", "ProconsulHTTPServerTests",
   "ProconsulRPCFramingTests",
-  "ProconsulSnapshotArchiveTests", "ProconsulStateTests",
+  "ProconsulSnapshotArchiveTests", "ProconsulStoreTests", "ProconsulSubjectsTests",
 ]
 
 func optimisationFlags(of name: String) -> [String] {
@@ -168,29 +169,45 @@ let cluster: [Target] = [
   module(
     "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
     ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthorization", "X509"]),
-  module("ProconsulState", at: "Sources/Cluster/State", ["Basics", "Model", "ProconsulMeshRules"]),
+  module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model"]),
   module(
-    "ProconsulRequests", at: "Sources/Cluster/Requests",
+    "ProconsulKernel", at: "Sources/Cluster/Kernel",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRaft", "ProconsulState", "ProconsulTelemetry",
-      "TransportSecurity",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulRaft", "ProconsulStore",
+      "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulRoutes", at: "Sources/Cluster/Routes",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulHTTPServer", "ProconsulKernel",
+      "ProconsulStore", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulServer", at: "Sources/Cluster/Server",
     [
-      "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRaft", "ProconsulRequests",
-      "ProconsulSnapshotArchive", "ProconsulState", "ProconsulTelemetry", "TransportSecurity",
+      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft", "ProconsulSnapshotArchive",
+      "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
     ]),
   module(
     "ProconsulRPC", at: "Sources/Cluster/RPC",
     [
       "Basics", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC",
-      "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulSnapshotArchive",
-      "ProconsulState", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel",
+      "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
+      "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
     ]),
+]
+
+/// What a datacenter stores and answers, one folder for each subject.
+let subjects: [Target] = [
+  module(
+    "ProconsulSubjects", at: "Sources/Subjects",
+    [
+      "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
+    ])
 ]
 
 /// The service mesh: its rules, the control plane for Envoy, and the built-in proxy.
@@ -199,7 +216,7 @@ let mesh: [Target] = [
   module("ProconsulMeshRules", at: "Sources/Mesh/Rules", ["Model"]),
   module(
     "ProconsulProxyConfiguration", at: "Sources/Mesh/ProxyConfiguration",
-    ["Basics", "Model", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests", "ProconsulState"]),
+    ["Basics", "Model", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSubjects"]),
   module("ProconsulEnvoyMessages", at: "Sources/Mesh/EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
   module(
     "ProconsulXDS", at: "Sources/Mesh/XDS",
@@ -207,9 +224,8 @@ let mesh: [Target] = [
   module(
     "ProconsulControlPlane", at: "Sources/Mesh/ControlPlane",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulGRPC",
-      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRequests", "ProconsulState", "ProconsulTelemetry",
-      "ProconsulXDS",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulGRPC", "ProconsulKernel",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulXDS",
     ]),
   module(
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
@@ -237,21 +253,21 @@ let agent: [Target] = [
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulRequests", "ProconsulState", "ProconsulTelemetry",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks", "ProconsulKernel",
+      "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulDNS", at: "Sources/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulRequests",
-      "ProconsulState", "ProconsulTelemetry",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulKernel",
+      "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulHTTPAPI", at: "Sources/Agent/HTTPAPI",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulHTTPServer", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests",
-      "ProconsulState", "ProconsulTelemetry",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRoutes",
+      "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
@@ -260,9 +276,9 @@ let agent: [Target] = [
       "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
       "ProconsulCertificates", "ProconsulChecks", "ProconsulCommit", "ProconsulControlPlane", "ProconsulDNS",
       "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer",
-      "ProconsulLocalAgent", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
-      "ProconsulRequests", "ProconsulServer", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
-      "TransportSecurity", "UnixSignals",
+      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC",
+      "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSubjects", "ProconsulTelemetry",
+      "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -291,8 +307,8 @@ let commandLine: [Target] = [
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulHCL", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulRequests", "ProconsulSnapshotArchive",
-      "ProconsulTelemetry", "Subprocess", "SystemPackage",
+      "ProconsulHCL", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSnapshotArchive",
+      "ProconsulSubjects", "ProconsulTelemetry", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -302,21 +318,25 @@ let commandLine: [Target] = [
 /// What the tests of several modules share.
 let testSupport: [Target] = [
   module(
+    "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
+    ["Model", "ProconsulKernel", "ProconsulStore", "ProconsulSubjects"]),
+  module(
     "ProconsulTestSupport", at: "Tests/Support/Common",
     ["Basics", "Logging", "Model", "NIOCore", "ProconsulRPCFraming"]),
   module(
     "ProconsulServerTestSupport", at: "Tests/Support/Server",
     [
       "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulCertificates",
-      "ProconsulGRPC", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulState",
-      "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulGRPC", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulStore",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   module("ProconsulSimulation", at: "Tests/Simulation/Network", ["Basics", "Logging", "ProconsulRaft"]),
   module(
     "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGossip", "ProconsulRPC", "ProconsulRaft",
-      "ProconsulRequests", "ProconsulServer", "ProconsulSimulation", "ProconsulState",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGossip", "ProconsulKernel", "ProconsulRPC",
+      "ProconsulRaft", "ProconsulServer", "ProconsulSimulation", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects",
     ]),
 ]
 
@@ -357,36 +377,37 @@ let unitTests: [Target] = [
   tests(
     "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
     ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthentication", "X509"]),
+  tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
+  tests("ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel", ["Model", "ProconsulKernel", "ProconsulStore"]),
   tests(
-    "ProconsulStateTests", at: "Tests/Unit/Cluster/State",
-    ["Basics", "Model", "ProconsulMeshRules", "ProconsulState", "ProconsulTestSupport"]),
-  tests(
-    "ProconsulRequestsTests", at: "Tests/Unit/Cluster/Requests",
+    "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
       "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulMeshRules", "ProconsulRequests", "ProconsulState", "ProconsulTestSupport",
+      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulServerTests", at: "Tests/Unit/Cluster/Server",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests",
-      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulSnapshotArchive", "ProconsulState",
-      "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulSnapshotArchive", "ProconsulStore",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
     "ProconsulRPCTests", at: "Tests/Unit/Cluster/RPC",
     [
       "Basics", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulGRPC",
-      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
-      "ProconsulServerTestSupport", "ProconsulState", "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulKernel", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
+      "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
+      "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
     [
-      "Model", "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRequests",
-      "ProconsulState",
+      "Model", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec",
+      "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
     ]),
   tests(
     "ProconsulEnvoyMessagesTests", at: "Tests/Unit/Mesh/EnvoyMessages",
@@ -397,8 +418,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulProxySpec", "ProconsulRequests",
-      "ProconsulXDS",
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulKernel", "ProconsulProxySpec",
+      "ProconsulSubjects", "ProconsulXDS",
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
@@ -416,29 +437,31 @@ let unitTests: [Target] = [
     "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulLocalAgent", "ProconsulRPC", "ProconsulRequests", "ProconsulServer", "ProconsulState",
-      "ProconsulTestSupport",
+      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulDNS", "ProconsulRequests",
-      "ProconsulSnapshotArchive", "ProconsulState",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulDNS", "ProconsulKernel",
+      "ProconsulSnapshotArchive", "ProconsulSubjects",
     ]),
   tests(
     "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC",
-      "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulState", "ProconsulZlib",
+      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec",
+      "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulZlib",
     ]),
   tests(
     "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",
     [
       "Basics", "ConsulClient", "Crypto", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgent",
-      "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulLocalAgent",
-      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
-      "ProconsulTelemetry", "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulKernel",
+      "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
+      "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport",
+      "TransportSecurity",
     ]),
   tests(
     "ConsulClientTests", at: "Tests/Unit/Client/ConsulClient",
@@ -455,8 +478,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",
     [
-      "Basics", "ProconsulRPC", "ProconsulRaft", "ProconsulRequests", "ProconsulServer", "ProconsulSimulatedDatacenter",
-      "ProconsulSimulation",
+      "Basics", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulSimulatedDatacenter",
+      "ProconsulSimulation", "ProconsulStore", "ProconsulSubjects",
     ]),
 ]
 
@@ -469,9 +492,10 @@ let fuzzer: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAgentConfiguration", "ProconsulAuthentication",
       "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip",
-      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulLibFuzzer", "ProconsulProxySpec",
-      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRequests", "ProconsulServer",
-      "ProconsulSnapshotArchive", "ProconsulState",
+      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLibFuzzer",
+      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRoutes",
+      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects",
     ], exclude: ["Corpus", "LibFuzzer", "corpus.py"],
     linking: [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])]),
   .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
@@ -516,4 +540,4 @@ let package = Package(
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
-  targets: [support, records, cluster, mesh, agent, client, commandLine, testSupport, checks].flatMap { $0 })
+  targets: [support, records, cluster, subjects, mesh, agent, client, commandLine, testSupport, checks].flatMap { $0 })

@@ -34,7 +34,7 @@ SECONDS_MAX = 1200
 # Many tests wait for timers.
 PROCESSES = 3 * len(os.sched_getaffinity(0))
 # The modules that take longest begin first.
-LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Raft", "Gossip", "Server", "RPC", "Agent", "State"]]
+LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Raft", "Gossip", "Server", "RPC", "Agent", "Subjects"]]
 
 
 @dataclasses.dataclass

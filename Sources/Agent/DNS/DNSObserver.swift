@@ -1,4 +1,3 @@
-
 /// The kind of a query, for metrics.
 package enum DNSQueryKind: Sendable {
   /// A name of the zone.

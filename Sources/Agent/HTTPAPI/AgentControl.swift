@@ -1,17 +1,15 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulRoutes
+import ProconsulSubjects
 
 /// What the API needs of the agent as a whole: who it is, who else is there, and its life. The composition root gives it.
-package protocol AgentControl: Sendable {
+package protocol AgentControl: ACLServers, DatacenterDirectory {
   var nodeName: String { get }
   var isServer: Bool { get }
   var version: AgentVersion { get }
-  /// The servers' coordinates between datacenters.
-  func datacenterMaps(on loop: any EventLoop) -> EventLoopFuture<[DatacenterMap]>
-  /// All known datacenters, nearest first.
-  func datacenters(on loop: any EventLoop) -> EventLoopFuture<[String]>
   /// RPC address of the leader of a datacenter, "" where none is known.
   func leaderAddress(in datacenter: String, on loop: any EventLoop) -> EventLoopFuture<String>
   /// RPC addresses of the servers of consensus of a datacenter.
@@ -28,13 +26,6 @@ package protocol AgentControl: Sendable {
   func removePeer(_ request: RaftRemovePeerRequest, on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Hands leadership over to a server, or with "" to the one that is furthest along.
   func transferLeadership(to id: String, token: String, on loop: any EventLoop) -> EventLoopFuture<Void>
-
-  /// How far a datacenter's access control has followed the primary, as its leader tells it.
-  func replicationStatus(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<ACLReplicationStatus>
-  /// What the token of a request may do in another datacenter.
-  func authorize(
-    _ questions: [ACLAuthorizationRequest], _ options: QueryOptions, on loop: any EventLoop
-  ) -> EventLoopFuture<[ACLAuthorizationResponse]>
 
   /// Shows or changes the keys of gossip, of this datacenter's pool alone or with all other pools.
   func keyring(_ request: KeyringRequest, on loop: any EventLoop) -> EventLoopFuture<[KeyringResponse]>

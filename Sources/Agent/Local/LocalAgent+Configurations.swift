@@ -1,6 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 
 // What config entries add to the agent's proxies and gateways (`enable_central_service_config`).
 

@@ -1,5 +1,5 @@
 import Model
-import ProconsulRequests
+import ProconsulKernel
 
 /// A service of this agent as a proxy of the mesh has to see it.
 package struct ObservedRegistration: Sendable, Equatable {

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import ProconsulRequests
+import ProconsulSubjects
 
 extension LocalAgent {
   /// Seconds since 1970.

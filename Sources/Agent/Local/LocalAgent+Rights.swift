@@ -1,6 +1,6 @@
 import Model
 import ProconsulAuthorization
-import ProconsulRequests
+import ProconsulSubjects
 
 // Permissions for changes of the agent's own services and checks: the same as for the catalog, to which they are synced.
 

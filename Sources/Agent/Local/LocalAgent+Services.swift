@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulSubjects
 
 extension LocalAgent {
   /// Validates a definition from the API and fills in defaults, without registering it: see `permissions(for:)` for the

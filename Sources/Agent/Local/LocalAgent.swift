@@ -3,7 +3,8 @@ import Logging
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 import Synchronization
 
 /// # LocalAgent

@@ -3,10 +3,10 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
+import ProconsulKernel
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 import Synchronization
 
 /// # ControlPlane

@@ -1,6 +1,6 @@
 import Model
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
 
 extension ProxySnapshot {
   /// What a proxy has to do, by its registration and the answers that there are.

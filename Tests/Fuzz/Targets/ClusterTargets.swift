@@ -4,9 +4,11 @@ import ProconsulRPCFraming
 import ProconsulRaft
 
 @testable import ProconsulGossip
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What other members of a pool send. The first byte tells whether the rest is a datagram or a stream; what they cause is
 /// followed for a while.

@@ -1,11 +1,14 @@
 import Model
 import NIOCore
+import ProconsulSubjectTestSupport
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
+@testable import ProconsulRoutes
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Bodies of requests: parsed, decoded into records, checked against the rules, logged and applied.
 struct JSONTarget: FuzzTarget {

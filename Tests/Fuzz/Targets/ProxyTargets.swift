@@ -4,6 +4,7 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulProxySpec
+import ProconsulRoutes
 
 @testable import ProconsulDataPlane
 

@@ -2,10 +2,11 @@ import Model
 import NIOCore
 import ProconsulGRPC
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What arrives on a call of gRPC: messages behind their lengths, each an event of a subscription.
 struct StreamTarget: FuzzTarget {

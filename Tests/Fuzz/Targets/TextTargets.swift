@@ -3,10 +3,12 @@ import ProconsulAgentConfiguration
 import ProconsulHCL
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
+@testable import ProconsulRoutes
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Expressions of the filter language, evaluated on records of all kinds.
 struct FilterTarget: FuzzTarget {

@@ -1,10 +1,14 @@
 import Basics
 import Model
+import ProconsulSubjectTestSupport
 
 @testable import ProconsulDNS
 @testable import ProconsulHTTPAPI
 @testable import ProconsulHTTPServer
-@testable import ProconsulState
+@testable import ProconsulKernel
+@testable import ProconsulRoutes
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// DNS queries.
 struct DNSTarget: FuzzTarget {
@@ -93,7 +97,7 @@ struct MessagePackTarget: FuzzTarget {
     do {
       let command = try Command(decoding: input)
       let encoded = command.encode()
-      if case .ignored = command { return .accepted("ignored") }
+      if command.body is IgnoredCommand { return .accepted("ignored") }
       guard let again = try? Command(decoding: encoded), again.encode() == encoded else {
         throw BrokenPromise(what: "a command changes when it is logged again: \(command)")
       }

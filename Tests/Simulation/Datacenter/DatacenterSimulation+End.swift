@@ -1,10 +1,11 @@
 import Model
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulSimulation
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 // The checks after all faults are healed.
 extension DatacenterSimulation {

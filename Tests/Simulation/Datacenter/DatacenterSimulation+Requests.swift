@@ -1,11 +1,13 @@
 import Model
 import NIOCore
+import ProconsulSubjectTestSupport
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulSimulation
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 // The clients' requests and their delivery.
 extension DatacenterSimulation {
@@ -80,8 +82,8 @@ extension DatacenterSimulation {
       }
       do throws(ServerError) {
         guard
-          case .command(.session(var request), let reply) = try SessionCreate(session).prepare(
-            context(of: server.machine))
+          case .command(let command, let reply) = try SessionCreate(session).prepare(context(of: server.machine)),
+          var request = command.as(SessionRequest.self)
         else { return answer(.failure(.rejected("a session is not created by a command"))) }
         request.session.id = id
         log(
@@ -151,7 +153,8 @@ extension DatacenterSimulation {
     let now = node.now
     return WriteContext(
       state: node.store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(1),
-      isLockDelayed: { node.store.isLockDelayed($0, now: now) }, renewSession: { node.leaderTasks.sessions.arm($0) })
+      isLockDelayed: { node.store.isLockDelayed($0, now: now) },
+      renewSession: { node.leaderTasks.components.required(SessionLeaderTask.self).timers.arm($0) })
   }
 
   /// The state of one request.

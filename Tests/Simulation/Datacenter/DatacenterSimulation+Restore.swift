@@ -1,8 +1,11 @@
+import ProconsulSubjectTestSupport
+
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulSimulation
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// An operator's restore from the clients' view: one write of all keys.
 final class Restoration: @unchecked Sendable {

@@ -1,8 +1,9 @@
 import Model
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The increments made while holding the lock.
 final class LockBook {

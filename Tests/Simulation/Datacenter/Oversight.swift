@@ -1,8 +1,11 @@
 import Model
+import ProconsulSubjectTestSupport
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The checker's global view of the datacenter.
 final class Oversight: @unchecked Sendable {

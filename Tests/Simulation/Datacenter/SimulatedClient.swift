@@ -1,9 +1,10 @@
 import Basics
 import Model
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// A client program: sends one request after another, and records requests and responses.
 protocol SimulatedClient: AnyObject {

@@ -1,6 +1,8 @@
+@testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
+@testable import ProconsulSubjects
 
 /// Consensus for the duties of a simulated leader. Their requests are carried out between the steps of the simulation.
 final class SimulatedConsensus: RaftControl, @unchecked Sendable {

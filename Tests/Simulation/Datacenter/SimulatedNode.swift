@@ -2,13 +2,15 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulSubjectTestSupport
 import Synchronization
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulSimulation
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Real time in nanoseconds, for clients and checkers.
 final class VirtualClock: Sendable {
@@ -104,7 +106,7 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     // The clock of the loop is that of the simulation.
     loop.advanceTime(to: .uptimeNanoseconds(now()))
     log.start { [weak self] command, completion in
-      do throws(StateError) {
+      do throws(CommandError) {
         let bytes = try LoggableCommand(command).bytes
         self?.proposals.append(Proposal(command: bytes, completion: completion))
       } catch {

@@ -2,7 +2,9 @@ import Basics
 import Model
 
 @testable import ProconsulGossip
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 /// The network of a simulated pool.
 protocol GossipCarriage: AnyObject {

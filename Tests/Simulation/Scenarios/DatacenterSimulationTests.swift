@@ -1,10 +1,12 @@
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulSimulatedDatacenter
 @testable import ProconsulSimulation
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// See `DatacenterSimulation`, and `Seeds` for running more seeds or replaying one.
 @Suite struct DatacenterSimulationTests {

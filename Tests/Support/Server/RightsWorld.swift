@@ -3,9 +3,10 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What an operator would do to make tokens and something to see: everything is called `secret`.
 struct RightsWorld {

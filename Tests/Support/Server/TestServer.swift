@@ -4,11 +4,14 @@ import NIOCore
 import NIOPosix
 import ProconsulGRPC
 import ProconsulRaft
+import ProconsulSubjectTestSupport
 import TransportSecurity
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// A server with its port, as an agent would run it.

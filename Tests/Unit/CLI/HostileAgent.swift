@@ -69,7 +69,7 @@ final class AnsweringServer: Sendable {
 func runBinary(_ command: String, agent address: String) async throws -> (out: String, err: String) {
   let bundle = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
   let process = Process()
-  process.executableURL = URL(filePath: bundle.replacing("PackageTests.xctest", with: ""))
+  process.executableURL = URL(filePath: bundle).deletingLastPathComponent().appending(path: "proconsul")
   process.arguments = command.split(separator: " ").map(String.init)
   process.environment = ["CONSUL_HTTP_ADDR": address]
   let (out, err) = (Pipe(), Pipe())

@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
+import ProconsulSubjects
 import ProconsulTelemetry
 
 /// The catalog of the agent's servers: local state on a server, remote servers on a client agent.

@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulState
+import ProconsulSubjects
 
 /// The data source of the resolver: the local state of a server, or the servers of a client agent.
 package protocol DNSCatalog: Sendable {

@@ -1,4 +1,3 @@
-
 /// A name in a response, stored in parts until it is written.
 enum AnswerName: Hashable {
   /// The name in the question, with its case preserved.

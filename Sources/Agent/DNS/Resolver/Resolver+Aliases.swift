@@ -1,4 +1,3 @@
-
 extension Resolver {
   /// Maximum number of records per alias.
   static var aliasRecordLimit: Int { 5 }

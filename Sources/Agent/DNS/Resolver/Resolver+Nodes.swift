@@ -1,5 +1,4 @@
 import Model
-import ProconsulState
 
 extension Resolver {
   /// The addresses that a response can use.

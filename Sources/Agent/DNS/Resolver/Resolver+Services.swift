@@ -1,5 +1,5 @@
 import Model
-import ProconsulState
+import ProconsulSubjects
 
 extension Resolver {
   /// The context in which instances are answered.

@@ -1,5 +1,4 @@
 import Model
-import ProconsulState
 
 /// The result of a resolver run.
 enum Resolution: Equatable {

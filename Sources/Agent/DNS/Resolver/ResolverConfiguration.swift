@@ -1,4 +1,3 @@
-
 /// Preprocessed settings: names in wire format, TTLs in seconds. Immutable; a reload replaces it.
 final class ResolverConfiguration: Sendable {
   let settings: DNSSettings

@@ -1,4 +1,3 @@
-
 /// The transport of a query, which limits the size of the response.
 enum DNSTransport {
   case datagram, stream

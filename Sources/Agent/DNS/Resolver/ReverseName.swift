@@ -1,4 +1,3 @@
-
 /// A name below `in-addr.arpa` (RFC 1035, section 3.5) or `ip6.arpa` (RFC 3596).
 enum ReverseName: Equatable {
   case address(DNSAddress)

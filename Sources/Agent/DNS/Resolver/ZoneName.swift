@@ -1,4 +1,3 @@
-
 /// A parsed name in the zone: `[tag.]<service>.service[.<datacenter>]` and the other forms.
 enum ZoneName: Equatable {
   case node(String, CatalogPlace)

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulLocalAgent
+import ProconsulRoutes
 
 /// `/v1/agent/check…`: the checks of this agent.
 extension Endpoints {

@@ -1,13 +1,14 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulRoutes
 
 /// `/v1/agent/…`: the agent itself, its members and its life.
 extension Endpoints {
-  private static let agentRead = Route.Authorisation.requires { api, _ in .agentRead(api.control.nodeName) }
-  private static let agentWrite = Route.Authorisation.requires { api, _ in .agentWrite(api.control.nodeName) }
+  private static let agentRead = Route.Authorisation.requires { api, _ in .agentRead(api.nodeName) }
+  private static let agentWrite = Route.Authorisation.requires { api, _ in .agentWrite(api.nodeName) }
   private static let operatorRead = Route.Authorisation.requires { _, _ in .operatorRead }
   private static let operatorWrite = Route.Authorisation.requires { _, _ in .operatorWrite }
 
@@ -29,7 +30,7 @@ extension Endpoints {
     Endpoint("/v1/agent/reload", [], Route(.put, agentWrite, Agent.reload)),
     Endpoint(
       "/v1/agent/maintenance", [],
-      Route(.put, .requires { api, _ in .nodeWrite(api.control.nodeName) }, Agent.maintenance)),
+      Route(.put, .requires { api, _ in .nodeWrite(api.nodeName) }, Agent.maintenance)),
     Endpoint("/v1/agent/token/", [], Route(.put, agentWrite, Agent.setToken)),
   ]
 }

@@ -3,6 +3,7 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
 import ProconsulLocalAgent
+import ProconsulRoutes
 
 /// `/v1/agent/health/service/`: the health of local services as a status code, for load balancers.
 extension Endpoints {

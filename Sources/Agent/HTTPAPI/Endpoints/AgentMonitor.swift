@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulRoutes
 
 /// `/v1/agent/monitor`: the log as it is written, until the client goes away.
 enum AgentMonitor {

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulLocalAgent
+import ProconsulRoutes
 
 /// `/v1/agent/service…`: the services of this agent.
 extension Endpoints {
@@ -113,19 +114,6 @@ extension Exchange {
     switch result {
     case .success: empty()
     case .failure(let error): fail(HTTPError(error))
-    }
-  }
-
-  /// The same for operations of the agent.
-  func answer(_ future: EventLoopFuture<Void>) { answer(future) { self.empty() } }
-
-  /// Answers with what `show` makes of the result.
-  func answer<Value: Sendable>(_ future: EventLoopFuture<Value>, _ show: @escaping @Sendable (Value) -> Void) {
-    future.whenComplete { [self] result in
-      switch result {
-      case .success(let value): show(value)
-      case .failure(let error): fail(HTTPError(any: error))
-      }
     }
   }
 }

@@ -1,5 +1,7 @@
 import Model
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulSubjects
 
 /// `/v1/operator/autopilot/`: how the servers look after themselves.
 enum AutopilotEndpoints {

@@ -1,8 +1,9 @@
-/// The whole API: every path that it has, and what stands behind each.
-enum Endpoints {
+import ProconsulRoutes
+import ProconsulSubjects
+
+extension Endpoints {
+  /// The whole API.
   static let all: [Endpoint] =
-    kv + transactions + sessions + preparedQueries + events + snapshots + catalog + health + coordinates + status
-    + agent + agentServices + agentChecks
-    + agentHealth + internalUI + operations + accessControl + certificateAuthority + configEntries + intentions
-    + discoveryChain
+    Subjects.endpoints + events + snapshots + status + agent + agentServices + agentChecks + agentHealth + internalUI
+    + operations
 }

@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulLocalAgent
-import ProconsulRequests
+import ProconsulRoutes
 
 /// `/v1/event/`: user events.
 extension Endpoints {

@@ -1,8 +1,8 @@
 import Model
 import NIOCore
 import NIOPosix
-import ProconsulRequests
-import ProconsulState
+import ProconsulRoutes
+import ProconsulSubjects
 
 /// `/v1/internal/`: nodes and services as the user interface wants them, and the virtual addresses that users choose.
 extension Endpoints {

@@ -1,5 +1,6 @@
 import Model
-import ProconsulRequests
+import ProconsulRoutes
+import ProconsulSubjects
 
 /// `/v1/operator/keyring`: the keys that gossip is encrypted with.
 enum KeyringEndpoints {

@@ -1,8 +1,9 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulSubjects
 
 /// `/v1/operator/`: the state of the servers, for those who run them.
 extension Endpoints {

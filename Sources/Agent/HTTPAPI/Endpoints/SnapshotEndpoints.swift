@@ -1,7 +1,8 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulRoutes
 
 /// `/v1/snapshot`: the whole state as an archive, and back.
 extension Endpoints {

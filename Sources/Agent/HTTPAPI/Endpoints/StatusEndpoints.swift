@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulRoutes
 
 /// `/v1/status/`: who leads.
 extension Endpoints {

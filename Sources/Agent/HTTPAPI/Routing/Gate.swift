@@ -3,7 +3,8 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulRoutes
 
 /// A response that needs no endpoint.
 struct DirectResponse {
@@ -52,7 +53,7 @@ final class Gate: Sendable {
     self.api = api
     let router = router ?? Router(Endpoints.all + Endpoints.userInterface(api.settings))
     self.router = router
-    calls = router.endpoints.map { CallCounters($0, node: api.control.nodeName) }
+    calls = router.endpoints.map { CallCounters($0, node: api.nodeName) }
   }
 
   // MARK: before the body

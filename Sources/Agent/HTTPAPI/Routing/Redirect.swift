@@ -1,4 +1,5 @@
 import ProconsulHTTPServer
+import ProconsulRoutes
 
 /// Answers that send the client elsewhere.
 enum Redirect {

@@ -1,4 +1,5 @@
 import ProconsulHTTPServer
+import ProconsulRoutes
 
 /// What lies outside the API: the way to the user interface, and paths that lead nowhere.
 struct StartPage {

@@ -1,7 +1,8 @@
 import Basics
 import NIOCore
 import ProconsulHTTPServer
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulRoutes
 import ProconsulTelemetry
 import Synchronization
 

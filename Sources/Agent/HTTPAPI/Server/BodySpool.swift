@@ -1,7 +1,7 @@
 import Dispatch
 import NIOCore
 import ProconsulHTTPServer
-import ProconsulRequests
+import ProconsulKernel
 
 /// Writes the body of a request to disk as it comes in, away from the event loop. A small one stays in memory.
 ///

@@ -1,4 +1,5 @@
 import Model
+import ProconsulRoutes
 
 /// Serves the web interface that is part of the program: its script, its styles, and one page for every other path.
 enum BuiltInInterface {
@@ -28,7 +29,7 @@ enum BuiltInInterface {
       Redirect.escaped("\(settings.uiPath)\(name)?v=\(settings.ui.assets[name]?.version ?? "")")
     }
     let facts: KeyValuePairs = [
-      "root": settings.uiPath, "datacenter": api.backend.datacenter, "node": api.control.nodeName,
+      "root": settings.uiPath, "datacenter": api.backend.datacenter, "node": api.nodeName,
       "version": api.control.version.human, "acls": String(settings.aclEnabled),
       "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
       "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,

@@ -1,6 +1,7 @@
 import Basics
 import ProconsulAuthentication
 import ProconsulHTTPServer
+import ProconsulRoutes
 
 /// `/v1/internal/ui/metrics-proxy/`: lets the web interface read a metrics server that browsers cannot reach. No header of the
 /// client goes there, and neither does its token.

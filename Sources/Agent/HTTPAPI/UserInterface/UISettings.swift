@@ -1,3 +1,5 @@
+import ProconsulRoutes
+
 /// The built-in web interface, and what `ui_config` says about it.
 package struct UISettings: Sendable {
   /// A file that is part of the program.
@@ -20,6 +22,13 @@ package struct UISettings: Sendable {
   package var serviceDashboard = ""
 
   package init() {}
+}
+
+extension HTTPSettings {
+  package var ui: UISettings {
+    get { components[UISettings.self] ?? UISettings() }
+    set { components[UISettings.self] = newValue }
+  }
 }
 
 extension Endpoints {

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import ProconsulRoutes
 
 #if canImport(Glibc)
   import Glibc

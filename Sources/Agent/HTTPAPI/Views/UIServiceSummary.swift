@@ -1,6 +1,5 @@
 import Model
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 
 /// A service with the health of all its instances in three numbers.
 struct UIServiceSummary: Record {

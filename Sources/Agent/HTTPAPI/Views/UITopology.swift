@@ -1,6 +1,5 @@
 import Model
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 
 /// What a service calls and what calls it, as the user interface wants it.
 struct UITopology: Record {

@@ -1,6 +1,6 @@
 import Model
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulSubjects
 
 /// A check about to be added, with its runner: adding it cannot fail.
 struct CheckAddition: Sendable {

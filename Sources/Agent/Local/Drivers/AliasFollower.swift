@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 
 /// Delivers the health of a service or node to an alias check.

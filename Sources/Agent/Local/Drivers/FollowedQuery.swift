@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 
 /// Repeats a question as a blocking query, so that whoever asks learns of every change.

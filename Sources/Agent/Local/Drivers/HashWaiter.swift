@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 
 /// A client that waits until the content hash of a service changes.

@@ -1,7 +1,8 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 
 extension AliasFollower {
   /// Feeds an alias check that follows another node, with blocking queries for its checks.

@@ -1,6 +1,6 @@
 import Model
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulSubjects
 
 /// A service of this agent.
 struct LocalService: Sendable, Equatable {

@@ -1,7 +1,7 @@
 import Logging
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization
 

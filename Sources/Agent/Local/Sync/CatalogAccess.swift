@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
+import ProconsulSubjects
 
 /// The catalog operations that synchronisation needs. Completions run on `loop`.
 protocol CatalogAccess: Sendable {

@@ -1,6 +1,5 @@
 import Model
 import ProconsulChecks
-import ProconsulRequests
 
 /// A request to the catalog with the revisions of its entries.
 struct SyncWrite: Sendable, Equatable {

@@ -4,8 +4,8 @@ import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulCertificates
 import ProconsulRPC
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 import TransportSecurity
 

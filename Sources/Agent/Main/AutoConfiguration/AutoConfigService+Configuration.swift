@@ -1,8 +1,8 @@
 import Model
 import ProconsulAgentConfiguration
 import ProconsulAuthentication
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import TransportSecurity
 
 extension AutoConfigService {

@@ -1,6 +1,6 @@
 import Model
 import ProconsulAgentConfiguration
-import ProconsulRequests
+import ProconsulSubjects
 
 // The settings that servers send to new agents, for both sides.
 

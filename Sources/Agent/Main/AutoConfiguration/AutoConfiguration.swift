@@ -2,8 +2,8 @@ import Logging
 import Model
 import ProconsulAgentConfiguration
 import ProconsulCertificates
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 

@@ -3,7 +3,8 @@ import Model
 import NIOCore
 import ProconsulAgentConfiguration
 import ProconsulGossip
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 import ProconsulTelemetry
 
 /// Periodically sends this agent's network coordinate to the servers.

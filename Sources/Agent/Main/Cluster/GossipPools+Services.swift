@@ -1,10 +1,11 @@
 import Model
 import ProconsulAgentConfiguration
 import ProconsulGossip
+import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulRPC
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 
 /// The operations on the pools that requests need.
 extension GossipPools: GossipServices {

@@ -8,10 +8,12 @@ import ProconsulChecks
 import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulRPC
-import ProconsulRequests
+import ProconsulRoutes
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 import TransportSecurity

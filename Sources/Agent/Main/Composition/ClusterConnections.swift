@@ -3,10 +3,11 @@ import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulGRPC
+import ProconsulKernel
 import ProconsulRPC
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 import TransportSecurity

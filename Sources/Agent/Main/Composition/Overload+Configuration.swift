@@ -1,5 +1,5 @@
 import ProconsulAgentConfiguration
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulTelemetry
 
 extension Overload {

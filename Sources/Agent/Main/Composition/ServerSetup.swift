@@ -2,9 +2,10 @@ import Model
 import NIOCore
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 
 #if canImport(Glibc)

@@ -7,8 +7,9 @@ import ProconsulChecks
 import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulLocalAgent
-import ProconsulRequests
+import ProconsulRoutes
 import ProconsulTelemetry
 import TransportSecurity
 

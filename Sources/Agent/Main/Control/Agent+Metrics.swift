@@ -4,7 +4,6 @@ import Model
 import ProconsulAgentConfiguration
 import ProconsulDNS
 import ProconsulHTTPAPI
-import ProconsulRequests
 import ProconsulServer
 import ProconsulTelemetry
 import Synchronization

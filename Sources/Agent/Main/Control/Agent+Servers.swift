@@ -1,8 +1,9 @@
 import Model
 import NIOCore
 import ProconsulHTTPAPI
+import ProconsulKernel
 import ProconsulRPC
-import ProconsulRequests
+import ProconsulSubjects
 
 /// API requests about the servers themselves. Client agents, and requests for other datacenters, call a server there.
 extension Agent {

@@ -5,8 +5,8 @@ import NIOCore
 import NIOPosix
 import ProconsulRPC
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 import TransportSecurity
 

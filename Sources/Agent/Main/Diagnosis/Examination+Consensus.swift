@@ -1,6 +1,5 @@
 import Model
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
 
 // Whether there is a leader, why not, and how many failures the servers can take.

@@ -1,6 +1,6 @@
 import Model
 import ProconsulRaft
-import ProconsulRequests
+import ProconsulSubjects
 
 // Disks, clocks, certificates, descriptors and load. docs/operating/monitoring.md lists the thresholds.
 

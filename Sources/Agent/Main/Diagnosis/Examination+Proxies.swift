@@ -1,5 +1,4 @@
 import Model
-import ProconsulRequests
 
 extension Examination {
   /// Whether the proxies of the examining agent enforce what they should; nothing where it has none.

@@ -1,7 +1,7 @@
 import Model
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 
 /// What one agent could learn about its datacenter. A pure core that turns it into findings.
 struct Examination {

@@ -4,7 +4,7 @@ import ProconsulAgentConfiguration
 import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulLocalAgent
-import ProconsulRequests
+import ProconsulRoutes
 import ProconsulServer
 import ProconsulTelemetry
 import TransportSecurity

@@ -4,10 +4,10 @@ import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulControlPlane
 import ProconsulGRPC
+import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulTelemetry
 
 extension Agent {

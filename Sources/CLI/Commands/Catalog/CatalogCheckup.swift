@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-import struct ProconsulRequests.Diagnosis
+import struct ProconsulSubjects.Diagnosis
 
 /// Compares the catalog with the members of the cluster. A pure core.
 struct CatalogCheckup {

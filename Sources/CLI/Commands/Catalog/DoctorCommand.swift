@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-import struct ProconsulRequests.Diagnosis
+import struct ProconsulSubjects.Diagnosis
 
 /// `consul catalog doctor`
 enum DoctorCommand {

@@ -1,8 +1,8 @@
 import ConsulClient
 import Model
 
-import struct ProconsulRequests.Diagnosis
-import struct ProconsulRequests.RequestReport
+import struct ProconsulSubjects.Diagnosis
+import struct ProconsulKernel.RequestReport
 
 /// `consul operator diagnose` and `consul operator requests`: the first two commands of an incident.
 enum DiagnosisCommands {

@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 
 /// The MessagePack argument of an RPC.
 ///

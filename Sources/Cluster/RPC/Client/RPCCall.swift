@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization
 

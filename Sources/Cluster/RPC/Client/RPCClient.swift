@@ -3,8 +3,8 @@ import Logging
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulKernel
 import ProconsulRPCFraming
-import ProconsulRequests
 import ProconsulServer
 import Synchronization
 

@@ -1,5 +1,5 @@
 import ProconsulAuthorization
-import ProconsulRequests
+import ProconsulKernel
 
 /// Why an RPC failed.
 package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {

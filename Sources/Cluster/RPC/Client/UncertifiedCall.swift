@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
-import ProconsulRequests
+import ProconsulSubjects
 
 /// An RPC by an agent without a certificate, on its own connection (first byte 7; wire/rpc.md, section 2.4).
 package struct UncertifiedCall: Sendable {

@@ -2,7 +2,6 @@ import Basics
 import NIOCore
 import NIOSSL
 import NIOTLS
-import ProconsulRequests
 import ProconsulServer
 import TransportSecurity
 

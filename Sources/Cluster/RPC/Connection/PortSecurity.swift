@@ -2,7 +2,6 @@ import Basics
 import NIOCore
 import NIOSSL
 import ProconsulRPCFraming
-import ProconsulRequests
 import TransportSecurity
 
 /// TLS on the server port. Settings are read for each connection, so reloaded certificates apply to the next one.

@@ -1,7 +1,6 @@
 import Basics
 import Logging
 import NIOCore
-import ProconsulRequests
 import ProconsulServer
 import Synchronization
 

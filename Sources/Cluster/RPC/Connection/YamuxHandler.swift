@@ -1,7 +1,6 @@
 import Basics
 import NIOCore
 import ProconsulRPCFraming
-import ProconsulRequests
 
 /// Receives the events of a multiplexed connection, all on its event loop.
 protocol YamuxDelegate: AnyObject {

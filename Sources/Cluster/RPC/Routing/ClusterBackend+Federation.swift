@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
 
 // Forwarding of requests to the primary datacenter, and the tokens that may leave this datacenter.

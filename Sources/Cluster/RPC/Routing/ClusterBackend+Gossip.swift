@@ -1,7 +1,8 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 
 /// Requests that use a server's gossip pools.
 extension ClusterBackend {

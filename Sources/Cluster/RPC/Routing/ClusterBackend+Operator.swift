@@ -1,7 +1,8 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 
 /// Operator requests, which the leader answers.
 extension ClusterBackend {

@@ -1,7 +1,8 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 import Synchronization
 
 /// A client's cached view of the cluster.

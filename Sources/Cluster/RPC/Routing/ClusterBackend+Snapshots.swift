@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
 
 extension ClusterBackend: SnapshotBackend {

@@ -1,6 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 
 extension ClusterBackend {
   private static let vitalsTimeout = TimeAmount.seconds(3)

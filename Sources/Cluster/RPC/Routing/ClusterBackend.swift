@@ -1,9 +1,8 @@
 import Logging
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
-import ProconsulState
 import Synchronization
 
 /// The datacenter's servers as one backend: executes a request on this agent's own server or forwards it to another one

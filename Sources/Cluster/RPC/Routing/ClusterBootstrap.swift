@@ -1,9 +1,10 @@
 import Logging
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import Synchronization
 
 /// Bootstraps a cluster together with the other expected servers (`bootstrap_expect`); see `BootstrapDecision`. Done as soon as

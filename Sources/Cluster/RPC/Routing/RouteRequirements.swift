@@ -1,6 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 
 /// What a request requires of the server that executes it.
 struct RouteRequirements: Sendable {

@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 
 /// A request being routed to a server that can execute it. Held and retried while there is no leader, until it succeeds or
 /// times out.

@@ -1,8 +1,9 @@
 import Model
 import NIOCore
 import ProconsulCertificates
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 import TransportSecurity
 
 /// What a server provides to agents without a certificate (`auto_encrypt.allow_tls`).

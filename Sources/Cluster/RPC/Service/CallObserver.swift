@@ -1,8 +1,9 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulRPCFraming
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 
 /// Follows one received call for its trace, the audit log and the metric of its method.

@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import NIOHPACK
 import ProconsulGRPC
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
 
 /// The service `hashicorp.consul.internal.operator.OperatorService`, which transfers leadership (wire/rpc.md, section 10).

@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import NIOHPACK
 import ProconsulGRPC
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
 
 /// The read methods of `hashicorp.consul.internal.peering.PeeringService` (wire/rpc.md, section 10). They report that there are

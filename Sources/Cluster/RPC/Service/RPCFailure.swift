@@ -1,5 +1,5 @@
 import Model
-import ProconsulRequests
+import ProconsulKernel
 
 /// The error that the caller of an RPC receives.
 struct RPCFailure: Error, Equatable {

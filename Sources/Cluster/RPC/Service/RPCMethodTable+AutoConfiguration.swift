@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 
 extension RPCMethodTable {
   /// Available to agents with and without a certificate: the intro token authorizes the request.

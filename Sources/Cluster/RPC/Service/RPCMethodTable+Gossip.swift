@@ -2,8 +2,9 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulAuthorization
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 
 // Methods outside the replicated state, executed by any server of the datacenter or by the leader.
 

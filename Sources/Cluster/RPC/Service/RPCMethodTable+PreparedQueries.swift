@@ -1,7 +1,8 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 
 extension RPCMethodTable {
   /// Executes prepared queries, including their failover to other datacenters.

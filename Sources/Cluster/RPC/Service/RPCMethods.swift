@@ -1,8 +1,9 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 import ProconsulTelemetry
 
 /// The RPC methods of a server: for each name the type of its argument and the function that executes it.

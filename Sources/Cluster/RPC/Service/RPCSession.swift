@@ -1,7 +1,7 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulRPCFraming
-import ProconsulRequests
 import ProconsulServer
 import ProconsulTelemetry
 

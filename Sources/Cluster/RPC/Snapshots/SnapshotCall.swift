@@ -1,8 +1,8 @@
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulKernel
 import ProconsulRPCFraming
-import ProconsulRequests
 import ProconsulServer
 import ProconsulSnapshotArchive
 

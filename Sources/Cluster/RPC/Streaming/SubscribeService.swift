@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
 
 /// The service `subscribe.StateChangeSubscription`: agents subscribe to the health of services instead of polling (wire/rpc.md,

@@ -1,9 +1,9 @@
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
-import ProconsulState
+import ProconsulStore
 
 /// One subscriber, with its permissions and its unsent events.
 ///

@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulState
+import ProconsulStore
 import Synchronization
 
 /// A part of the catalog with subscribers. Reads the state once per relevant commit, for all subscribers, and publishes the

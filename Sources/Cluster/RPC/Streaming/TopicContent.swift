@@ -2,8 +2,8 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 
 /// The subject of a subscription: one part of the catalog.
 enum TopicSubject: Hashable, Sendable {

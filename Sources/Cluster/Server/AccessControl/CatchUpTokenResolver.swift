@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulSubjects
 import Synchronization
 
 /// Resolves tokens on a server that may lag behind the leader, so that a new token works on all servers immediately.

@@ -1,6 +1,6 @@
 import Model
 import ProconsulRaft
-import ProconsulRequests
+import ProconsulSubjects
 
 /// Decides which servers autopilot promotes and removes. A pure core.
 struct AutopilotDecisions: Sendable {

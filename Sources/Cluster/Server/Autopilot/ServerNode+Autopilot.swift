@@ -1,7 +1,7 @@
 import Model
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 import Synchronization
 
 extension ServerNode {

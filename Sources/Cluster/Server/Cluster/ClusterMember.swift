@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 
 /// A member of a gossip pool.
 package struct ClusterMember: Sendable, Equatable {

@@ -1,19 +1,17 @@
 import Dispatch
 import Logging
 import Model
+import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulSnapshotArchive
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 import Synchronization
 
 /// Keeps Raft data that would crash servers of older releases from them. They receive no log entry that they cannot apply, and
 /// snapshots without unknown records, if a leader can recreate those. Otherwise they stay behind, and the log says why.
 package final class CompatibilityFilter: Sendable {
-  /// Federation states, system metadata and virtual addresses.
-  private static let renewable: Set<UInt8> = [30, 31, 32, 33]
-
   private let members: MemberTable
   private let folder: String
   private let logger: Logger
@@ -113,16 +111,18 @@ package final class CompatibilityFilter: Sendable {
 
     mutating func add(_ element: SnapshotRecordReader.Element) throws {
       guard let type = element.type else { return try write(nil, element.value) }
-      if type == 22 {
+      if type == SnapshotRecord.configEntry {
         var reader = MessagePackReader(element.value)
         let entry = try ConfigEntryRequest(from: &reader).entry
         if let problem = OutdatedServers(entry.restoredFeatures, among: [server]) { throw problem }
         if let intentions = legacyIntentions(of: entry) {
-          for intention in intentions { try intention.messagePack.withUnsafeBytes { try write(12, $0) } }
+          for intention in intentions {
+            try intention.messagePack.withUnsafeBytes { try write(SnapshotRecord.legacyIntention, $0) }
+          }
           return
         }
-      } else if let problem = OutdatedServers([LogFeature.record(type)].compactMap { $0 }, among: [server]) {
-        if CompatibilityFilter.renewable.contains(type) { return }
+      } else if let problem = OutdatedServers([Subjects.feature(ofRecord: type)].compactMap { $0 }, among: [server]) {
+        if Subjects.snapshotFormat[type]?.isRenewable == true { return }
         throw problem
       }
       try write(type, element.value)
@@ -192,9 +192,7 @@ extension LogEntry {
   }
 
   private func features(ofType type: UInt8) -> [LogFeature] {
-    switch type {
-    case 8, 12, 13, 22: (try? Command(decoding: data))?.features ?? []
-    default: [LogFeature.command(type)].compactMap { $0 }
-    }
+    if let command = try? Subjects.commands.decode(data) { return command.features }
+    return [Subjects.commands.feature(ofType: type)].compactMap { $0 }
   }
 }

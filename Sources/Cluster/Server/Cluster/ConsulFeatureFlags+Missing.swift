@@ -1,5 +1,7 @@
 import Model
-import ProconsulState
+import ProconsulKernel
+import ProconsulStore
+import ProconsulSubjects
 
 extension ConsulFeatureFlags {
   /// The first release that has all the features.
@@ -14,7 +16,7 @@ extension ConsulFeatureFlags {
       var entry = SystemMetadataEntry()
       entry.key = flag.key
       entry.value = Secret(flag.value)
-      return .systemMetadata(SystemMetadataRequest(.upsert, entry))
+      return Command(SystemMetadataRequest(.upsert, entry))
     }
   }
 }

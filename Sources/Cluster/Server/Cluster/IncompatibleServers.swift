@@ -1,3 +1,4 @@
+import ProconsulKernel
 import ProconsulRaft
 
 /// New servers of older releases that cannot join the Raft cluster, because something already in the log would crash them. A

@@ -2,7 +2,6 @@ import Basics
 import Logging
 import NIOCore
 import ProconsulRaft
-import ProconsulRequests
 import Synchronization
 
 /// Logs the events of `LeaderChanges`.

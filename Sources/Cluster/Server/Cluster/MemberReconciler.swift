@@ -1,9 +1,10 @@
 import Logging
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 

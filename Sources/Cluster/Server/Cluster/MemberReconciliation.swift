@@ -1,5 +1,6 @@
 import Model
-import ProconsulState
+import ProconsulKernel
+import ProconsulStore
 
 /// Compares the catalog with the gossip members and returns the commands that align them. A pure core; the commands are
 /// idempotent.
@@ -82,7 +83,7 @@ struct MemberReconciliation: Sendable {
     request.skipNodeUpdate = true
     request.service = service
     request.checks = [Self.check(member.name, .passing, "Agent alive and reachable")]
-    return (corrections.isEmpty ? [] : [transaction(corrections)]) + [.register(request)]
+    return (corrections.isEmpty ? [] : [transaction(corrections)]) + [Command(request)]
   }
 
   /// Sets the node's id and address to those of the member.
@@ -127,7 +128,7 @@ struct MemberReconciliation: Sendable {
     var request = TxnRequest()
     request.datacenter = datacenter
     request.ops = ops
-    return .txn(request)
+    return Command(request)
   }
 
   // MARK: what is there

@@ -1,5 +1,7 @@
 import Model
-import ProconsulState
+import ProconsulKernel
+import ProconsulStore
+import ProconsulSubjects
 import Synchronization
 
 /// A change in a gossip pool.
@@ -57,7 +59,7 @@ package final class MemberTable: Sendable {
         state.outdatedServers = state.lanServers.filter { server in
           // A renamed server remains in gossip for a while under its old name, as failed.
           let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
-          return !isGone && !LogFeature.all.allSatisfy { $0.isKnown(to: server.software) }
+          return !isGone && !Subjects.features.allSatisfy { $0.isKnown(to: server.software) }
         }
         updateOutdatedFlag(state)
         return state.observers

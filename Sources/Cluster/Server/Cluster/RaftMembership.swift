@@ -1,6 +1,5 @@
 import Model
 import ProconsulRaft
-import ProconsulRequests
 
 /// Determines how the leader has to change the Raft configuration when servers join, move or leave. A pure core.
 struct RaftMembership: Sendable {

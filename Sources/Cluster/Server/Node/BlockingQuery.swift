@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
+import ProconsulStore
 import Synchronization
 
 /// A blocking query: evaluated once, and again whenever one of its watch points changes, until its index exceeds `minIndex` or

@@ -1,5 +1,5 @@
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulState
 
 /// Reassembles commands that a leader split into several log entries because of their size (wire/raft.md, "Chunked commands").
 /// A pure core.

@@ -1,8 +1,9 @@
 import Logging
 import Model
-import ProconsulMeshRules
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 
@@ -69,8 +70,8 @@ final class CommandApplier: StateMachine {
     case .malformed(let reason): return skip(entry, "invalid chunk of a command: \(reason)", in: &transaction)
     }
     let command: Command
-    do throws(StateError) {
-      command = try Command(decoding: bytes)
+    do throws(CommandError) {
+      command = try Subjects.commands.decode(bytes)
     } catch {
       // An entry that does not decode as a command of a known type is invalid for every server of this release. All of them
       // skip it, so their states stay equal, and the writer receives an error. An unknown type, kind of config entry or field
@@ -81,29 +82,13 @@ final class CommandApplier: StateMachine {
     let origin = transaction.origin(ofCommand: bytes.first ?? 0, term: entry.term)
     let result = transaction.apply(command, index: entry.index, origin: origin)
     batch.record(command, result, index: entry.index)
-    if case .kvs(let request) = command { log(request, result, index: entry.index) }
+    command.body.log(result, index: entry.index, to: logger)
     let end = MetricClock.now
     let milliseconds = Double(end &- start) / 1_000_000
     ServerMetrics.fsmApply.record(milliseconds)
-    ServerMetrics.sample(command)?.record(milliseconds)
+    command.body.applyMetric?.record(milliseconds)
     start = end
     return result
-  }
-
-  /// Shows why a write to a key had no effect.
-  private func log(_ request: KVSRequest, _ result: CommandResult, index: UInt64) {
-    let outcome =
-      switch result {
-      case .bool(let isDone): "\(isDone)"
-      case .failed(let reason): reason
-      default: "true"
-      }
-    logger.debug(
-      "KV.Apply",
-      metadata: [
-        "key": "\(request.dirEnt.key)", "op": "\(request.op)", "expected_index": "\(request.dirEnt.modifyIndex)",
-        "index": "\(index)", "result": "\(outcome)",
-      ])
   }
 
   /// Skips an invalid entry. Only the index of the state changes.
@@ -115,7 +100,7 @@ final class CommandApplier: StateMachine {
     logger.error(
       "log entry cannot be applied and is passed over by all servers",
       metadata: ["index": "\(entry.index)", "type": "\(type & ~Command.ignoreFlag)", "reason": "\(reason)"])
-    _ = transaction.apply(.ignored(type: type), index: entry.index)
+    _ = transaction.apply(Command(IgnoredCommand(type: type)), index: entry.index)
     return .failed("log entry \(entry.index) cannot be applied: \(reason)")
   }
 
@@ -140,51 +125,7 @@ private struct SnapshotStream: StateSnapshotWriter {
 
   func write(to sink: any SnapshotSink) throws {
     let start = MetricClock.now
-    try snapshot.write { try sink.write($0) }
+    try snapshot.write(Subjects.snapshotFormat) { try sink.write($0) }
     ServerMetrics.persist.record(since: start)
-  }
-}
-
-/// The changes of a batch that concern the leader's tasks.
-struct AppliedBatch: Sendable {
-  var createdSessions: [String] = []
-  var destroyedSessions: [String] = []
-  /// Whether tokens may have changed.
-  var changedTokens = false
-  /// Whether config entries of gateways may have changed.
-  var changedEntries = false
-  /// The lowest index at which keys may have been deleted; 0 if there was none.
-  private(set) var deletionIndex: UInt64 = 0
-
-  mutating func record(_ command: Command, _ result: CommandResult, index: UInt64) {
-    switch command {
-    case .session(let request):
-      if request.op == "create", case .text(let id) = result { createdSessions.append(id) }
-      if request.op == "destroy" {
-        destroyedSessions.append(request.session.id)
-        // Destroying a session may delete the keys that it holds.
-        recordDeletion(index)
-      }
-    case .kvs(let request):
-      switch KVOp(rawValue: request.op) {
-      case .delete, .deleteCAS, .deleteTree: recordDeletion(index)
-      default: break
-      }
-    case .register, .deregister: recordDeletion(index)
-    case .txn(let request):
-      guard case .transaction(let response) = result, response.errors.isEmpty else { break }
-      destroyedSessions += request.ops.compactMap { $0.session?.value.session.id }
-      recordDeletion(index)
-    case .accessControl: changedTokens = true
-    case .tombstone, .coordinates, .preparedQuery, .autopilot, .certificateAuthority, .leafIndex, .intention,
-      .federationState, .systemMetadata, .carried, .manualAddresses, .ignored:
-      break
-    case .configEntry(let request):
-      if APIGatewayBinding.isConcerned(by: request.entry.kind) { changedEntries = true }
-    }
-  }
-
-  private mutating func recordDeletion(_ index: UInt64) {
-    if deletionIndex == 0 { deletionIndex = index }
   }
 }

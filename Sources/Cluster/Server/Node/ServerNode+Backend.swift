@@ -2,9 +2,8 @@ import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
 import ProconsulTelemetry
 import Synchronization
 
@@ -28,7 +27,7 @@ extension ServerNode: Backend {
       completion(.failure(.noPathToDatacenter(options.datacenter)))
       return nil
     }
-    if Query.needsMesh, settings.authority == nil {
+    if Query.needsMesh, !hasMesh {
       completion(.failure(.meshDisabled))
       return nil
     }
@@ -74,6 +73,8 @@ extension ServerNode: Backend {
       return read(query, options, on: loop, completion)
     }
   }
+
+  private var hasMesh: Bool { settings.authority != nil }
 
   private var facts: ServerContext {
     ServerContext(datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault)
@@ -208,7 +209,7 @@ extension ServerNode: Backend {
       Request.duration?.record(since: start)
       completion(.success(reply))
     case .command(let command, let reply):
-      let overload = command.isEssential ? nil : settings.overload
+      let overload = command.body.isEssential ? nil : settings.overload
       let admitted = overload?.admitWrite()
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
       ServerMetrics.apply.increment()
@@ -248,36 +249,17 @@ extension ServerNode: Backend {
 
   private func writeContext(token: String) -> WriteContext {
     var context = WriteContext(
-      state: store.current, datacenter: settings.datacenter, sessionTTLMinimum: settings.sessionTTLMinimum,
-      isLockDelayed: { [store] in store.isLockDelayed($0, now: MonotonicClock.now()) },
-      renewSession: { [leaderTasks] in leaderTasks.sessions.arm($0) },
-      updateCoordinate: { [leaderTasks] in leaderTasks.coordinates.add($0) })
+      state: store.current, datacenter: settings.datacenter, components: leaderTasks.components,
+      isLockDelayed: { [store] in store.isLockDelayed($0, now: MonotonicClock.now()) })
     context.access = requestAccess(token)
-    if let tokens {
-      context.minimumTokenTTL = tokens.settings.minimumTokenTTL
-      context.dataDirectory = tokens.settings.dataDirectory
-      context.logins = logins
-    }
     if let secondary {
       context.primaryDatacenter = secondary.primary.name
       context.allowsLocalTokens = secondary.allowsLocalTokens
     }
     context.current = { [store] in store.current }
     context.now = WallClock.now()
-    context.authority = leaderTasks.authority
-    context.hasMesh = leaderTasks.authority != nil
-    context.autoConfiguration = settings.autoConfiguration
+    context.hasMesh = hasMesh
     return context
-  }
-}
-
-extension Command {
-  /// Whether operators need it to end an overload, so that it is never refused.
-  fileprivate var isEssential: Bool {
-    switch self {
-    case .accessControl(.deleteTokens), .accessControl(.setPolicies), .autopilot: true
-    default: false
-    }
   }
 }
 
@@ -300,18 +282,6 @@ extension Duration {
   fileprivate var milliseconds: Int64 {
     let (seconds, attoseconds) = components
     return seconds.multipliedReportingOverflow(by: 1000).partialValue &+ attoseconds / 1_000_000_000_000_000
-  }
-}
-
-extension ServerError {
-  init(_ error: RaftError) {
-    switch error {
-    // A request rejected before it was logged may be retried; after `leadershipLost` it may be in the log.
-    case .notLeader, .leadershipTransferInProgress: self = .noLeader
-    case .shutDown: self = .shuttingDown
-    case .storage(let problem): self = .storage(problem.description)
-    default: self = .rejected(error.description)
-    }
   }
 }
 

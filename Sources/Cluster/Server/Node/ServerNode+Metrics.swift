@@ -2,7 +2,7 @@ import Basics
 import Model
 import ProconsulCertificates
 import ProconsulRaft
-import ProconsulState
+import ProconsulSubjects
 import ProconsulTelemetry
 
 extension ServerNode {
@@ -13,7 +13,8 @@ extension ServerNode {
     registry.gauge("raft.last_index").set(Double(status.lastLogIndex))
     registry.gauge("raft.peers").set(Double(status.latestConfiguration.servers.count))
     for name in ["server.isLeader", "raft.leader"] { registry.gauge(name).set(isLeader ? 1 : 0) }
-    registry.gauge("session_ttl.active").set(Double(leaderTasks.sessions.activeCount))
+    registry.gauge("session_ttl.active").set(
+      Double(leaderTasks.components.required(SessionLeaderTask.self).activeCount))
     if isLeader, let oldest = raft.oldestEntryTime {
       let seconds = Double(SystemClock.wallTime().seconds) - Double(oldest.seconds)
       registry.gauge("raft.leader.oldestLogAge").set(seconds * 1000)

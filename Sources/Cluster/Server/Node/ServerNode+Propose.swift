@@ -1,5 +1,6 @@
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulState
+import ProconsulSubjects
 
 extension ServerNode {
   /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
@@ -7,7 +8,7 @@ extension ServerNode {
     // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
     if members.hasConsulServers, members.outdatedPeers(for: command) == nil {
       let state = store.current
-      if let result = state.resultWithoutChange(of: command) {
+      if let result = command.body.resultWithoutChange(in: state) {
         return completion(.success(Applied(index: state.appliedIndex, result: result)))
       }
     }
@@ -24,8 +25,10 @@ extension RaftNode {
     if let outdated = members.outdatedPeers(for: command) {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
-    do throws(StateError) {
-      propose(try LoggableCommand(command, origin: members.commandOrigin).bytes, completion: completion)
+    do throws(CommandError) {
+      propose(
+        try LoggableCommand(command, origin: members.commandOrigin, in: Subjects.commands).bytes, completion: completion
+      )
     } catch {
       completion(.failure(.unusableEntry(error.description)))
     }

@@ -1,6 +1,6 @@
 import Logging
 import ProconsulRaft
-import ProconsulState
+import ProconsulStore
 
 extension ServerNode {
   /// Replaces the Raft configuration of a stopped server (manual recovery with `peers.json`).

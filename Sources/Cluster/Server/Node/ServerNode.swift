@@ -3,9 +3,10 @@ import Model
 import NIOCore
 import ProconsulAuthentication
 import ProconsulAuthorization
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 import Synchronization
 
 /// A server: the replicated state, Raft, and the tasks of a leader.
@@ -71,8 +72,6 @@ package final class ServerNode: Sendable {
   /// Resolves the tokens of requests, including those that only the leader or the primary datacenter has yet. With
   /// `acl.dry_run`, denials are only logged.
   package let access: (any AuthorizerResolver)?
-  /// Identity providers and pending browser logins.
-  let logins: LoginService
 
   /// Opens the log, recovers the state and starts Raft.
   ///
@@ -111,8 +110,7 @@ package final class ServerNode: Sendable {
       }
       return own.settings.isDryRun ? DryRun.resolver(resolver, logger: settings.logger) : resolver
     }
-    logins = LoginService(settings.providers, logger: settings.logger)
-    let proposals = LeaderProposals(logger: settings.logger, members: members)
+    let proposals = LeaderProposals(logger: settings.logger) { members.outdatedPeers(for: $0)?.description }
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading })
@@ -157,16 +155,20 @@ package final class ServerNode: Sendable {
   package func setRequestLimits(_ limits: RequestLimits) { limiter.set(limits) }
 
   /// Sets the config entries that are created if missing; for configuration reloads.
-  package func setInitialConfigEntries(_ entries: [ConfigEntry]) { leaderTasks.initialConfigEntries = entries }
+  package func setInitialConfigEntries(_ entries: [ConfigEntry]) {
+    leaderTasks.components.required(BootstrapEntries.self).entries = entries
+  }
 
   /// The state of ACL replication. Only a leader knows it.
-  package var replicationStatus: ACLReplicationStatus { secondary?.status ?? ACLReplicationStatus() }
+  package var replicationStatus: ACLReplicationStatus { aclTasks.replicationStatus }
+
+  private var aclTasks: ACLLeaderTasks { leaderTasks.components.required(ACLLeaderTasks.self) }
 
   /// Sets the token for requests to the primary datacenter; no effect in the primary itself.
   package func setReplicationToken(_ secret: Secret) {
     guard let secondary, secondary.replicationToken != secret else { return }
     secondary.replicationToken = secret
-    leaderTasks.accessControl.replicationTokenChanged()
+    aclTasks.replicationTokenChanged()
   }
 
   /// Whether this server may answer as the leader. It is checked against the clock, so it ends even if Raft's threads are stuck.

@@ -1,5 +1,5 @@
 import Model
-import ProconsulState
+import ProconsulStore
 
 /// Counts the instances of each service that are not critical. A service that has left the catalog counts as 0 for a while, so
 /// that an alert can fire.

@@ -1,13 +1,15 @@
 import Logging
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 
 extension RestoredState {
   /// Reads a snapshot in this server's storage.
   ///
   /// - Throws: also `SnapshotError.unknownField`, if the servers of Consul that sent it have what this one would lack.
   init(stored reader: any SnapshotContent, logger: Logger) throws {
-    try self.init { try reader.read(into: $0) }
+    try self.init(Subjects.snapshotFormat) { try reader.read(into: $0) }
     guard let field = unknownField else { return }
     if isSentByConsul { throw SnapshotError.unknownField(field) }
     // The first release accepted such snapshots, and has run without the field since.

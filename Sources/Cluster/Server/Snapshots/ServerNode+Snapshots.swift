@@ -1,9 +1,9 @@
 import Dispatch
 import NIOCore
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulSnapshotArchive
-import ProconsulState
+import ProconsulStore
 
 #if canImport(Glibc)
   import Glibc

@@ -1,7 +1,8 @@
 import Dispatch
+import ProconsulKernel
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjects
 import Synchronization
 
 /// Decodes the state of an archive while it is still being unpacked and then stored by Raft. On two cores a restore takes as
@@ -9,7 +10,7 @@ import Synchronization
 final class StreamingRestore: PreparedState, Sendable {
   fileprivate struct Progress: ~Copyable {
     /// Nil once there is a result.
-    var decoder: SnapshotDecoder? = SnapshotDecoder()
+    var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
     var result: Result<RestoredState, any Error>?
     /// Number of decoded bytes.
     var offset: Int64 = 0

@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 
 /// What is made from answers, and made anew when one of them changes.

@@ -1,7 +1,8 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulProxyConfiguration
-import ProconsulRequests
+import ProconsulSubjects
 import Synchronization
 
 /// What proxies depend on, each question followed once for all proxies with the same token.

@@ -2,7 +2,6 @@ import Model
 import ProconsulAuthorization
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulXDS
 
 /// Everything that one Envoy is to get, but for the instances of its clusters.

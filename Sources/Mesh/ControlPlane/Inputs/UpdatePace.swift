@@ -1,5 +1,5 @@
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 
 /// Limits how many configurations are made per second, for all proxies together (`xds.update_max_per_second`).

@@ -1,7 +1,6 @@
 import Model
 import NIOCore
 import ProconsulProxySpec
-import ProconsulRequests
 
 /// What built-in proxies have said of themselves. They keep no stream open, but say it with each request for their snapshot.
 struct ProxyReports {

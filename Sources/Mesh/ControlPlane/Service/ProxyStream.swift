@@ -4,9 +4,9 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
+import ProconsulKernel
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulXDS
 import Synchronization
 

@@ -1,9 +1,9 @@
 import Basics
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulRequests
 import Synchronization
 
 extension ControlPlane {

@@ -1,7 +1,6 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
 
 extension ProxySnapshot {
   /// Lets callers from outside reach the services of the mesh that routes lead to, as far as the servers bound them.

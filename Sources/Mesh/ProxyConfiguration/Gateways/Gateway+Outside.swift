@@ -1,7 +1,7 @@
 import Model
+import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
 
 // What ingress and API gateways have in common: they take callers from outside to the chains of services of the mesh.
 

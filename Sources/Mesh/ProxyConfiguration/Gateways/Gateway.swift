@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 /// A gateway: what it is told, and where it is.
 struct Gateway {

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Lets callers from outside reach the services of the mesh that the gateway's config entry names.

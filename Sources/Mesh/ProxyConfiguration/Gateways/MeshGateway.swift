@@ -1,6 +1,6 @@
 import Model
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Takes connections from other datacenters to the services of this one, and from here to the gateways of others. What is said

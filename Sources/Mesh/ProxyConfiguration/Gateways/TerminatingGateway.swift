@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Lets the mesh reach the services outside that the gateway's config entry links. Callers ask for one by its server name.

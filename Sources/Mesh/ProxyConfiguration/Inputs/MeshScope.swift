@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 /// What holds for all parts of a snapshot: where the proxy is, and what the mesh entry says.
 struct MeshScope {

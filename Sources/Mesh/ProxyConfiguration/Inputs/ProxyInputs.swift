@@ -1,6 +1,6 @@
 import Model
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
 
 /// The answers from which a snapshot is made.
 ///

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 extension MeshScope {
   /// The name by which terminating gateways are asked for one address of a service outside the mesh (`Destination` of its

@@ -1,7 +1,8 @@
 import Model
+import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 extension Sidecar {
   /// What the service calls: what its registration names and, for a transparent proxy, all that intentions let it call.

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 /// The proxy of one service instance: what it is told, and where it is.
 struct Sidecar {

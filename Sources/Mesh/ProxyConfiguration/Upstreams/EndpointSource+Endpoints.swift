@@ -1,7 +1,7 @@
 import Model
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 
 extension EndpointSource {
   /// The instances as the catalog has them; nil while it has not answered. Another datacenter that is out of reach has none, so

@@ -1,7 +1,6 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
 
 /// Upstreams without a discovery chain: prepared queries, and services that other clusters share.
 extension UpstreamPlan {

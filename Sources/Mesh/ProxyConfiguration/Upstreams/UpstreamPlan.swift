@@ -1,7 +1,8 @@
 import Model
+import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulRequests
+import ProconsulSubjects
 
 /// An upstream of a sidecar, with what its registration and config entries say.
 struct UpstreamPlan {

@@ -1,9 +1,9 @@
 import Model
 import NIOCore
 import NIOPosix
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulSnapshotArchive
-import ProconsulState
+import ProconsulSubjects
 import Synchronization
 import Testing
 
@@ -31,7 +31,7 @@ import Testing
 
     func query<Query: ReadQuery>(
       _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-      _ completion: @escaping @Sendable (Result<ProconsulRequests.Answer<Query.Reply>, ServerError>) -> Void
+      _ completion: @escaping @Sendable (Result<ProconsulKernel.Answer<Query.Reply>, ServerError>) -> Void
     ) -> (any PendingQuery)? {
       let reply: Any? =
         switch query {
@@ -43,7 +43,7 @@ import Testing
         completion(.failure(.rejected("rpc error making call: rpc: can't find method \(Query.method)")))
         return nil
       }
-      completion(.success(ProconsulRequests.Answer(value: reply, index: 1)))
+      completion(.success(ProconsulKernel.Answer(value: reply, index: 1)))
       return nil
     }
 
@@ -56,7 +56,7 @@ import Testing
 
     func saveSnapshot(
       _ options: QueryOptions, on loop: any EventLoop,
-      _ completion: @escaping @Sendable (Result<ProconsulRequests.Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+      _ completion: @escaping @Sendable (Result<ProconsulKernel.Answer<any SnapshotArchiveStream>, ServerError>) -> Void
     ) {
       completion(.failure(.noServers))
     }

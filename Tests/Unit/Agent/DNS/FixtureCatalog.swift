@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulState
+import ProconsulSubjects
 import Synchronization
 
 @testable import ProconsulDNS

@@ -2,6 +2,8 @@ import Model
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite struct AgentEndpointTests {
   @Test func aServiceComesBackAsItWasRegistered() throws {

@@ -1,9 +1,12 @@
 import Basics
 import Model
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// Denies everything to everyone, and knows no token called `unknown`.
 private struct DenyingResolver: AuthorizerResolver {

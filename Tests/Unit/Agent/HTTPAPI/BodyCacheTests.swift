@@ -1,10 +1,11 @@
 import Model
 import NIOCore
 import NIOEmbedded
-import ProconsulState
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite("Bodies that are encoded once")
 struct BodyCacheTests {

@@ -7,6 +7,8 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulHTTPServer
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite struct ConnectionTests {
   @Test func pipelinedRequestsWaitBehindABlockingQuery() throws {

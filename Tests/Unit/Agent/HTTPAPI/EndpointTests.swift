@@ -1,7 +1,10 @@
 import Model
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite struct KVEndpointTests {
   @Test func oneKey() throws {

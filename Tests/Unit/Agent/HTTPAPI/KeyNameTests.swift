@@ -1,6 +1,9 @@
+import ProconsulStore
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite struct KeyNameTests {
   @Test(arguments: [

@@ -1,12 +1,14 @@
 import Model
 import NIOCore
 import NIOEmbedded
-import ProconsulState
+import ProconsulSubjectTestSupport
 import ProconsulZlib
 import Synchronization
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite("Responses that are too long for one turn of the event loop")
 struct LongBodyTests {

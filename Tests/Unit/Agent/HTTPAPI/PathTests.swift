@@ -3,6 +3,8 @@ import Model
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 @Suite struct PathTests {
   @Test(arguments: [

@@ -2,11 +2,12 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulRPC
-import ProconsulRequests
 import ProconsulServer
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// Tokens are rights: `read`, `write`, `management`; a query's own token `own` sees all services.
 private struct QueryResolver: AuthorizerResolver {

@@ -2,11 +2,15 @@ import Basics
 import Logging
 import Model
 import ProconsulRaft
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulKernel
+@testable import ProconsulRoutes
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Whatever a client sends to whichever route: it is answered, and servers that apply what was logged agree, also when they
 /// start again.

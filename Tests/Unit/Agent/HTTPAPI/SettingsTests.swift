@@ -1,8 +1,9 @@
 import Model
-import ProconsulState
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// What the configuration says about requests, also while clients are connected.
 @Suite struct SettingsTests {

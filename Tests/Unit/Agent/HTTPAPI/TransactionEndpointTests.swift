@@ -1,8 +1,11 @@
 import Model
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// A token may read keys, and write those below `app/`.
 private struct KeyResolver: AuthorizerResolver {

@@ -1,9 +1,13 @@
 import Model
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
-@testable import ProconsulRequests
+@testable import ProconsulKernel
+@testable import ProconsulRoutes
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBody {
   try TransactionBody(Dynamic(json: Array(json.utf8)), valueLimit: valueLimit)

@@ -5,6 +5,8 @@ import Synchronization
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// Tokens that are deleted, or lose a right, while a request waits or its answer goes on.
 extension RouteRightsTests {

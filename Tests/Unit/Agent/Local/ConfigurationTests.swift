@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulSubjects
 import Synchronization
 import Testing
 

@@ -1,7 +1,6 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
 import Testing
 
 @testable import ProconsulLocalAgent

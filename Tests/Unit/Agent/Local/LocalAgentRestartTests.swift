@@ -2,8 +2,8 @@ import Model
 import NIOCore
 import ProconsulChecks
 import ProconsulRPC
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulLocalAgent

@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulRequests
+import ProconsulKernel
 import Testing
 
 @testable import ProconsulLocalAgent

@@ -3,8 +3,7 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulChecks
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
 import Synchronization
 
 @testable import ProconsulLocalAgent

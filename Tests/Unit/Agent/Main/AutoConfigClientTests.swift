@@ -1,6 +1,6 @@
 import Model
 import ProconsulAgentConfiguration
-import ProconsulRequests
+import ProconsulSubjects
 import Testing
 
 @testable import ProconsulAgent

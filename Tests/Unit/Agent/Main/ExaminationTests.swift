@@ -1,7 +1,7 @@
 import Model
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulServer
+import ProconsulSubjects
 import Testing
 
 @testable import ProconsulAgent

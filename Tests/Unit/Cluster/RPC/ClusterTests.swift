@@ -2,11 +2,12 @@ import Foundation
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulKernel
 import ProconsulRPC
 import ProconsulRaft
-import ProconsulRequests
 import ProconsulServer
-import ProconsulState
+import ProconsulSubjectTestSupport
+import ProconsulSubjects
 import Synchronization
 import Testing
 

@@ -4,10 +4,12 @@ import ProconsulAuthorization
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Requests that servers cannot answer out of their own state: those about other datacenters, and those about gossip.
 @Suite struct DatacenterTests {

@@ -3,10 +3,12 @@ import NIOCore
 import ProconsulAuthorization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Whoever asks another server, or a client agent, is told what the leader tells.
 @Suite struct ForwardedRightsTests {

@@ -1,12 +1,13 @@
 import Model
 import NIOCore
-import ProconsulState
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Answers that another server or a client agent gets, and that take longer than an event loop may be held up.
 @Suite struct LongReplyTests {

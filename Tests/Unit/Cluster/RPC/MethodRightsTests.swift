@@ -3,10 +3,12 @@ import NIOCore
 import ProconsulAuthorization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Every method of the server port without a token, with one that may do everything but what the method needs, and with one
 /// that may do just that. The table has to know every method: one that is missing fails the suite.

@@ -3,9 +3,11 @@ import NIOCore
 import ProconsulAuthorization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Whoever reaches the server port gets no more than over HTTP.
 @Suite struct PortRightsTests {

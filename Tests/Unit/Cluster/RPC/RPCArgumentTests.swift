@@ -5,9 +5,11 @@ import ProconsulRPCFraming
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Consul's servers find no path to a datacenter that a request does not name.

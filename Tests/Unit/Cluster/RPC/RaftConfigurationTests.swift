@@ -3,10 +3,12 @@ import NIOCore
 import ProconsulRaft
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What operators are shown of the servers of consensus.
 @Suite struct RaftConfigurationTests {

@@ -3,13 +3,16 @@ import NIOCore
 import NIOSSL
 import ProconsulRPCFraming
 import ProconsulRaft
+import ProconsulSubjectTestSupport
 import Testing
 import TransportSecurity
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// TLS on the server port: who gets in, who does not, and that a whole cluster works behind it.
 @Suite struct SecurePortTests {

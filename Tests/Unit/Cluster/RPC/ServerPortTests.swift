@@ -5,9 +5,11 @@ import NIOPosix
 import ProconsulRPCFraming
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// What a server does with connections and calls, well-formed and not.

@@ -1,8 +1,10 @@
 import Model
 import Synchronization
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The gossip of a datacenter with two members.
 final class TestGossip: GossipServices {

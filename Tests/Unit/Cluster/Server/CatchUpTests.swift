@@ -3,7 +3,9 @@ import NIOEmbedded
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 @Suite("Catching up with the leader")
 struct CatchUpTests {

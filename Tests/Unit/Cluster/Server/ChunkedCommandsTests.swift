@@ -1,9 +1,12 @@
 import Model
 import ProconsulRaft
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 /// Commands that another server's leader cut into pieces.
 @Suite struct ChunkedCommandsTests {

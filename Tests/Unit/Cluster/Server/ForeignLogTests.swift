@@ -2,12 +2,15 @@ import Foundation
 import Logging
 import Model
 import NIOCore
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
 @testable import ProconsulRaft
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Logs that servers of other releases wrote.

@@ -7,10 +7,12 @@ import ProconsulCertificates
 import Testing
 import TransportSecurity
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Agents that are introduced to servers, over the server port.
 @Suite struct InitialConfigurationTests {

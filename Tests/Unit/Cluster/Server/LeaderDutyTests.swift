@@ -2,12 +2,14 @@ import Model
 import NIOEmbedded
 import ProconsulAuthorization
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// What a new leader has to write is written, in order, whatever happens meanwhile.

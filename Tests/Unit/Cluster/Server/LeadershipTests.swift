@@ -1,7 +1,9 @@
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 /// Whoever wants to know hears of every leadership, also of one that has begun already.
 @Suite struct LeadershipTests {

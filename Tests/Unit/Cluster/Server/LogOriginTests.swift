@@ -1,11 +1,13 @@
 import Model
 import ProconsulRaft
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// How servers know by which rules an entry is applied.

@@ -2,10 +2,13 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulRaft
+import ProconsulSubjectTestSupport
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// A server that leads a cluster of itself, without a port.

@@ -2,7 +2,9 @@ import Model
 import ProconsulServer
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 @Suite struct MonotonicWallClockTests {
   @Test(arguments: [

@@ -1,13 +1,15 @@
 import Model
 import ProconsulRaft
 import ProconsulSnapshotArchive
-import ProconsulState
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Fields of newer releases are refused wherever the record would be stored without them.
@@ -42,10 +44,10 @@ import Testing
   private static func state(_ record: [UInt8]) throws -> [UInt8] { try packed(#"{"LastIndex": 1}"#) + record }
 
   @Test func aCommandWithThemBelongsToAnotherRelease() throws {
-    #expect(throws: StateError.unknownField(Self.ports)) { try Command(decoding: [0] + Self.registration()) }
-    #expect(throws: StateError.unknownField(Self.ports)) { try Command(decoding: [0x80] + Self.registration()) }
-    #expect(throws: StateError.unknownField(Self.invert)) { try Command(decoding: [22] + Self.routeRequest()) }
-    #expect(StateError.unknownField(Self.ports).isOfAnotherRelease)
+    #expect(throws: CommandError.unknownField(Self.ports)) { try Command(decoding: [0] + Self.registration()) }
+    #expect(throws: CommandError.unknownField(Self.ports)) { try Command(decoding: [0x80] + Self.registration()) }
+    #expect(throws: CommandError.unknownField(Self.invert)) { try Command(decoding: [22] + Self.routeRequest()) }
+    #expect(CommandError.unknownField(Self.ports).isOfAnotherRelease)
     #expect(throws: Never.self) { try Command(decoding: [0] + Self.registration(ports: "null")) }
     #expect(throws: Never.self) { try Command(decoding: [0x86] + Self.packed(#"[{"Node": "n", "New": 1}]"#)) }
   }

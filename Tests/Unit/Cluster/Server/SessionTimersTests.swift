@@ -1,10 +1,12 @@
 import Model
 import NIOEmbedded
-import ProconsulState
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 @Suite struct SessionTimersTests {
   private final class Ends: Sendable {

@@ -1,8 +1,11 @@
 import Foundation
 import ProconsulSnapshotArchive
+import ProconsulSubjectTestSupport
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// The records of an archive, by type and in the order of their bytes.

@@ -1,11 +1,13 @@
 import Foundation
 import Model
-import ProconsulState
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Entries of the log that no server can read: an earlier release logged some, or another program did.

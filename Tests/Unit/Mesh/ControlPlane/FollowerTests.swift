@@ -1,6 +1,6 @@
 import NIOCore
 import NIOEmbedded
-import ProconsulRequests
+import ProconsulKernel
 import Synchronization
 import Testing
 

@@ -1,7 +1,8 @@
 import Model
 import NIOCore
 import NIOEmbedded
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 import Testing
 
 @testable import ProconsulControlPlane

@@ -1,6 +1,5 @@
 import NIOCore
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulXDS
 import Testing
 

@@ -3,7 +3,6 @@ import Logging
 import Model
 import ProconsulDataPlane
 import ProconsulProxySpec
-import ProconsulRequests
 import ProconsulTelemetry
 
 /// Follows what the agent has for one proxy.

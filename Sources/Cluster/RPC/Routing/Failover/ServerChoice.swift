@@ -1,5 +1,5 @@
 import Model
-import ProconsulRequests
+import ProconsulKernel
 
 /// Decides when calls leave a server of one datacenter for another. A pure core.
 ///

@@ -1,7 +1,8 @@
 import Model
 import NIOCore
-import ProconsulRequests
+import ProconsulKernel
 import ProconsulServer
+import ProconsulSubjects
 import Synchronization
 
 /// Runs `ServerChoice`: on a client for the servers of its datacenter, on a server for those of other datacenters. The probe is

@@ -1,6 +1,5 @@
 import Model
-import ProconsulRequests
-import ProconsulState
+import ProconsulSubjects
 
 /// The instances of a service, built from a stream of events. A value without connections or readers.
 struct HealthView: Sendable {

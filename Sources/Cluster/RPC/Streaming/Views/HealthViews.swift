@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
+import ProconsulSubjects
 import Synchronization
 
 /// The health of services on a client agent: one event stream per service from one of the servers, instead of one blocking

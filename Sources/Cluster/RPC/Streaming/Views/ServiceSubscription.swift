@@ -1,8 +1,7 @@
 import Model
 import NIOCore
 import ProconsulGRPC
-import ProconsulRequests
-import ProconsulState
+import ProconsulKernel
 import Synchronization
 
 /// The subscription to one service: keeps its view current, notifies waiting queries, and resubscribes when the stream ends, at

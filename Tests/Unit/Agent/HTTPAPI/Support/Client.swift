@@ -9,6 +9,8 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulHTTPServer
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// An answer, taken apart.
 struct Response: Equatable {

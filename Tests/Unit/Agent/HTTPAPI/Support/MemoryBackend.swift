@@ -2,11 +2,14 @@ import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulRoutes
+import ProconsulSubjectTestSupport
 import Synchronization
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Servers without consensus: commands are encoded as for the log, decoded as from it, and applied to a store of this process at
 /// once.
@@ -41,7 +44,7 @@ final class MemoryBackend: Backend, Sendable {
 
   @discardableResult
   func apply(_ command: Command) -> CommandResult {
-    do throws(StateError) {
+    do throws(CommandError) {
       let bytes = try LoggableCommand(command).bytes
       let index = contents.withLock { contents in
         contents.nextIndex += 1

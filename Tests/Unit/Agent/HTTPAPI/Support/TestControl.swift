@@ -1,10 +1,12 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulProxySpec
-import ProconsulRequests
 import Synchronization
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulRoutes
+@testable import ProconsulSubjects
 
 /// An agent that only remembers what it was asked to do.
 final class TestControl: AgentControl, Sendable {

@@ -7,10 +7,13 @@ import Testing
 @testable import ProconsulAgent
 @testable import ProconsulDNS
 @testable import ProconsulHTTPAPI
+@testable import ProconsulKernel
 @testable import ProconsulLocalAgent
 @testable import ProconsulRPC
-@testable import ProconsulRequests
+@testable import ProconsulRoutes
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTelemetry
 @testable import TransportSecurity
 
@@ -144,7 +147,7 @@ extension RunningAgent {
     case .requestLimits: "\(agent.server?.limiter.limits as Any)"
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"
     case .snapshots: "\(agent.server?.raft.currentStatus.snapshots as Any)"
-    case .configEntries: "\(agent.server?.leaderTasks.initialConfigEntries.count ?? 0)"
+    case .configEntries: "\(agent.server?.leaderTasks.components[BootstrapEntries.self]?.entries.count ?? 0)"
     case .definitions: "\(agent.local.services().map(\.id)) \(agent.local.checks().map(\.checkID))"
     case .watches: "\(agent.watches.running)"
     }

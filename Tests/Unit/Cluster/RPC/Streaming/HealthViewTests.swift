@@ -1,9 +1,10 @@
 import Model
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The view of an agent, as events make it. No clocks, no connections.
 @Suite final class HealthViewTests {

@@ -1,12 +1,14 @@
 import Model
 import NIOCore
 import ProconsulGRPC
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// An agent without a server, with a server's streams.
 @Suite struct HealthViewsTests {

@@ -4,9 +4,10 @@ import NIOCore
 import ProconsulGRPC
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// The subscription that an agent of Consul made, and what it was told.

@@ -2,14 +2,16 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What a subscriber was told, for tests that wait.
 final class Told: GRPCResponses {

@@ -1,9 +1,12 @@
 import Model
 import NIOCore
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 extension RegisterRequest {
   /// An instance on a node, with a check in this status.

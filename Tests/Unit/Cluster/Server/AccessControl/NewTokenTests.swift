@@ -4,9 +4,11 @@ import ProconsulAuthorization
 import ProconsulRaft
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// A token works at every server as soon as the leader has answered who made it.
 @Suite struct NewTokenTests {

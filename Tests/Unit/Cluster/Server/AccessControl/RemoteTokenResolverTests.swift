@@ -5,9 +5,10 @@ import ProconsulAuthorization
 import Synchronization
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Servers that know what they are told, and how often they were asked.
 private final class TokenServers: Backend {

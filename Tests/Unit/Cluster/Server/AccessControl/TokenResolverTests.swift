@@ -1,11 +1,13 @@
 import Model
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Tokens become rights, from the state of a server.
 @Suite final class TokenResolverTests {
@@ -171,7 +173,7 @@ import Testing
     settings.initialManagement = Secret("root")
     let commands = ACLLeaderTasks.initialCommands(settings, store.current, now: clock.now)
     #expect(commands.count == 4)
-    for command in commands { if case .accessControl(let inner) = command { apply(inner) } }
+    for command in commands { if let inner = command.as(AccessControlCommand.self) { apply(inner) } }
     #expect(allows("root", .aclWrite) == true)
     #expect(allows("", .keyRead("a")) == false)
     #expect(store.current.aclBootstrapIndex > 0)

@@ -2,12 +2,14 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// A query that waits notices what becomes of the token that it was asked with.
 @Suite final class WaitingReaderTests: Sendable {

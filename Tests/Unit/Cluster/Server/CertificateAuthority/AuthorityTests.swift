@@ -2,13 +2,16 @@ import Logging
 import Model
 import NIOCore
 import ProconsulCertificates
+import ProconsulSubjectTestSupport
 import Testing
 import TransportSecurity
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The certificate authority of a running cluster.
 @Suite struct AuthorityTests {
@@ -127,7 +130,7 @@ import TransportSecurity
 
   @Test func aServerGetsItsOwnCertificateFromTheKeyInItsState() async throws {
     let server = try await Self.server("127.85.40.12")
-    let authority = try #require(server.node.leaderTasks.authority)
+    let authority = try #require(server.node.leaderTasks.components[CAManager.self])
     func certificate() async throws -> IssuedCertificate {
       try await withCheckedThrowingContinuation { continuation in
         authority.certifyServer { continuation.resume(with: $0.mapError { $0 as any Error }) }

@@ -2,9 +2,11 @@ import Model
 import ProconsulCertificates
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Authorities of other datacenters that want to be certified.

@@ -4,8 +4,10 @@ import ProconsulAuthorization
 import ProconsulCertificates
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What somebody may have certified.
 @Suite struct LeafSigningRequestTests {

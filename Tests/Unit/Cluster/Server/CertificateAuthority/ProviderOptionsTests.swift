@@ -1,8 +1,10 @@
 import Model
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What the options of the built-in provider may be.
 @Suite struct ProviderOptionsTests {

@@ -1,12 +1,14 @@
 import Model
 import NIOPosix
 import ProconsulCertificates
-import ProconsulRequests
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// A restore replaces the certificate authority by one with the same indexes.

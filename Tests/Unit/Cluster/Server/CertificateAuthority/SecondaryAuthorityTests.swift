@@ -2,10 +2,11 @@ import Model
 import ProconsulCertificates
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// The certificate authority of a datacenter whose roots are those of another one.
 @Suite struct SecondaryAuthorityTests {

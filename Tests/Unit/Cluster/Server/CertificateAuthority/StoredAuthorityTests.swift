@@ -1,9 +1,12 @@
 import Model
 import ProconsulCertificates
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// With what a test cluster of Consul 1.10 kept for its root.
 @Suite struct StoredAuthorityTests {

@@ -1,6 +1,8 @@
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 extension ClusterMember {
   /// A server of dc1 as its tags tell, changed by `tags`; a nil value takes a tag away.

@@ -2,7 +2,9 @@ import Model
 import ProconsulRaft
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 @Suite("What the log says of the leader")
 struct LeaderChangesTests {

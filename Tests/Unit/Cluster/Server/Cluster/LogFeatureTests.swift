@@ -1,10 +1,13 @@
 import Model
 import ProconsulRaft
+import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Which releases know what a leader may log.
@@ -101,13 +104,14 @@ import Testing
   @Test func aServerGetsWhatItsOwnReleaseLogs() throws {
     let software = try #require(ServerSoftware(build: "1.8.7:x"))
     let types: [UInt8] = Array(0...9) + [11, 13] + Array(17...28) + [30]
-    #expect(types.filter { type in LogFeature.command(type).map { !$0.isKnown(to: software) } ?? false } == [])
+    #expect(
+      types.filter { type in Subjects.commands.feature(ofType: type).map { !$0.isKnown(to: software) } ?? false } == [])
   }
 
   @Test func thisReleaseAndTheOneThatItStandsInForKnowEverything() throws {
     for build in [Release.build, "\(Release.version):abcdef01"] {
       let software = try #require(ServerSoftware(build: build))
-      #expect(LogFeature.all.filter { !$0.isKnown(to: software) } == [])
+      #expect(Subjects.features.filter { !$0.isKnown(to: software) } == [])
     }
   }
 
@@ -189,7 +193,7 @@ import Testing
     let lines = LogLines()
     let logged = Mutex<[Command]>([])
     let resumed = Mutex(0)
-    let proposals = LeaderProposals(logger: lines.logger, members: members)
+    let proposals = LeaderProposals(logger: lines.logger) { members.outdatedPeers(for: $0)?.description }
     proposals.start(
       { command, completion in
         if let awaited = members.outdatedPeers(for: command) {

@@ -1,9 +1,11 @@
 import Basics
 import Model
-import ProconsulState
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 /// A datacenter as far as the catalog depends on it: machines that run agents, the pool that they make, and a leader that writes
 /// what it hears. Chance says what happens; `settle` gives everybody the time to notice.

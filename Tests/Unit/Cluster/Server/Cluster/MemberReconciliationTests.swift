@@ -1,8 +1,11 @@
 import Model
-import ProconsulState
+import ProconsulStore
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 /// The catalog after commands that reconciliation asks for.
 final class Catalog {

@@ -2,12 +2,14 @@ import Foundation
 import Model
 import ProconsulRaft
 import ProconsulSnapshotArchive
-import ProconsulState
+import ProconsulSubjectTestSupport
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Servers that run this release, one of which tells the others of an older one.

@@ -1,9 +1,11 @@
 import Model
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRaft
-@testable import ProconsulRequests
 @testable import ProconsulServer
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 private func member(_ name: String, _ address: String, _ tags: [String: String?] = [:]) throws -> ServerMember {
   try #require(ServerMember(.server(name, address, tags: tags)))

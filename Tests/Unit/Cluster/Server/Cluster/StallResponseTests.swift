@@ -1,7 +1,9 @@
 import ProconsulRaft
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulServer
+@testable import ProconsulSubjects
 
 struct StallResponseTests {
   /// The seconds of a stall of 40 s at which something is done.

@@ -1,10 +1,13 @@
 import Model
 import ProconsulMeshRules
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 extension TestDatacenter {
   /// What a gateway on port 8443 is told.

@@ -1,5 +1,6 @@
 import Model
-import ProconsulRequests
+import ProconsulKernel
+import ProconsulSubjects
 import Testing
 
 @testable import ProconsulProxyConfiguration

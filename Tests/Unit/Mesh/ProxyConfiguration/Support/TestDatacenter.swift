@@ -1,11 +1,13 @@
 import Model
 import ProconsulMeshRules
-import ProconsulRequests
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// A datacenter in memory: what is registered, what config entries say, and what its proxies are told. The trust domain is
 /// `td.consul`.

@@ -1,10 +1,12 @@
 import Model
+import ProconsulSubjectTestSupport
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Config entries of a datacenter that takes them over from another one.

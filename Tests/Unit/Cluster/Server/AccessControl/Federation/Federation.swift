@@ -3,10 +3,11 @@ import NIOCore
 import ProconsulAuthorization
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Two datacenters of one server each, the first of which is the primary of the second.

@@ -1,10 +1,12 @@
 import Basics
 import Model
+import ProconsulSubjectTestSupport
 import Testing
 
-@testable import ProconsulRequests
+@testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// What a secondary datacenter changes to be like the primary.
 @Suite struct ReplicationPlanTests {

@@ -1,13 +1,15 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulRPC
-@testable import ProconsulRequests
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
-@testable import ProconsulState
+@testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Access control of a datacenter that takes it over from another one.
 @Suite struct SecondaryDatacenterTests {

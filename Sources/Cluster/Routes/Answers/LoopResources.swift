@@ -1,0 +1,122 @@
+import Model
+import NIOCore
+import ProconsulHTTPServer
+
+/// What all requests of one event loop share: buffers to encode responses in, and a cache of encoded bodies.
+package final class LoopResources: @unchecked Sendable {
+  // Sendable so that a server can hold one per loop: everything here is used on `loop` only.
+
+  /// Bytes above which a buffer is freed after a response.
+  private static let keptCapacity = 256 * 1024
+
+  package let loop: any EventLoop
+  package var json = JSONWriter(capacity: 8 * 1024)
+  var printer = PrettyPrinter()
+  /// Long responses of this loop, a piece at a time.
+  let turns: TurnQueue
+  /// Counts the requests of this loop.
+  package var page: RequestLedger.Page?
+  private var bodies = BodyCache(limit: 8 << 20, largest: 1 << 20)
+  private let sharedBodies: SharedBodies
+  private var aging: Scheduled<Void>?
+  /// Requests whose response comes later or in parts, as long as their tokens allow it.
+  private var watched: [ObjectIdentifier: Exchange] = [:]
+  private var watcher: RepeatedTask?
+
+  /// The length of a generation of cached bodies.
+  package static let generation = TimeAmount.seconds(10)
+  /// How often the tokens of watched requests are checked.
+  static let watchInterval = TimeAmount.seconds(1)
+
+  /// - Parameter sharedBodies: which all loops of a server share.
+  package init(loop: any EventLoop, sharedBodies: SharedBodies = SharedBodies()) {
+    self.loop = loop
+    self.sharedBodies = sharedBodies
+    turns = TurnQueue(loop: loop)
+  }
+
+  package func watch(_ exchange: Exchange) {
+    watched[ObjectIdentifier(exchange)] = exchange
+    guard watcher == nil else { return }
+    watcher = loop.scheduleRepeatedTask(initialDelay: Self.watchInterval, delay: Self.watchInterval) { [weak self] _ in
+      guard let self else { return }
+      for exchange in Array(watched.values) { exchange.recheckRights() }
+      if watched.isEmpty {
+        watcher?.cancel()
+        watcher = nil
+      }
+    }
+  }
+
+  func unwatch(_ exchange: Exchange) { watched.removeValue(forKey: ObjectIdentifier(exchange)) }
+
+  /// Frees the buffers after an unusually large response.
+  func trim(after bytes: Int = .max) {
+    guard bytes > Self.keptCapacity else { return }
+    json = JSONWriter(capacity: 8 * 1024)
+    printer = PrettyPrinter()
+  }
+
+  // MARK: bodies
+
+  /// A body that this loop encoded before.
+  package func cached(_ key: BodyCache.Key) -> BodyCache.Body? { bodies.find(key) }
+
+  /// A body that shows `rows`: one that another loop encoded, or what `list` writes.
+  ///
+  /// - Parameter later: gets a body that is too long to be encoded at once, on this loop; then nil is returned.
+  package func body(
+    _ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder,
+    later: @escaping @Sendable (BodyCache.Body) -> Void
+  ) -> BodyCache.Body? {
+    let receiver: SharedBodies.Receiver = { [loop] body in loop.execute { later(body) } }
+    switch sharedBodies.find(key, receiver) {
+    case .ready(let body): return body
+    case .inProgress: return nil
+    case .nothing: break
+    }
+    if aging == nil { scheduleAging() }
+    if list.writeNext(&json) {
+      let body = body(key.format)
+      bodies.store(body, key, rows)
+      return body
+    }
+    if sharedBodies.begin(key, receiver) { encodeLong(key, rows, list) }
+    return nil
+  }
+
+  /// Encodes the rest of a body, the first piece of which is in `json`, for all who wait for it.
+  private func encodeLong(_ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder) {
+    var body = ByteBuffer()
+    let encoder = BodyEncoder(
+      list, json.bytes, to: &body, isPretty: key.format.isPretty, compresses: key.format.acceptsGzip)
+    func encodeNext() {
+      guard encoder.encodeNext(&json, to: &body) else { return turns.add(encodeNext) }
+      trim()
+      sharedBodies.finish(key, BodyCache.Body(bytes: body, isCompressed: encoder.isCompressed), rows)
+    }
+    turns.add(encodeNext)
+  }
+
+  /// What `json` holds, indented and compressed as the client wants it.
+  private func body(_ format: BodyFormat) -> BodyCache.Body {
+    if format.isPretty { printer.format(json.bytes) }
+    let bytes = format.isPretty ? printer.bytes : json.bytes
+    defer { trim(after: bytes.count) }
+    if format.acceptsGzip, bytes.count >= Gzip.threshold, let compressed = Gzip.compress(bytes) {
+      return BodyCache.Body(bytes: ByteBuffer(bytes: compressed), isCompressed: true)
+    }
+    return BodyCache.Body(bytes: ByteBuffer(bytes: bytes), isCompressed: false)
+  }
+
+  /// Drops bodies that are not used any more, as long as there are any.
+  private func scheduleAging() {
+    aging = loop.scheduleTask(in: Self.generation) { [weak self] in
+      guard let self else { return }
+      aging = nil
+      bodies.age()
+      sharedBodies.age(every: Self.generation, now: loop.now)
+      if !bodies.isEmpty || !sharedBodies.isEmpty { scheduleAging() }
+    }
+  }
+}

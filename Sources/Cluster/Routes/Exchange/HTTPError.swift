@@ -1,0 +1,63 @@
+import Model
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+
+/// An answer that is not what was asked for: a status and a text that says why.
+package struct HTTPError: Error, Equatable {
+  package var status: HTTPStatus
+  package var text: String
+  /// The right that was missing, for the header that explains a refusal.
+  package var denied: String?
+  /// Whether Consul finds this error while it reads, not while it parses: its answer then tells where it read.
+  package var isFromRead = false
+
+  package init(_ status: HTTPStatus, _ text: String, denied: String? = nil) {
+    self.status = status
+    self.text = text
+    self.denied = denied
+  }
+
+  package static func badRequest(_ text: String) -> HTTPError { HTTPError(.badRequest, text) }
+  package static func notFound(_ text: String) -> HTTPError { HTTPError(.notFound, text) }
+  package static func server(_ text: String) -> HTTPError { HTTPError(.internalServerError, text) }
+
+  /// The one place that knows which status and text an error of the servers becomes.
+  package init(_ error: ServerError) {
+    switch error {
+    case .rateLimited(let elsewhere):
+      self.init(elsewhere ? .tooManyRequests : .serviceUnavailable, error.description)
+    case .signingLimit, .tooManyCalls, .overloaded: self.init(.tooManyRequests, error.description)
+    case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound:
+      self.init(.forbidden, error.description)
+    case .denied(let refusal): self.init(refusal)
+    default: self.init(.internalServerError, error.description)
+    }
+  }
+
+  /// Whatever went wrong in the agent.
+  package init(any error: any Error) {
+    switch error {
+    case let error as HTTPError: self = error
+    case let error as ServerError: self.init(error)
+    case let error as any HTTPFailure: self = error.httpError
+    default: self.init(.internalServerError, "\(error)")
+    }
+  }
+
+  /// What a token that lacks a right is told.
+  package init(_ error: AccessControlError, accessor: String, isAnonymous: Bool) {
+    switch error {
+    case .notFound: self.init(.forbidden, "ACL not found")
+    case .notBootstrapped: self.init(.forbidden, AccessControlError.notBootstrappedText)
+    case .denied(let permission): self.init(AccessRefusal(permission, accessor: accessor, isAnonymous: isAnonymous))
+    }
+  }
+
+  package init(_ refusal: AccessRefusal) { self.init(.forbidden, refusal.description, denied: refusal.header) }
+}
+
+/// An error that knows its status.
+package protocol HTTPFailure: Error {
+  var httpError: HTTPError { get }
+}

@@ -1,0 +1,46 @@
+import NIOCore
+import ProconsulHTTPServer
+import ProconsulKernel
+
+/// A complete request. Handlers get it as `inout` and cannot keep it: what a waiting answer needs, they take out first, so
+/// that a blocked connection does not hold the bytes of its request.
+package struct Request {
+  package let incoming: IncomingRequest
+  package let query: QueryParameters
+  /// What the parameters say that all requests share, without the token.
+  package let options: QueryOptions
+  /// What follows the route's prefix, decoded: a key, a name, an id. Empty for routes without one.
+  package let suffix: String
+  package var body = ByteBuffer()
+  /// The body of a request that went to disk as it came in; `body` is empty then.
+  package var spooled: SpoolFile?
+
+  package init(incoming: IncomingRequest, query: QueryParameters, options: QueryOptions, suffix: String) {
+    self.incoming = incoming
+    self.query = query
+    self.options = options
+    self.suffix = suffix
+  }
+
+  package var method: HTTPMethod { incoming.method }
+
+  package var token: String? { incoming.token(query) }
+
+  /// Whether it waits for a change.
+  package var isBlocking: Bool {
+    (method.isSafe && options.minIndex > 0) || ((method.isSafe || method == .post) && !(query["hash"] ?? "").isEmpty)
+  }
+}
+
+extension IncomingRequest {
+  /// The secret that the request is made with: parameter, own header, or bearer token, in this order.
+  package func token(_ query: QueryParameters) -> String? {
+    if let token = query["token"], !token.isEmpty { return token }
+    if let token = header("x-consul-token"), !token.isEmpty { return token }
+    guard let value = header("authorization") else { return nil }
+    let parts = value.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: true)
+    guard parts.count == 2, parts[0].lowercased() == "bearer" else { return nil }
+    let token = parts[1].drop { $0 == " " }
+    return token.isEmpty ? nil : String(token)
+  }
+}

@@ -1,0 +1,109 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulSubjects
+import Synchronization
+import TransportSecurity
+
+/// What a server's ports have from the authority of the mesh: the certificate that proxies see (`ports.grpc_tls`) and, where
+/// servers issue certificates to agents (`auto_encrypt.allow_tls`), the roots that those are trusted by.
+///
+/// Follows the roots in the server's own state, and signs with the key there.
+package final class ServerCredentials: Sendable {
+  private static let retryDelay = TimeAmount.seconds(10)
+
+  private struct State {
+    var roots = CARoots()
+    var query: (any PendingQuery)?
+    var renewal: Scheduled<Void>?
+    var isStopped = false
+  }
+
+  private let server: ServerNode
+  private let security: TransportSecurity
+  private let trustsAgents: Bool
+  private let loop: any EventLoop
+  private let logger: Logger
+  private let state = Mutex(State())
+
+  /// - Parameter trustsAgents: whether to accept the certificates that servers issue to agents.
+  package init(
+    _ server: ServerNode, security: TransportSecurity, trustsAgents: Bool, on loop: any EventLoop, logger: Logger
+  ) {
+    self.server = server
+    self.security = security
+    self.trustsAgents = trustsAgents
+    self.loop = loop
+    self.logger = logger
+  }
+
+  package func start() { loop.execute { self.follow(after: 0) } }
+
+  package func stop() {
+    let query = state.withLock { state in
+      state.isStopped = true
+      state.renewal?.cancel()
+      return state.query
+    }
+    query?.cancel()
+  }
+
+  private func follow(after index: UInt64) {
+    if state.withLock({ $0.isStopped }) { return }
+    var options = QueryOptions()
+    options.minIndex = index
+    options.consistency = .stale
+    options.maxTime = BlockingTime.maximumWait
+    let query = server.query(ConnectCARoots(), options, on: loop) { [weak self] result in
+      guard let self else { return }
+      switch result {
+      case .success(let answer):
+        take(answer.value)
+        loop.execute { self.follow(after: answer.index) }
+      case .failure: loop.scheduleTask(in: .seconds(1)) { [weak self] in self?.follow(after: 0) }
+      }
+    }
+    state.withLock { $0.query = query }
+  }
+
+  private func take(_ roots: CARoots) {
+    let isNew = state.withLock { state in
+      defer { state.roots = roots }
+      return state.roots != roots
+    }
+    guard isNew, !roots.activeID.isEmpty else { return }
+    if trustsAgents {
+      do throws(TLSError) {
+        try security.setClientAuthorities(roots.certificates)
+      } catch {
+        logger.error("the cluster's roots cannot be used", metadata: ["error": "\(error)"])
+      }
+    }
+    certify()
+  }
+
+  private func certify() {
+    server.leaderTasks.components[CAManager.self]?.certifyServer { [weak self] result in self?.use(result) }
+  }
+
+  private func use(_ result: Result<IssuedCertificate, ServerError>) {
+    do {
+      let issued = try result.get()
+      try security.setMeshCertificate(
+        AutomaticCertificate(chain: issued.certPEM, key: issued.privateKeyPEM.revealed, authorities: []))
+      renew(in: issued.untilRenewal)
+    } catch {
+      logger.error("this server has no new certificate for gRPC", metadata: ["error": "\(error)"])
+      renew(in: Self.retryDelay)
+    }
+  }
+
+  private func renew(in delay: TimeAmount) {
+    state.withLock { state in
+      if state.isStopped { return }
+      state.renewal?.cancel()
+      state.renewal = loop.scheduleTask(in: delay) { [weak self] in self?.certify() }
+    }
+  }
+}

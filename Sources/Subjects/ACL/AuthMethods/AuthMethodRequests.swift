@@ -1,0 +1,130 @@
+import Model
+import ProconsulAuthentication
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+/// One auth method, by its name.
+package struct AuthMethodRead: DescribedQuery, SingleRightQuery {
+  package static let method = "ACL.AuthMethodRead"
+  package static var needsLocalTokens: Bool { true }
+  package var name = ""
+
+  package init() {}
+  package init(name: String) { self.name = name }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLAuthMethod>?> { state.aclAuthMethod(name) }
+
+  package var right: Permission { .aclRead }
+
+  package static let arguments = describe("structs.ACLAuthMethodGetRequest") {
+    $0.field("AuthMethodName", \.query.name)
+  }
+  package typealias Response = IndexedReply<AuthMethodContent>
+}
+
+package enum AuthMethodContent: IndexedContent {
+  package typealias Value = Row<ACLAuthMethod>?
+  package static let schema = describe("structs.ACLAuthMethodResponse", "AuthMethod")
+}
+
+/// All auth methods, without their settings.
+package struct AuthMethodList: PlainQuery, SingleRightQuery {
+  package static let method = "ACL.AuthMethodList"
+  package static var needsLocalTokens: Bool { true }
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLAuthMethodListStub]> {
+    state.aclAuthMethods().map { $0.map { ACLAuthMethodListStub($0.value) } }
+  }
+
+  package var right: Permission { .aclRead }
+
+  package typealias Response = IndexedReply<AuthMethodStubsContent>
+}
+
+package enum AuthMethodStubsContent: IndexedContent {
+  package typealias Value = [ACLAuthMethodListStub]
+  package static let schema = describe("structs.ACLAuthMethodListResponse", "AuthMethods", .neverNil)
+}
+
+/// Creates an auth method, or changes the one of its name.
+package struct AuthMethodSet: DescribedWrite {
+  package static let method = "ACL.AuthMethodSet"
+  package static let duration = RequestMetrics.duration("acl.authmethod.upsert")
+  package var record = ACLAuthMethod()
+
+  package init() {}
+  package init(_ record: ACLAuthMethod) { self.record = record }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLAuthMethod> {
+    try context.require(.aclWrite)
+    let logins = try context.requireLogins()
+    var record = record
+    if record.name.isEmpty { throw .invalid("Invalid Auth Method: no Name is set") }
+    guard ACLNames.isValidAuthMethod(record.name) else {
+      throw .invalid("Invalid Auth Method: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
+    }
+    if let old = context.state.aclAuthMethod(record.name).value?.value {
+      if record.type.isEmpty { record.type = old.type }
+      if record.type != old.type { throw .invalid("the Type field of an Auth Method is immutable") }
+    }
+    guard ["", "local", "global"].contains(record.tokenLocality) else {
+      throw .invalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'")
+    }
+    if record.tokenLocality == "global", context.primaryDatacenter != nil {
+      throw .invalid("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
+    }
+    try checkTTL(record.maxTokenTTL, minimum: context.minimumTokenTTL)
+    let settings: Progress<Void>
+    do throws(AuthenticationError) {
+      settings = try AuthMethod(record).verifySettings()
+    } catch {
+      throw .invalid("Invalid Auth Method: \(error)")
+    }
+    return try settings.mapError { .setting("Invalid Auth Method: \($0)") }
+      .write(on: logins.transport) { [record] _ in Self.command(record, context) }
+  }
+
+  private func checkTTL(_ ttl: GoDuration, minimum: GoDuration) throws(ServerError) {
+    if ttl < .zero { throw .invalid("MaxTokenTTL \(ttl) should be > 0") }
+    if ttl > .zero, ttl < minimum { throw .invalid("MaxTokenTTL \(ttl) cannot be less than \(minimum)") }
+  }
+
+  private static func command(_ record: ACLAuthMethod, _ context: WriteContext) -> PreparedWrite<ACLAuthMethod> {
+    .command(Command(AccessControlCommand.setAuthMethods(ACLAuthMethodBatchSetRequest([record])))) {
+      (result) throws(ServerError) in
+      _ = try result.success(prefix: "Failed to apply auth method upsert request: ")
+      return context.current().aclAuthMethod(record.name).value?.value ?? record
+    }
+  }
+
+  package static let arguments = describe("structs.ACLAuthMethodSetRequest") { $0.field("AuthMethod", \.write.record) }
+}
+
+/// Deletes an auth method with its binding rules and the tokens that it made. Answers false when there is none.
+package struct AuthMethodDelete: DescribedWrite {
+  package static let method = "ACL.AuthMethodDelete"
+  package static let duration = RequestMetrics.duration("acl.authmethod.delete")
+  package var name = ""
+
+  package init() {}
+  package init(name: String) { self.name = name }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.require(.aclWrite)
+    _ = try context.requireLogins()
+    guard context.state.aclAuthMethod(name).value != nil else { return .immediate(false) }
+    return .command(Command(AccessControlCommand.deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name])))) {
+      (result) throws(ServerError) in
+      try result.success(prefix: "Failed to apply auth method delete request: ")
+    }
+  }
+
+  package static let arguments = describe("structs.ACLAuthMethodDeleteRequest") {
+    $0.field("AuthMethodName", \.write.name)
+  }
+  package typealias Response = Bool
+}

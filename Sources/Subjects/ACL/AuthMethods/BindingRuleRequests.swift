@@ -1,0 +1,133 @@
+import Model
+import ProconsulAuthentication
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+/// One binding rule, by its id.
+package struct BindingRuleRead: DescribedQuery, SingleRightQuery {
+  package static let method = "ACL.BindingRuleRead"
+  package static var needsLocalTokens: Bool { true }
+  package var id = ""
+
+  package init() {}
+  package init(id: String) { self.id = id }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLBindingRule>?> { state.aclBindingRule(id) }
+
+  package var right: Permission { .aclRead }
+
+  package static let arguments = describe("structs.ACLBindingRuleGetRequest") {
+    $0.field("BindingRuleID", \.query.id)
+  }
+  package typealias Response = IndexedReply<BindingRuleContent>
+}
+
+package enum BindingRuleContent: IndexedContent {
+  package typealias Value = Row<ACLBindingRule>?
+  package static let schema = describe("structs.ACLBindingRuleResponse", "BindingRule")
+}
+
+/// Binding rules, all or those of an auth method.
+package struct BindingRuleList: DescribedQuery, SingleRightQuery {
+  package static let method = "ACL.BindingRuleList"
+  package static var needsLocalTokens: Bool { true }
+  /// "" for all.
+  package var authMethod = ""
+
+  package init() {}
+  package init(authMethod: String) { self.authMethod = authMethod }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<ACLBindingRule>]> {
+    state.aclBindingRules(authMethod: authMethod)
+  }
+
+  package var right: Permission { .aclRead }
+
+  package static let arguments = describe("structs.ACLBindingRuleListRequest") {
+    $0.field("AuthMethod", \.query.authMethod)
+  }
+  package typealias Response = IndexedReply<BindingRulesContent>
+}
+
+package enum BindingRulesContent: IndexedContent {
+  package typealias Value = [Row<ACLBindingRule>]
+  package static let schema = describe("structs.ACLBindingRuleListResponse", "BindingRules", .neverNil)
+}
+
+/// Creates a binding rule, or changes the one with its id.
+package struct BindingRuleSet: DescribedWrite {
+  package static let method = "ACL.BindingRuleSet"
+  package static let duration = RequestMetrics.duration("acl.bindingrule.upsert")
+  package var rule = ACLBindingRule()
+
+  package init() {}
+
+  /// - Parameter rule: with an empty id for a new one.
+  package init(_ rule: ACLBindingRule) { self.rule = rule }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLBindingRule> {
+    try context.require(.aclWrite)
+    let logins = try context.requireLogins()
+    var rule = rule
+    if rule.id.isEmpty {
+      rule.id = ACLIdentifiers.unused { context.state.aclBindingRule($0).value != nil }
+    } else {
+      try adopt(&rule, context.state)
+    }
+    if rule.authMethod.isEmpty { throw .invalid("Invalid Binding Rule: no AuthMethod is set") }
+    guard context.state.aclAuthMethod(rule.authMethod).value != nil else {
+      throw .invalid("cannot find auth method with name \(rule.authMethod.goQuoted)")
+    }
+    let method = try logins.method(rule.authMethod, context.state).known.method
+    do throws(AuthenticationError) {
+      try BindingRules.check(rule, method.template)
+    } catch {
+      throw ServerError(error)
+    }
+    return .command(Command(AccessControlCommand.setBindingRules(ACLBindingRuleBatchSetRequest([rule])))) {
+      [rule] (result) throws(ServerError) in
+      _ = try result.success(prefix: "Failed to apply binding rule upsert request: ")
+      return context.current().aclBindingRule(rule.id).value?.value ?? rule
+    }
+  }
+
+  private func adopt(_ rule: inout ACLBindingRule, _ state: StateSnapshot) throws(ServerError) {
+    if let problem = ACLIdentifiers.problem(rule.id, table: "binding rule") { throw .invalid(problem) }
+    guard let old = state.aclBindingRule(rule.id).value?.value else {
+      throw .invalid("cannot find binding rule \(rule.id)")
+    }
+    rule.id = old.id
+    if rule.authMethod.isEmpty { rule.authMethod = old.authMethod }
+    if rule.authMethod != old.authMethod { throw .invalid("the AuthMethod field of an Binding Rule is immutable") }
+  }
+
+  package static let arguments = describe("structs.ACLBindingRuleSetRequest") { $0.field("BindingRule", \.write.rule) }
+}
+
+/// Deletes a binding rule. Answers false when there is none.
+package struct BindingRuleDelete: DescribedWrite {
+  package static let method = "ACL.BindingRuleDelete"
+  package static let duration = RequestMetrics.duration("acl.bindingrule.delete")
+  package var id = ""
+
+  package init() {}
+  package init(id: String) { self.id = id }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.require(.aclWrite)
+    _ = try context.requireLogins()
+    if let problem = ACLIdentifiers.problem(id, table: "binding rule") { throw .invalid(problem) }
+    guard let rule = context.state.aclBindingRule(id).value?.value else { return .immediate(false) }
+    return .command(Command(AccessControlCommand.deleteBindingRules(ACLBindingRuleBatchDeleteRequest([rule.id])))) {
+      (result) throws(ServerError) in
+      try result.success(prefix: "Failed to apply binding rule delete request: ")
+    }
+  }
+
+  package static let arguments = describe("structs.ACLBindingRuleDeleteRequest") {
+    $0.field("BindingRuleID", \.write.id)
+  }
+  package typealias Response = Bool
+}

@@ -1,0 +1,190 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+/// One policy, by its id or its name.
+package struct PolicyRead: DescribedQuery, SingleRightQuery {
+  package static let method = "ACL.PolicyRead"
+  package var id = ""
+  package var name = ""
+
+  package init() {}
+  package init(id: String) { self.id = id }
+  package init(name: String) { self.name = name }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLPolicy>?> {
+    id.isEmpty ? state.aclPolicy(name: name) : state.aclPolicy(id: id)
+  }
+
+  package var right: Permission { .aclRead }
+
+  package static let arguments = describe("structs.ACLPolicyGetRequest") {
+    $0.field("PolicyID", \.query.id)
+    $0.field("PolicyName", \.query.name)
+  }
+  package typealias Response = IndexedReply<PolicyContent>
+}
+
+package enum PolicyContent: IndexedContent {
+  package typealias Value = Row<ACLPolicy>?
+  package static let schema = describe("structs.ACLPolicyResponse", "Policy")
+}
+
+/// All policies, without their rules.
+package struct PolicyList: PlainQuery, SingleRightQuery {
+  package static let method = "ACL.PolicyList"
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicyListStub]> {
+    state.aclPolicies().map { $0.map { ACLPolicyListStub($0.value) } }
+  }
+
+  package var right: Permission { .aclRead }
+
+  package typealias Response = IndexedReply<PolicyStubsContent>
+}
+
+package enum PolicyStubsContent: IndexedContent {
+  package typealias Value = [ACLPolicyListStub]
+  package static let schema = describe("structs.ACLPolicyListResponse", "Policies", .neverNil)
+}
+
+/// Policies with their rules, by their ids.
+package struct PolicyBatchRead: DescribedQuery, SingleRightQuery {
+  package static let method = "ACL.PolicyBatchRead"
+  package static var isReplicated: Bool { true }
+  package var ids: [String] = []
+
+  package init() {}
+  package init(_ ids: [String]) { self.ids = ids }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicy]> {
+    QueryResult(
+      index: state.aclPolicies().index, value: ids.compactMap { state.aclPolicy(id: $0).value?.value },
+      watch: state.aclPolicies().watch)
+  }
+
+  package var right: Permission { .aclRead }
+
+  package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
+  package typealias Response = IndexedReply<PoliciesContent>
+}
+
+/// Those of the policies that the token of the request has: how an agent without a server finds out what a token may do.
+package struct PolicyResolve: DescribedQuery {
+  package static let method = "ACL.PolicyResolve"
+  package var ids: [String] = []
+
+  package init() {}
+  package init(_ ids: [String]) { self.ids = ids }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicy]> {
+    var found = PolicyBatchRead(ids).evaluate(state)
+    found.watch = StateSnapshot.accessWatch
+    return found
+  }
+
+  /// A token's own policies need no right, all others are hidden.
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLPolicy]> {
+    let own = try reader.ownToken(in: state)
+    let roles = own.roles.compactMap { state.aclRole(id: $0.id).value }
+    let known = Set((own.policies + roles.flatMap(\.policies)).map(\.id))
+    return LimitedResult(evaluate(state).map { $0.filter { known.contains($0.id) } })
+  }
+
+  package func limit(_ reply: inout [ACLPolicy], to reader: Reader) -> Bool { false }
+
+  package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
+  package typealias Response = IndexedReply<PoliciesContent>
+}
+
+package enum PoliciesContent: IndexedContent {
+  package typealias Value = [ACLPolicy]
+  package static let schema = describe("structs.ACLPolicyBatchResponse", "Policies")
+}
+
+/// Creates a policy, or changes the one with its id.
+package struct PolicySet: DescribedWrite {
+  package static let method = "ACL.PolicySet"
+  package static let duration = RequestMetrics.duration("acl.policy.upsert")
+  package var policy = ACLPolicy()
+
+  package init() {}
+
+  /// - Parameter policy: with an empty id for a new one.
+  package init(_ policy: ACLPolicy) { self.policy = policy }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLPolicy> {
+    try context.require(.aclWrite)
+    var policy = policy
+    if policy.name.isEmpty { throw .invalid("Invalid Policy: no Name is set") }
+    if policy.id.isEmpty { try begin(&policy, context.state) } else { try adopt(&policy, context.state) }
+    do throws(RuleError) { _ = try PolicyRules(policy.rules) } catch { throw .invalid(error.description) }
+    policy.hash = policy.contentHash
+    return .command(Command(AccessControlCommand.setPolicies(ACLPolicyBatchSetRequest([policy])))) {
+      [policy] (result) throws(ServerError) in
+      _ = try result.success(prefix: "Failed to apply policy upsert request: ")
+      return context.current().aclPolicy(id: policy.id).value?.value ?? policy
+    }
+  }
+
+  private func begin(_ policy: inout ACLPolicy, _ state: StateSnapshot) throws(ServerError) {
+    if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
+    if state.aclPolicy(name: policy.name).value != nil {
+      throw .invalid("Invalid Policy: A Policy with Name \(policy.name.goQuoted) already exists")
+    }
+    policy.id = ACLIdentifiers.unused { state.aclPolicy(id: $0).value != nil }
+  }
+
+  private func adopt(_ policy: inout ACLPolicy, _ state: StateSnapshot) throws(ServerError) {
+    if let problem = ACLIdentifiers.problem(policy.id, table: "policy") { throw .invalid(problem) }
+    guard let old = state.aclPolicy(id: policy.id).value?.value else {
+      throw .invalid("cannot find policy \(policy.id)")
+    }
+    policy.id = old.id
+    if policy.name != old.name {
+      if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
+      if let other = state.aclPolicy(name: policy.name).value?.value, other.id != old.id {
+        throw .invalid("Invalid Policy: A policy with name \(policy.name.goQuoted) already exists")
+      }
+    }
+    guard old.isBuiltin else { return }
+    if policy.datacenters != old.datacenters {
+      throw .invalid("Changing the Datacenters of the \(old.name) policy is not permitted")
+    }
+    if policy.rules != old.rules {
+      throw .invalid("Changing the Rules for the builtin \(old.name) policy is not permitted")
+    }
+  }
+
+  package static let arguments = describe("structs.ACLPolicySetRequest") { $0.field("Policy", \.write.policy) }
+}
+
+/// Deletes a policy. Answers with its name, "" when there is none.
+package struct PolicyDelete: DescribedWrite {
+  package static let method = "ACL.PolicyDelete"
+  package static let duration = RequestMetrics.duration("acl.policy.delete")
+  package var id = ""
+
+  package init() {}
+  package init(id: String) { self.id = id }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
+    try context.require(.aclWrite)
+    if let problem = ACLIdentifiers.problem(id, table: "policy") { throw .invalid(problem) }
+    guard let policy = context.state.aclPolicy(id: id).value?.value else { return .immediate("") }
+    if policy.isBuiltin {
+      throw .invalid("Delete operation not permitted on the builtin \(policy.name) policy")
+    }
+    return .command(Command(AccessControlCommand.deletePolicies(ACLPolicyBatchDeleteRequest([policy.id])))) {
+      (result) throws(ServerError) in
+      _ = try result.success(prefix: "Failed to apply policy delete request: ")
+      return policy.name
+    }
+  }
+
+  package static let arguments = describe("structs.ACLPolicyDeleteRequest") { $0.field("PolicyID", \.write.id) }
+}

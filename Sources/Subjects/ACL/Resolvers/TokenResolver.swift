@@ -1,0 +1,138 @@
+import Basics
+import Model
+import ProconsulAuthorization
+import ProconsulStore
+import ProconsulTelemetry
+import Synchronization
+
+/// Resolves tokens from this server's state.
+///
+/// Two caches make this fast: the authorizers of tokens, valid until any token, policy or role changes, and the compiled rules
+/// of sets of policies, which most changes leave valid.
+package final class TokenResolver: AuthorizerResolver {
+  private struct CachedToken {
+    let authorizer: any Authorizer
+    let expiration: Timestamp?
+  }
+
+  private struct Cache {
+    var version: AccessVersion?
+    var tokens: [Secret: CachedToken] = [:]
+    /// By the versions of the policies, in order.
+    var rules: [[String]: CompiledRules] = [:]
+  }
+
+  /// Maximum size of either cache; it is cleared when full.
+  private static let limit = 16_384
+
+  package let settings: AccessControlSettings
+  private let datacenter: String
+  private let state: @Sendable () -> StateSnapshot
+  private let now: @Sendable () -> Timestamp
+  private let cache = Mutex(Cache())
+  private let recovery = Mutex<(secret: Secret, authorizer: any Authorizer)?>(nil)
+
+  package init(
+    _ settings: AccessControlSettings, datacenter: String,
+    now: @escaping @Sendable () -> Timestamp = { WallClock.now() },
+    state: @escaping @Sendable () -> StateSnapshot
+  ) {
+    self.settings = settings
+    self.datacenter = datacenter
+    self.now = now
+    self.state = state
+  }
+
+  /// Sets the agent recovery token, which allows access to this agent while no server is reachable; empty for none.
+  package func setRecoveryToken(_ secret: Secret) {
+    let authorizer = AgentRecovery.authorizer(node: settings.nodeName, fallback: settings.fallback)
+    recovery.withLock { $0 = secret.isEmpty ? nil : (secret, authorizer) }
+  }
+
+  /// Whether this is a token of the state or the recovery token.
+  package func contains(_ token: String) -> Bool {
+    let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
+    if let local = recovery.withLock({ $0 }), local.secret == secret { return true }
+    return state().aclTokenRow(secret: secret) != nil
+  }
+
+  package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
+    let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
+    if let local = recovery.withLock({ $0 }), local.secret == secret { return local.authorizer }
+    let snapshot = state()
+    let version = snapshot.accessVersion
+    let known = cache.withLock { cache in
+      if cache.version != version {
+        cache.version = version
+        cache.tokens.removeAll(keepingCapacity: true)
+      }
+      return cache.tokens[secret]
+    }
+    (known == nil ? TokenMetrics.cacheMiss : TokenMetrics.cacheHit).increment()
+    if let known {
+      if let expiration = known.expiration, expiration <= now() { throw .notFound }
+      return known.authorizer
+    }
+    let start = MetricClock.now
+    defer { TokenMetrics.resolution.record(since: start) }
+    let found = try resolve(secret, isAnonymous: token.isEmpty, in: snapshot)
+    cache.withLock { cache in
+      guard cache.version == version else { return }
+      if cache.tokens.count >= Self.limit { cache.tokens.removeAll() }
+      cache.tokens[secret] = found
+    }
+    return found.authorizer
+  }
+
+  package func lifetime(of token: String) -> Int64? {
+    guard let expiration = state().aclTokenRow(secret: Secret(token))?.value.expirationTime else { return nil }
+    let now = now()
+    let (seconds, overflow) = (expiration.seconds &- now.seconds).multipliedReportingOverflow(by: 1_000_000_000)
+    return overflow ? nil : seconds &+ Int64(expiration.nanoseconds) &- Int64(now.nanoseconds)
+  }
+
+  // MARK: resolving
+
+  private func resolve(
+    _ secret: Secret, isAnonymous: Bool, in snapshot: StateSnapshot
+  ) throws(AccessControlError) -> CachedToken {
+    guard let token = snapshot.aclTokenRow(secret: secret)?.value else {
+      // A new cluster has no anonymous token yet.
+      guard isAnonymous else {
+        throw settings.primary == nil && snapshot.awaitsBootstrap ? .notBootstrapped : .notFound
+      }
+      return CachedToken(
+        authorizer: PolicyAuthorizer(accessorID: ACLToken.anonymousAccessor, rules: rules(of: [])), expiration: nil)
+    }
+    if token.isExpired(at: now()) { throw .notFound }
+    let policies = TokenPolicies(token, in: snapshot, datacenter: datacenter).policies
+    return CachedToken(
+      authorizer: PolicyAuthorizer(accessorID: token.accessorID, rules: rules(of: policies)),
+      expiration: token.expirationTime)
+  }
+
+  private func rules(of policies: [ACLPolicy]) -> CompiledRules {
+    let key = policies.map(\.version)
+    if let known = cache.withLock({ $0.rules[key] }) { return known }
+    let compiled = CompiledRules.compile(policies, fallback: settings.fallback)
+    return cache.withLock { cache in
+      if let known = cache.rules[key] { return known }
+      if cache.rules.count >= Self.limit { cache.rules.removeAll() }
+      cache.rules[key] = compiled
+      return compiled
+    }
+  }
+}
+
+/// The permissions of the agent recovery token: write access to the agent, read access to all nodes.
+package enum AgentRecovery {
+  package static func authorizer(node: String, fallback: CompiledRules.Fallback) -> any Authorizer {
+    var agent = Rule(.agent, .write)
+    agent.name = node
+    var nodes = Rule(.node, .read)
+    nodes.isPrefix = true
+    let source = PolicySource(id: "agent-recovery", name: "agent-recovery", rules: [agent, nodes])
+    return PolicyAuthorizer(
+      accessorID: "agent-recovery:\(node)", rules: CompiledRules([source], fallback: fallback))
+  }
+}

@@ -1,0 +1,208 @@
+import Model
+import ProconsulStore
+
+extension StateSnapshot {
+  /// Watches everything that can change a token's permissions.
+  package static let accessWatch: [WatchPoint] = [
+    .index(IndexName.aclTokens), .index(IndexName.aclPolicies), .index(IndexName.aclRoles),
+  ]
+
+  // MARK: tokens
+
+  /// A token by its accessor.
+  package func aclToken(accessor: String) -> QueryResult<ACLToken?> {
+    tokenResult(tables.aclTokens[.of(accessor)])
+  }
+
+  /// A token by its secret.
+  package func aclToken(secret: Secret) -> QueryResult<ACLToken?> {
+    tokenResult(aclTokenRow(secret: secret))
+  }
+
+  private func tokenResult(_ row: Row<ACLToken>?) -> QueryResult<ACLToken?> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclTokens), value: row.map { withCurrentLinks($0.value) },
+      watch: Self.tokenWatch)
+  }
+
+  private static let tokenWatch: [WatchPoint] = [.index(IndexName.aclTokens)]
+
+  /// The token as stored.
+  package func aclTokenRow(secret: Secret) -> Row<ACLToken>? {
+    if secret.isEmpty { return nil }
+    let row = tables.aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
+    return row.flatMap { $0.value.secretID == secret ? $0 : nil }
+  }
+
+  /// Selects the tokens of a list.
+  package enum TokenSelection: Sendable, Equatable {
+    case all
+    case policy(id: String)
+    case role(id: String)
+    case authMethod(String)
+    /// With an identity or a templated policy for that service.
+    case service(String)
+    /// By accessor.
+    case accessors([String])
+  }
+
+  /// Tokens sorted by accessor.
+  package func aclTokens(_ selection: TokenSelection = .all) -> QueryResult<[ACLToken]> {
+    let rows: [Row<ACLToken>]
+    switch selection {
+    case .all: rows = Array(tables.aclTokens.rows.values)
+    case .policy(let id): rows = tokens(Schemas.ACLTokenIndex.policy, id)
+    case .role(let id): rows = tokens(Schemas.ACLTokenIndex.role, id)
+    case .authMethod(let name): rows = tokens(Schemas.ACLTokenIndex.authMethod, name)
+    case .accessors(let ids): rows = ids.compactMap { tables.aclTokens[.of($0)] }
+    case .service(let name): rows = tables.aclTokens.rows.values.filter { $0.value.isAbout(service: name) }
+    }
+    return QueryResult(
+      index: tables.index(of: IndexName.aclTokens), value: rows.map { withCurrentLinks($0.value) },
+      watch: Self.tokenWatch)
+  }
+
+  private func tokens(_ index: Int, _ name: String) -> [Row<ACLToken>] {
+    Array(tables.aclTokens.index(index).values(prefix: .of(name, closed: true)))
+  }
+
+  /// The accessors of expired tokens, at most `limit`.
+  package func expiredTokens(at now: Timestamp, limit: Int) -> [String] {
+    var accessors: [String] = []
+    for row in tables.aclTokens.index(Schemas.ACLTokenIndex.expiration).values {
+      guard row.value.isExpired(at: now), accessors.count < limit else { break }
+      accessors.append(row.value.accessorID)
+    }
+    return accessors
+  }
+
+  /// The next expiration time of any token.
+  package var nextTokenExpiration: Timestamp? {
+    for row in tables.aclTokens.index(Schemas.ACLTokenIndex.expiration).values { return row.value.expirationTime }
+    return nil
+  }
+
+  /// The index of the last ACL bootstrap; 0 if there was none.
+  package var aclBootstrapIndex: UInt64 { tables.index(of: IndexName.aclBootstrap) }
+
+  /// Whether no token was ever created, apart from the anonymous one, which servers create themselves.
+  package var awaitsBootstrap: Bool {
+    let anonymous = tables.aclTokens[.of(ACLToken.anonymousAccessor)]?.value.modifyIndex ?? 0
+    return aclBootstrapIndex == 0 && tables.index(of: IndexName.aclTokens) <= anonymous
+  }
+
+  /// The token with current names in its links and without links to deleted objects.
+  private func withCurrentLinks(_ token: ACLToken) -> ACLToken {
+    if token.policies.isEmpty, token.roles.isEmpty { return token }
+    var token = token
+    token.policies = currentPolicies(token.policies)
+    token.roles = token.roles.compactMap { link in
+      tables.aclRoles[.of(link.id)].map { ACLLink(id: $0.value.id, name: $0.value.name) }
+    }
+    return token
+  }
+
+  private func currentPolicies(_ links: [ACLLink]) -> [ACLLink] {
+    links.compactMap { link in
+      tables.aclPolicies[.of(link.id)].map { ACLLink(id: $0.value.id, name: $0.value.name) }
+    }
+  }
+
+  // MARK: policies
+
+  package func aclPolicy(id: String) -> QueryResult<Row<ACLPolicy>?> { policyResult(tables.aclPolicies[.of(id)]) }
+
+  package func aclPolicy(name: String) -> QueryResult<Row<ACLPolicy>?> {
+    policyResult(tables.aclPolicies.index(Schemas.ACLNameIndex.name).value(.of(name)))
+  }
+
+  private func policyResult(_ row: Row<ACLPolicy>?) -> QueryResult<Row<ACLPolicy>?> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclPolicies), value: row, watch: [.index(IndexName.aclPolicies)])
+  }
+
+  /// Sorted by name.
+  package func aclPolicies() -> QueryResult<[Row<ACLPolicy>]> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclPolicies),
+      value: Array(tables.aclPolicies.index(Schemas.ACLNameIndex.name).values),
+      watch: [.index(IndexName.aclPolicies)])
+  }
+
+  // MARK: roles
+
+  package func aclRole(id: String) -> QueryResult<ACLRole?> { roleResult(tables.aclRoles[.of(id)]) }
+
+  package func aclRole(name: String) -> QueryResult<ACLRole?> {
+    roleResult(tables.aclRoles.index(Schemas.ACLRoleIndex.name).value(.of(name)))
+  }
+
+  private func roleResult(_ row: Row<ACLRole>?) -> QueryResult<ACLRole?> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclRoles), value: row.map { withCurrentLinks($0.value) },
+      watch: [.index(IndexName.aclRoles)])
+  }
+
+  /// Sorted by name.
+  ///
+  /// - Parameter policy: the id of a policy that the roles must have; nil for all roles.
+  package func aclRoles(policy: String? = nil) -> QueryResult<[ACLRole]> {
+    let rows =
+      if let policy {
+        Array(tables.aclRoles.index(Schemas.ACLRoleIndex.policy).values(prefix: .of(policy, closed: true)))
+      } else {
+        Array(tables.aclRoles.index(Schemas.ACLRoleIndex.name).values)
+      }
+    return QueryResult(
+      index: tables.index(of: IndexName.aclRoles), value: rows.map { withCurrentLinks($0.value) },
+      watch: [.index(IndexName.aclRoles)])
+  }
+
+  private func withCurrentLinks(_ role: ACLRole) -> ACLRole {
+    if role.policies.isEmpty { return role }
+    var role = role
+    role.policies = currentPolicies(role.policies)
+    return role
+  }
+
+  // MARK: auth methods and binding rules
+
+  package func aclAuthMethod(_ name: String) -> QueryResult<Row<ACLAuthMethod>?> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclAuthMethods), value: tables.aclAuthMethods[.of(name)],
+      watch: [.index(IndexName.aclAuthMethods)])
+  }
+
+  package func aclAuthMethods() -> QueryResult<[Row<ACLAuthMethod>]> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclAuthMethods), value: Array(tables.aclAuthMethods.rows.values),
+      watch: [.index(IndexName.aclAuthMethods)])
+  }
+
+  package func aclBindingRule(_ id: String) -> QueryResult<Row<ACLBindingRule>?> {
+    QueryResult(
+      index: tables.index(of: IndexName.aclBindingRules), value: tables.aclBindingRules[.of(id)],
+      watch: [.index(IndexName.aclBindingRules)])
+  }
+
+  /// - Parameter authMethod: "" for the rules of all methods.
+  package func aclBindingRules(authMethod: String = "") -> QueryResult<[Row<ACLBindingRule>]> {
+    let rows =
+      if authMethod.isEmpty {
+        Array(tables.aclBindingRules.rows.values)
+      } else {
+        Array(
+          tables.aclBindingRules.index(Schemas.ACLBindingRuleIndex.authMethod)
+            .values(prefix: .of(authMethod, closed: true)))
+      }
+    return QueryResult(
+      index: tables.index(of: IndexName.aclBindingRules), value: rows, watch: [.index(IndexName.aclBindingRules)])
+  }
+}
+
+extension ACLToken {
+  fileprivate func isAbout(service name: String) -> Bool {
+    serviceIdentities.contains { $0.serviceName == name }
+      || templatedPolicies.contains { $0.templateName == "builtin/service" && $0.templateVariables?.name == name }
+  }
+}

@@ -1,0 +1,248 @@
+import Model
+import ProconsulStore
+
+extension StateTransaction {
+  mutating func apply(_ command: AccessControlCommand) throws(StateError) {
+    switch command {
+    case .legacy(let request): try apply(request)
+    case .bootstrap(let request): try bootstrap(request.token, resetIndex: request.resetIndex)
+    case .setTokens(let request): try setTokens(request)
+    case .deleteTokens(let request): for id in request.tokenIDs { deleteToken(id) }
+    case .setPolicies(let request): try setPolicies(request.policies)
+    case .deletePolicies(let request): for id in request.policyIDs { deletePolicy(id) }
+    case .setRoles(let request): try setRoles(request)
+    case .deleteRoles(let request): for id in request.roleIDs { deleteRole(id) }
+    case .setBindingRules(let request):
+      try attempt { (transaction) throws(StateError) in
+        for rule in request.bindingRules { try transaction.setBindingRule(rule) }
+      }
+    case .deleteBindingRules(let request): for id in request.bindingRuleIDs { deleteBindingRule(id) }
+    case .setAuthMethods(let request): for method in request.authMethods { setAuthMethod(method) }
+    case .deleteAuthMethods(let request): for name in request.authMethodNames { deleteAuthMethod(name) }
+    }
+  }
+
+  // MARK: tokens
+
+  /// Creates the first token of a cluster, or another one after a bootstrap reset.
+  private mutating func bootstrap(_ token: ACLToken, resetIndex: UInt64) throws(StateError) {
+    let done = tables.index(of: IndexName.aclBootstrap)
+    if done > 0 {
+      if resetIndex == 0 { throw .bootstrapDone(resetIndex: done) }
+      if resetIndex != done { throw .wrongResetIndex(given: resetIndex, expected: done) }
+    }
+    try requireFreeSecret(of: token)
+    try setToken(token, allowsMissingLinks: false)
+    bumpIndex(IndexName.aclBootstrap)
+  }
+
+  private mutating func setTokens(_ request: ACLTokenBatchSetRequest) throws(StateError) {
+    try attempt { (transaction) throws(StateError) in
+      for token in request.tokens {
+        if request.cas {
+          let stored = transaction.stored(token)?.value.modifyIndex ?? 0
+          if stored != token.modifyIndex { continue }
+        }
+        if request.prohibitUnprivileged, !transaction.grantsPermissions(token) { continue }
+        // A local token must not hold up the replication of all others.
+        if !request.fromReplication { try transaction.requireFreeSecret(of: token) }
+        try transaction.setToken(token, allowsMissingLinks: request.allowMissingLinks)
+      }
+    }
+  }
+
+  private func requireFreeSecret(of token: ACLToken) throws(StateError) {
+    guard followsConsul, let holder = storedToken(secret: token.secretID) else { return }
+    if holder !== stored(token) { throw .secretTaken }
+  }
+
+  /// Whether the token has an identity, or a link to an existing policy or role.
+  private func grantsPermissions(_ token: ACLToken) -> Bool {
+    !token.serviceIdentities.isEmpty || !token.nodeIdentities.isEmpty || !token.templatedPolicies.isEmpty
+      || token.policies.contains { tables.aclPolicies[.of($0.id)] != nil }
+      || token.roles.contains { tables.aclRoles[.of($0.id)] != nil }
+  }
+
+  private mutating func setToken(_ token: ACLToken, allowsMissingLinks: Bool) throws(StateError) {
+    var token = token
+    if !allowsMissingLinks {
+      for link in token.policies where tables.aclPolicies[.of(link.id)] == nil { throw .missingPolicy(id: link.id) }
+      for link in token.roles where tables.aclRoles[.of(link.id)] == nil { throw .missingRole(id: link.id) }
+      if !token.authMethod.isEmpty, tables.aclAuthMethods[.of(token.authMethod)] == nil {
+        throw .missingAuthMethod(name: token.authMethod)
+      }
+    }
+    let old = stored(token)?.value
+    token.createIndex = old?.createIndex ?? index
+    token.modifyIndex = index
+    if let old, !old.accessorID.isSameName(as: token.accessorID) {
+      tables.aclTokens.remove(.of(old.accessorID), owner: owner)
+    }
+    store(token)
+  }
+
+  /// The stored token that this one replaces. A legacy token may have received its accessor only now.
+  private func stored(_ token: ACLToken) -> Row<ACLToken>? {
+    if let row = tables.aclTokens[.of(token.accessorID)] { return row }
+    guard let row = storedToken(secret: token.secretID), row.value.accessorID == row.value.substituteAccessor else {
+      return nil
+    }
+    return row
+  }
+
+  private func storedToken(secret: Secret) -> Row<ACLToken>? {
+    if secret.isEmpty { return nil }
+    let row = tables.aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
+    return row?.value.secretID == secret ? row : nil
+  }
+
+  /// The legacy ACL API identifies tokens by their secrets.
+  private mutating func apply(_ request: LegacyACLRequest) throws(StateError) {
+    let old = storedToken(secret: request.acl.id)?.value
+    switch LegacyACLRequest.Operation(rawValue: request.op) {
+    case .set:
+      var token = request.acl.token
+      (token.createIndex, token.modifyIndex) = (old?.createIndex ?? index, index)
+      if let old { token.accessorID = old.accessorID }
+      store(token)
+    case .delete: if let old { deleteToken(old.accessorID) }
+    case nil: throw .unknownOperation(kind: "ACL", operation: request.op)
+    }
+  }
+
+  /// Stores a token unchanged, with its own indexes.
+  mutating func store(_ token: ACLToken) {
+    var token = token
+    if token.accessorID.isEmpty { token.accessorID = token.substituteAccessor }
+    if let policy = token.replaceOwnRules() { store(policy) }
+    if token.hash.bytes.isEmpty { token.hash = token.contentHash }
+    tables.aclTokens.put(Row(token), owner: owner)
+    accessChanged(IndexName.aclTokens)
+  }
+
+  private mutating func deleteToken(_ accessor: String) {
+    if tables.aclTokens.remove(.of(accessor), owner: owner) != nil { accessChanged(IndexName.aclTokens) }
+  }
+
+  // MARK: policies and roles
+
+  /// The leader has looked at the name before it logged the command, but two commands for one name may have been under way.
+  ///
+  /// - Parameters:
+  ///   - holder: the id of the stored object with the name.
+  ///   - written: the ids in the command, which may keep their names or exchange them.
+  private func requireFree(_ name: String, of kind: String, holder: String?, written: [String]) throws(StateError) {
+    guard followsConsul, let holder, !written.contains(where: { $0.isSameName(as: holder) }) else { return }
+    throw .nameTaken(kind: kind, name: name)
+  }
+
+  private mutating func setPolicies(_ policies: [ACLPolicy]) throws(StateError) {
+    let ids = policies.map(\.id)
+    for policy in policies {
+      let holder = tables.aclPolicies.index(Schemas.ACLNameIndex.name).value(.of(policy.name))
+      try requireFree(policy.name, of: "policy", holder: holder?.value.id, written: ids)
+    }
+    for policy in policies { setPolicy(policy) }
+  }
+
+  private mutating func setRoles(_ request: ACLRoleBatchSetRequest) throws(StateError) {
+    let ids = request.roles.map(\.id)
+    for role in request.roles {
+      let holder = tables.aclRoles.index(Schemas.ACLRoleIndex.name).value(.of(role.name))
+      try requireFree(role.name, of: "role", holder: holder?.value.id, written: ids)
+    }
+    try attempt { (transaction) throws(StateError) in
+      for role in request.roles { try transaction.setRole(role, allowsMissingLinks: request.allowMissingLinks) }
+    }
+  }
+
+  private mutating func setPolicy(_ policy: ACLPolicy) {
+    var policy = policy
+    policy.createIndex = tables.aclPolicies[.of(policy.id)]?.value.createIndex ?? index
+    policy.modifyIndex = index
+    store(policy)
+  }
+
+  mutating func store(_ policy: ACLPolicy) {
+    var policy = policy
+    policy.translateRules()
+    if policy.hash.bytes.isEmpty { policy.hash = policy.contentHash }
+    tables.aclPolicies.put(Row(policy), owner: owner)
+    accessChanged(IndexName.aclPolicies)
+  }
+
+  private mutating func deletePolicy(_ id: String) {
+    if tables.aclPolicies.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclPolicies) }
+  }
+
+  private mutating func setRole(_ role: ACLRole, allowsMissingLinks: Bool) throws(StateError) {
+    var role = role
+    if !allowsMissingLinks {
+      for link in role.policies where tables.aclPolicies[.of(link.id)] == nil { throw .missingPolicy(id: link.id) }
+    }
+    role.createIndex = tables.aclRoles[.of(role.id)]?.value.createIndex ?? index
+    role.modifyIndex = index
+    store(role)
+  }
+
+  mutating func store(_ role: ACLRole) {
+    var role = role
+    if role.hash.bytes.isEmpty { role.hash = role.contentHash }
+    tables.aclRoles.put(Row(role), owner: owner)
+    accessChanged(IndexName.aclRoles)
+  }
+
+  private mutating func deleteRole(_ id: String) {
+    if tables.aclRoles.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclRoles) }
+  }
+
+  // MARK: auth methods and their rules
+
+  private mutating func setBindingRule(_ rule: ACLBindingRule) throws(StateError) {
+    if tables.aclAuthMethods[.of(rule.authMethod)] == nil { throw .missingAuthMethod(name: rule.authMethod) }
+    var rule = rule
+    rule.createIndex = tables.aclBindingRules[.of(rule.id)]?.value.createIndex ?? index
+    rule.modifyIndex = index
+    store(rule)
+  }
+
+  mutating func store(_ rule: ACLBindingRule) {
+    tables.aclBindingRules.put(Row(rule), owner: owner)
+    bumpIndex(IndexName.aclBindingRules)
+  }
+
+  private mutating func deleteBindingRule(_ id: String) {
+    if tables.aclBindingRules.remove(.of(id), owner: owner) != nil { bumpIndex(IndexName.aclBindingRules) }
+  }
+
+  private mutating func setAuthMethod(_ method: ACLAuthMethod) {
+    var method = method
+    method.createIndex = tables.aclAuthMethods[.of(method.name)]?.value.createIndex ?? index
+    method.modifyIndex = index
+    store(method)
+  }
+
+  mutating func store(_ method: ACLAuthMethod) {
+    tables.aclAuthMethods.put(Row(method), owner: owner)
+    bumpIndex(IndexName.aclAuthMethods)
+  }
+
+  /// Deletes an auth method with its binding rules and tokens. Global tokens may come from a method of the same name in the
+  /// primary datacenter.
+  private mutating func deleteAuthMethod(_ name: String) {
+    guard let method = tables.aclAuthMethods.remove(.of(name), owner: owner) else { return }
+    bumpIndex(IndexName.aclAuthMethods)
+    let rules = tables.aclBindingRules.index(Schemas.ACLBindingRuleIndex.authMethod)
+    for rule in Array(rules.values(prefix: .of(name, closed: true))) { deleteBindingRule(rule.value.id) }
+    let tokens = tables.aclTokens.index(Schemas.ACLTokenIndex.authMethod)
+    let makesGlobal = method.value.tokenLocality == "global"
+    for token in Array(tokens.values(prefix: .of(name, closed: true))) where token.value.local || makesGlobal {
+      deleteToken(token.value.accessorID)
+    }
+  }
+
+  private mutating func accessChanged(_ table: String) {
+    tables.accessChanges &+= 1
+    bumpIndex(table)
+  }
+}

@@ -1,0 +1,90 @@
+import Model
+import ProconsulStore
+
+extension Tables {
+  var aclTokens: Table<Row<ACLToken>> {
+    _read { yield self[Schemas.aclTokens] }
+    _modify { yield &self[Schemas.aclTokens] }
+  }
+
+  var aclPolicies: Table<Row<ACLPolicy>> {
+    _read { yield self[Schemas.aclPolicies] }
+    _modify { yield &self[Schemas.aclPolicies] }
+  }
+
+  var aclRoles: Table<Row<ACLRole>> {
+    _read { yield self[Schemas.aclRoles] }
+    _modify { yield &self[Schemas.aclRoles] }
+  }
+
+  var aclBindingRules: Table<Row<ACLBindingRule>> {
+    _read { yield self[Schemas.aclBindingRules] }
+    _modify { yield &self[Schemas.aclBindingRules] }
+  }
+
+  var aclAuthMethods: Table<Row<ACLAuthMethod>> {
+    _read { yield self[Schemas.aclAuthMethods] }
+    _modify { yield &self[Schemas.aclAuthMethods] }
+  }
+}
+
+extension Schemas {
+  enum ACLTokenIndex {
+    /// By the hash of the secret, so that lookup times reveal nothing about secrets.
+    static let secret = 0
+    static let policy = 1
+    static let role = 2
+    static let authMethod = 3
+    /// Only tokens that expire, by expiration time.
+    static let expiration = 4
+  }
+  static let aclTokens = TableKey<Row<ACLToken>>(
+    primary: { .of($0.value.accessorID) },
+    indexes: [
+      .init { [secretKey($0.value.secretID)] },
+      .init { token in token.value.policies.map { .of($0.id, token.value.accessorID) } },
+      .init { token in token.value.roles.map { .of($0.id, token.value.accessorID) } },
+      .init { $0.value.authMethod.isEmpty ? [] : [.of($0.value.authMethod, $0.value.accessorID)] },
+      .init { token in token.value.expirationTime.map { [timeKey($0) + Key.of(token.value.accessorID)] } ?? [] },
+    ])
+
+  static func secretKey(_ secret: Secret) -> Key { BLAKE2b.digest(secret.revealed) }
+
+  /// Preserves the order of times after year 1.
+  static func timeKey(_ time: Timestamp) -> Key {
+    let seconds = UInt64(clamping: time.seconds)
+    let nanoseconds = UInt32(clamping: time.nanoseconds)
+    return withUnsafeBytes(of: seconds.bigEndian, Array.init) + withUnsafeBytes(of: nanoseconds.bigEndian, Array.init)
+  }
+
+  enum ACLNameIndex { static let name = 0 }
+  static let aclPolicies = TableKey<Row<ACLPolicy>>(
+    primary: { .of($0.value.id) }, indexes: [.init { [.of($0.value.name)] }])
+
+  enum ACLRoleIndex {
+    static let name = 0
+    static let policy = 1
+  }
+  static let aclRoles = TableKey<Row<ACLRole>>(
+    primary: { .of($0.value.id) },
+    indexes: [
+      .init { [.of($0.value.name)] },
+      .init { role in role.value.policies.map { .of($0.id, role.value.id) } },
+    ])
+
+  enum ACLBindingRuleIndex { static let authMethod = 0 }
+  static let aclBindingRules = TableKey<Row<ACLBindingRule>>(
+    primary: { .of($0.value.id) }, indexes: [.init { [.of($0.value.authMethod, $0.value.id)] }])
+
+  static let aclAuthMethods = TableKey<Row<ACLAuthMethod>>(primary: { .of($0.value.name) })
+}
+
+extension IndexName {
+  static let aclTokens = "acl-tokens"
+  static let aclPolicies = "acl-policies"
+  static let aclRoles = "acl-roles"
+  static let aclBindingRules = "acl-binding-rules"
+  static let aclAuthMethods = "acl-auth-methods"
+  /// The index of the ACL bootstrap, which a bootstrap reset must specify.
+  static let aclBootstrap = "acl-token-bootstrap"
+}

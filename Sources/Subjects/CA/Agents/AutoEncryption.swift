@@ -1,0 +1,292 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import ProconsulCertificates
+import ProconsulKernel
+import TransportSecurity
+
+/// Requests a client agent's certificate from the servers and renews it (`auto_encrypt.tls`, `auto_config`). The first request
+/// uses a connection without a certificate; renewals use the current one.
+package final class AutoEncryption: @unchecked Sendable {
+  // Sendable: mutable state is used on `loop` only.
+
+  /// The names in the agent's certificate.
+  package struct Names: Sendable {
+    package var datacenter: String
+    package var node: String
+    /// In addition to `localhost` (`auto_encrypt.dns_san`, `auto_config.dns_sans`).
+    package var dnsNames: [String] = []
+    /// In addition to the loopback addresses.
+    package var addresses: [String] = []
+
+    package init(datacenter: String, node: String) {
+      self.datacenter = datacenter
+      self.node = node
+    }
+
+    /// The CSR in PEM.
+    ///
+    /// - Parameter trustDomain: the cluster's trust domain, if known.
+    package func signingRequest(
+      _ key: PrivateKey, trustDomain: String = SPIFFEIdentity.unknownTrustDomain
+    ) throws(CertificatesError) -> String {
+      let identity = SPIFFEIdentity(trustDomain: trustDomain, .agent(datacenter: datacenter, node: node))
+      let names = AlternativeNames(
+        dnsNames: ["localhost"] + dnsNames, addresses: ["127.0.0.1", "::1"] + addresses, uris: [identity.uri])
+      return try SigningRequest(subject: SubjectName([]), names: names, key: key).pem
+    }
+  }
+
+  package struct Settings: Sendable {
+    package var names: Names
+    /// Known server addresses (`host:port`).
+    package var candidates: @Sendable () -> [String] = { [] }
+    package var token: @Sendable () -> String = { "" }
+    /// Requests the first certificate from a server (`host:port`) with a CSR.
+    package var firstCertificate: @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
+    /// Called with every new certificate, so that it can be stored.
+    package var observe: @Sendable (AgentCertificate, PrivateKey) -> Void = { _, _ in }
+    /// The prefix of log messages.
+    package var feature = "auto_encrypt"
+    /// The first delay after all servers failed; doubles up to `retryMax`.
+    package var retryMin = TimeAmount.seconds(1)
+    package var retryMax = TimeAmount.minutes(10)
+
+    package init(
+      _ names: Names,
+      firstCertificate: @escaping @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
+    ) {
+      self.names = names
+      self.firstCertificate = firstCertificate
+    }
+  }
+
+  /// The certificate in use.
+  private struct ActiveCertificate {
+    var certificate: AgentCertificate
+    var key: PrivateKey
+  }
+
+  private enum State {
+    case idle
+    case asking
+    case active(ActiveCertificate)
+    case stopped
+  }
+
+  private let settings: Settings
+  private let backend: any Backend
+  private let security: TransportSecurity
+  private let loop: any EventLoop
+  private let logger: Logger
+  private var state = State.idle
+  private var pause: TimeAmount
+  private var timer: Scheduled<Void>?
+  private var following: (any PendingQuery)?
+  private var isRenewing = false
+
+  package init(
+    _ settings: Settings, backend: any Backend, security: TransportSecurity, on loop: any EventLoop, logger: Logger
+  ) {
+    self.settings = settings
+    self.backend = backend
+    self.security = security
+    self.loop = loop
+    self.logger = logger
+    pause = settings.retryMin
+  }
+
+  package func start() { loop.execute { self.ask() } }
+
+  /// Starts with an existing certificate, even an expired one.
+  package func start(with certificate: AgentCertificate, _ key: PrivateKey) {
+    loop.execute { [self] in
+      if use(ActiveCertificate(certificate: certificate, key: key)) { follow() } else { ask() }
+    }
+  }
+
+  package func stop() {
+    loop.execute { [self] in
+      state = .stopped
+      timer?.cancel()
+      following?.cancel()
+    }
+  }
+
+  // MARK: The first certificate
+
+  private func ask() {
+    guard case .idle = state else { return }
+    state = .asking
+    do throws(CertificatesError) {
+      let key = try PrivateKey.generate(.p256)
+      let request = try settings.names.signingRequest(key)
+      ask(settings.candidates().shuffled()[...], request, key)
+    } catch {
+      failed("\(error)")
+    }
+  }
+
+  /// Tries the servers one by one until one issues a certificate.
+  private func ask(_ servers: ArraySlice<String>, _ request: String, _ key: PrivateKey) {
+    guard case .asking = state else { return }
+    guard let server = servers.first else { return failed("no server is known") }
+    let settings = settings
+    loop.makeFutureWithTask { try await settings.firstCertificate(request, server) }.whenComplete { [self] result in
+      guard case .asking = state else { return }
+      switch result {
+      case .success(let certificate): take(certificate, key, from: server)
+      case .failure(let error):
+        logger.warning(
+          "\(settings.feature): a server issued no certificate", metadata: ["server": "\(server)", "error": "\(error)"])
+        if servers.count > 1 { ask(servers.dropFirst(), request, key) } else { failed(nil) }
+      }
+    }
+  }
+
+  private func failed(_ reason: String?) {
+    if let reason { logger.warning("\(settings.feature): no certificate yet", metadata: ["error": "\(reason)"]) }
+    if case .stopped = state { return }
+    state = .idle
+    let jitter = Double.random(in: 1...1.25)
+    timer = loop.scheduleTask(in: .nanoseconds(Int64(Double(pause.nanoseconds) * jitter))) { [weak self] in self?.ask()
+    }
+    pause = .nanoseconds(min(pause.nanoseconds &* 2, settings.retryMax.nanoseconds))
+  }
+
+  private func take(_ certificate: AgentCertificate, _ key: PrivateKey, from server: String) {
+    let active = ActiveCertificate(certificate: certificate, key: key)
+    guard use(active) else { return failed(nil) }
+    pause = settings.retryMin
+    logger.info(
+      "\(settings.feature): received a certificate",
+      metadata: ["server": "\(server)", "until": "\(active.certificate.issued.validBefore)"])
+    follow()
+  }
+
+  /// Installs a certificate.
+  private func use(_ active: ActiveCertificate) -> Bool {
+    do {
+      try security.setAutomaticCertificate(
+        AutomaticCertificate(
+          chain: active.certificate.issued.certPEM, key: active.key.pem,
+          authorities: active.certificate.roots.certificates + active.certificate.manualAuthorities,
+          verifiesServerHostname: active.certificate.verifiesServerHostname))
+    } catch {
+      logger.error("\(settings.feature): the certificate cannot be used", metadata: ["error": "\(error)"])
+      return false
+    }
+    state = .active(active)
+    settings.observe(active.certificate, active.key)
+    scheduleRenewal(active.certificate.issued)
+    return true
+  }
+
+  // MARK: Later ones
+
+  private func scheduleRenewal(_ issued: IssuedCertificate) {
+    let lifetime = Double(issued.validBefore.since(issued.validAfter).nanoseconds)
+    let age = Double(WallClock.now().since(issued.validAfter).nanoseconds)
+    renew(in: .nanoseconds(Int64(max(lifetime * .random(in: 0.6...0.9) - age, 1_000_000_000))))
+  }
+
+  private func renew(in delay: TimeAmount) {
+    timer?.cancel()
+    timer = loop.scheduleTask(in: delay) { [weak self] in self?.renew() }
+  }
+
+  private func renew() {
+    guard case .active(let active) = state, !isRenewing else { return }
+    if WallClock.now().since(active.certificate.issued.validBefore) >= .seconds(10) {
+      // The certificate has expired, so connections using it fail: request a new first one.
+      following?.cancel()
+      state = .idle
+      return ask()
+    }
+    let (key, text): (PrivateKey, String)
+    do throws(CertificatesError) {
+      key = try PrivateKey.generate(.p256)
+      text = try settings.names.signingRequest(key, trustDomain: active.certificate.roots.trustDomain)
+    } catch {
+      return renew(in: .seconds(10))
+    }
+    isRenewing = true
+    backend.write(ConnectCASign(signingRequest: text), datacenter: "", token: settings.token(), on: loop) {
+      [weak self] result in
+      guard let self else { return }
+      isRenewing = false
+      guard case .active(var active) = state else { return }
+      switch result {
+      case .failure(let error):
+        logger.warning("\(settings.feature): failed to renew the certificate", metadata: ["error": "\(error)"])
+        renew(in: .seconds(.random(in: 5...15)))
+      case .success(let issued):
+        (active.certificate.issued, active.key) = (issued, key)
+        if use(active) { logger.info("\(settings.feature): renewed the certificate") }
+      }
+    }
+  }
+
+  /// Watches the CA roots. New roots are trusted immediately; a new active root requires a new certificate.
+  private func follow() {
+    guard case .active(let active) = state else { return }
+    var options = QueryOptions()
+    options.minIndex = max(active.certificate.rootsIndex, 1)
+    options.consistency = .stale
+    options.maxTime = BlockingTime.maximumWait
+    options.token = settings.token()
+    following = backend.query(ConnectCARoots(), options, on: loop) { [weak self] result in
+      guard let self, case .active(var active) = state else { return }
+      guard case .success(let answer) = result, !answer.value.activeID.isEmpty else {
+        loop.scheduleTask(in: .seconds(5)) { [weak self] in self?.follow() }
+        return
+      }
+      let before = active.certificate.roots
+      active.certificate.rootsIndex = answer.index
+      active.certificate.roots = answer.value
+      if before.certificates != answer.value.certificates { _ = use(active) } else { state = .active(active) }
+      if before.activeID != answer.value.activeID { renew(in: .milliseconds(.random(in: 0...20_000))) }
+      follow()
+    }
+  }
+}
+
+/// A certificate issued to an agent, with the CAs that it needs.
+package struct AgentCertificate: Sendable {
+  package var issued: IssuedCertificate
+  package var roots: CARoots
+  package var rootsIndex: UInt64 = 0
+  /// The CAs of the servers' own certificates, in PEM.
+  package var manualAuthorities: [String]
+  /// Whether server certificates are checked for the server's name.
+  package var verifiesServerHostname: Bool
+
+  package init(_ reply: AutoEncryptReply) {
+    issued = reply.issuedCert
+    roots = reply.connectCARoots.value
+    rootsIndex = reply.connectCARoots.meta.index
+    manualAuthorities = reply.manualCARoots
+    verifiesServerHostname = reply.verifyServerHostname
+  }
+
+  /// Nil for a response without a certificate.
+  package init?(_ response: AutoConfigResponse) {
+    guard let certificate = response.certificate, !certificate.certPEM.isEmpty else { return nil }
+    issued = certificate
+    roots = response.caRoots
+    manualAuthorities = response.extraCACertificates
+    verifiesServerHostname = response.config.tls?.verifyServerHostname ?? false
+  }
+}
+
+extension AutoConfigResponse {
+  /// Replaces the certificate.
+  package mutating func take(_ certificate: AgentCertificate, _ key: PrivateKey) {
+    var issued = certificate.issued
+    issued.privateKeyPEM = Secret(key.pem)
+    self.certificate = issued
+    caRoots = certificate.roots
+    extraCACertificates = certificate.manualAuthorities
+  }
+}

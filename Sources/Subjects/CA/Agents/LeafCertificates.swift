@@ -1,0 +1,367 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import ProconsulCertificates
+import ProconsulKernel
+import Synchronization
+
+/// The leaf certificates of an agent's services, created on first request. The private key is given to the service only.
+/// Certificates are renewed before they expire and after a rotation of the CA's root: spread over some time for those who wait
+/// for a change, and at once for those who ask without an index.
+///
+///     service ── LeafCertificates ──ConnectCA.Sign──▶ Backend
+///                       └──────────ConnectCA.Roots──▶ (blocking query)
+package final class LeafCertificates: Sendable {
+  package struct Settings: Sendable {
+    /// After a root rotation, renewals are spread over this time.
+    package var rootChangeSpread = TimeAmount.seconds(20)
+    /// How long who asks without an index waits for the successor of a certificate that is still valid.
+    package var patience = TimeAmount.seconds(5)
+    /// Delay after a failed renewal.
+    package var retryDelay = TimeAmount.seconds(10)
+    /// How long an unused certificate is kept.
+    package var lifetime = TimeAmount.hours(72)
+    /// Maximum number of certificates; beyond it the least recently used is evicted.
+    package var countMax = 4096
+
+    package init() {}
+  }
+
+  package typealias Completion = @Sendable (Result<Answer<IssuedCertificate>, ServerError>) -> Void
+
+  fileprivate struct Key: Hashable {
+    var service: String
+    var hosts: [String]
+    var token: String
+  }
+
+  private struct State {
+    var entries: [Key: LeafEntry] = [:]
+    var roots: CARoots?
+    var rootsIndex: UInt64 = 0
+    var following: (any PendingQuery)?
+    var isFollowing = false
+    var isStopped = false
+  }
+
+  private let backend: any Backend
+  private let settings: Settings
+  private let loop: any EventLoop
+  private let logger: Logger
+  private let state = Mutex(State())
+
+  package init(
+    backend: any Backend, on loop: any EventLoop, logger: Logger = Logger(label: "agent.leaf-certs"),
+    settings: Settings = Settings()
+  ) {
+    self.backend = backend
+    self.loop = loop
+    self.logger = logger
+    self.settings = settings
+  }
+
+  /// Returns a service's certificate and key, once its index is greater than `minIndex` or `maxTime` has passed. `completion`
+  /// runs on `loop`.
+  ///
+  /// - Parameter hosts: DNS names that stand in the certificate beside the identity.
+  @discardableResult
+  package func certificate(
+    for service: String, hosts: [String] = [], token: String, minIndex: UInt64 = 0, maxTime: GoDuration = .zero,
+    on loop: any EventLoop,
+    _ completion: @escaping Completion
+  ) -> (any PendingQuery)? {
+    let key = Key(service: service, hosts: hosts, token: token)
+    let (entry, evicted) = state.withLock { state -> (LeafEntry?, LeafEntry?) in
+      if state.isStopped { return (nil, nil) }
+      if let known = state.entries[key] { return (known, nil) }
+      var evicted: LeafEntry?
+      if state.entries.count >= settings.countMax,
+        let oldest = state.entries.min(by: { $0.value.usedAt < $1.value.usedAt })
+      {
+        evicted = state.entries.removeValue(forKey: oldest.key)
+      }
+      let new = LeafEntry(key, owner: self)
+      state.entries[key] = new
+      return (new, evicted)
+    }
+    evicted?.stop()
+    guard let entry else {
+      completion(.failure(.shuttingDown))
+      return nil
+    }
+    let waiter = LeafWaiter(minIndex: minIndex, on: loop, completion)
+    let wait = BlockingTime.timeout(maxTime)
+    if self.loop.inEventLoop {
+      entry.read(waiter, wait: wait)
+    } else {
+      self.loop.execute { entry.read(waiter, wait: wait) }
+    }
+    return waiter
+  }
+
+  /// Stops all renewals.
+  package func shutdown() {
+    let (entries, following) = state.withLock { state in
+      state.isStopped = true
+      defer {
+        state.entries = [:]
+        state.following = nil
+      }
+      return (Array(state.entries.values), state.following)
+    }
+    following?.cancel()
+    for entry in entries { entry.stop() }
+  }
+
+  package var count: Int { state.withLock { $0.entries.count } }
+
+  // MARK: For entries
+
+  fileprivate var timers: any EventLoop { loop }
+  fileprivate var limits: Settings { settings }
+  fileprivate var afterRootChange: TimeAmount {
+    .nanoseconds(.random(in: 0...max(settings.rootChangeSpread.nanoseconds, 1)))
+  }
+
+  fileprivate func forget(_ entry: LeafEntry) {
+    state.withLock { state in
+      if state.entries[entry.key] === entry { state.entries[entry.key] = nil }
+    }
+  }
+
+  /// The root that signs; nil before the first certificate.
+  fileprivate var activeRootID: String? { state.withLock { $0.roots?.activeID } }
+
+  fileprivate typealias Issued = @Sendable (Result<(IssuedCertificate, rootID: String), ServerError>) -> Void
+
+  /// Creates a key and requests a certificate for it.
+  ///
+  /// - Parameter asksForRoots: whether the known roots are in doubt.
+  fileprivate func issue(_ wanted: Key, asksForRoots: Bool = false, _ completion: @escaping Issued) {
+    roots(asksServers: asksForRoots) { [self] result in
+      let roots: CARoots
+      do throws(ServerError) {
+        roots = try result.get()
+      } catch {
+        return completion(.failure(error))
+      }
+      let key: PrivateKey
+      let request: SigningRequest
+      do throws(CertificatesError) {
+        key = try PrivateKey.generate(.p256)
+        let identity = SPIFFEIdentity(
+          trustDomain: roots.trustDomain,
+          .service(namespace: "default", datacenter: backend.datacenter, name: wanted.service))
+        request = try SigningRequest(
+          subject: SubjectName([]), names: AlternativeNames(dnsNames: wanted.hosts, uris: [identity.uri]), key: key)
+      } catch {
+        return completion(.failure(.rejected("\(error)")))
+      }
+      backend.write(ConnectCASign(signingRequest: request.pem), datacenter: "", token: wanted.token, on: loop) {
+        [self] result in
+        // A restore has brought another authority, and this agent has not heard of it yet.
+        if !asksForRoots, case .failure(let error) = result, error.description.contains("different trust domain") {
+          return issue(wanted, asksForRoots: true, completion)
+        }
+        completion(
+          result.map { issued in
+            var issued = issued
+            issued.privateKeyPEM = Secret(key.pem)
+            return (issued, roots.activeID)
+          })
+      }
+    }
+  }
+
+  // MARK: Roots
+
+  /// The current roots, requested from the servers on first use. `completion` runs on this object's loop.
+  private func roots(asksServers: Bool, _ completion: @escaping @Sendable (Result<CARoots, ServerError>) -> Void) {
+    if !asksServers, let known = state.withLock({ $0.roots }) { return completion(.success(known)) }
+    backend.query(ConnectCARoots(), QueryOptions(), on: loop) { [self] result in
+      completion(
+        result.flatMap { answer in
+          guard !answer.value.activeID.isEmpty else { return .failure(.rejected("CA is not initialized yet")) }
+          take(answer)
+          return .success(answer.value)
+        })
+    }
+  }
+
+  private func take(_ answer: Answer<CARoots>) {
+    let (entries, begins) = state.withLock { state in
+      let isNew = state.roots.map { $0.activeID != answer.value.activeID } ?? false
+      state.roots = answer.value
+      state.rootsIndex = answer.index
+      defer { state.isFollowing = true }
+      return (isNew ? Array(state.entries.values) : [], !state.isFollowing && !state.isStopped)
+    }
+    for entry in entries { entry.rootChanged() }
+    if begins { follow() }
+  }
+
+  private func follow() {
+    let index = state.withLock { $0.isStopped ? nil : $0.rootsIndex }
+    guard let index else { return }
+    var options = QueryOptions()
+    options.minIndex = index
+    options.consistency = .stale
+    options.maxTime = BlockingTime.maximumWait
+    let query = backend.query(ConnectCARoots(), options, on: loop) { [weak self] result in
+      guard let self else { return }
+      switch result {
+      case .success(let answer):
+        if !answer.value.activeID.isEmpty { take(answer) }
+        // After a restore the index may be lower.
+        follow()
+      case .failure: loop.scheduleTask(in: .seconds(1)) { [weak self] in self?.follow() }
+      }
+    }
+    let isStopped = state.withLock { state in
+      if !state.isStopped { state.following = query }
+      return state.isStopped
+    }
+    if isStopped { query?.cancel() }
+  }
+}
+
+extension IssuedCertificate {
+  /// A random time after half of the lifetime, so that agents do not all renew at once. The rest is for failed attempts.
+  package var untilRenewal: TimeAmount {
+    let lifetime = validBefore.since(validAfter).nanoseconds
+    let age = WallClock.now().since(validAfter).nanoseconds
+    let share = Double(lifetime) * Double.random(in: 0.5...0.66)
+    return .nanoseconds(max(Int64(share) &- age, 1_000_000_000))
+  }
+}
+
+/// One certificate and the requests that wait for it. Runs on the owner's loop.
+private final class LeafEntry: @unchecked Sendable {
+  // Sendable: mutable state is used on the owner's loop only, except `lastUse`, which is atomic.
+
+  let key: LeafCertificates.Key
+  private weak let owner: LeafCertificates?
+  private let lastUse = Atomic<UInt64>(NIODeadline.now().uptimeNanoseconds)
+  private var issued: IssuedCertificate?
+  private var rootID = ""
+  private var isIssuing = false
+  private var waiters: [LeafWaiter] = []
+  private var renewal: Scheduled<Void>?
+
+  init(_ key: LeafCertificates.Key, owner: LeafCertificates) {
+    self.key = key
+    self.owner = owner
+  }
+
+  /// Monotonic nanoseconds.
+  var usedAt: UInt64 { lastUse.load(ordering: .relaxed) }
+
+  private var isValid: Bool { issued.map { $0.validBefore > WallClock.now() } ?? false }
+  /// Whether another root has taken the place of the one that signed.
+  private var isOutdated: Bool { issued != nil && owner?.activeRootID != rootID }
+
+  func read(_ waiter: LeafWaiter, wait: TimeAmount) {
+    lastUse.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed)
+    guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
+    let needsAnother = !isValid || (waiter.minIndex == 0 && isOutdated)
+    if let issued, !needsAnother, issued.modifyIndex > waiter.minIndex { return waiter.finish(issued) }
+    waiters.removeAll { $0.isOver }
+    waiters.append(waiter)
+    if isValid {
+      owner.timers.scheduleTask(in: needsAnother ? min(wait, owner.limits.patience) : wait) {
+        [weak self, weak waiter] in
+        guard let self, let waiter else { return }
+        waiters.removeAll { $0 === waiter }
+        if let issued { waiter.finish(issued) }
+      }
+    }
+    if needsAnother { issue() }
+  }
+
+  private func issue() {
+    guard let owner, !isIssuing else { return }
+    isIssuing = true
+    owner.issue(key) { [weak self] result in self?.issueEnded(result) }
+  }
+
+  private func issueEnded(_ result: Result<(IssuedCertificate, rootID: String), ServerError>) {
+    isIssuing = false
+    guard let owner else { return }
+    switch result {
+    case .success(let new):
+      (issued, rootID) = new
+      // The root may have changed in the meantime.
+      schedule(in: isOutdated ? owner.afterRootChange : new.0.untilRenewal)
+      let waiting = waiters
+      waiters = []
+      for waiter in waiting { waiter.finish(new.0) }
+    case .failure(let error):
+      // If the token has lost its permission, the existing certificate is dropped, too.
+      if let issued, isValid, !error.isRefusal {
+        for waiter in waiters where issued.modifyIndex > waiter.minIndex { waiter.finish(issued) }
+        return schedule(in: owner.limits.retryDelay)
+      }
+      let waiting = waiters
+      waiters = []
+      for waiter in waiting { waiter.finish(.failure(error)) }
+      owner.forget(self)
+    }
+  }
+
+  private func schedule(in delay: TimeAmount) {
+    renewal?.cancel()
+    renewal = owner?.timers.scheduleTask(in: delay) { [weak self] in self?.renew() }
+  }
+
+  private func renew() {
+    guard let owner else { return }
+    let idle = NIODeadline.now().uptimeNanoseconds &- usedAt
+    if idle > UInt64(owner.limits.lifetime.nanoseconds), waiters.allSatisfy(\.isOver) { return owner.forget(self) }
+    issue()
+  }
+
+  func rootChanged() {
+    guard let owner else { return }
+    owner.timers.execute { [self] in
+      if isOutdated { schedule(in: owner.afterRootChange) }
+    }
+  }
+
+  func stop() {
+    owner?.timers.execute { [self] in
+      renewal?.cancel()
+      let waiting = waiters
+      waiters = []
+      for waiter in waiting { waiter.finish(.failure(.shuttingDown)) }
+    }
+  }
+}
+
+/// A request that waits for a certificate.
+private final class LeafWaiter: PendingQuery {
+  let minIndex: UInt64
+  private let loop: any EventLoop
+  private let completion: Mutex<LeafCertificates.Completion?>
+
+  init(minIndex: UInt64, on loop: any EventLoop, _ completion: @escaping LeafCertificates.Completion) {
+    self.minIndex = minIndex
+    self.loop = loop
+    self.completion = Mutex(completion)
+  }
+
+  var isOver: Bool { completion.withLock { $0 == nil } }
+
+  func finish(_ issued: IssuedCertificate) { finish(.success(Answer(value: issued, index: issued.modifyIndex))) }
+
+  func finish(_ result: Result<Answer<IssuedCertificate>, ServerError>) {
+    let completion = completion.withLock { completion in
+      defer { completion = nil }
+      return completion
+    }
+    guard let completion else { return }
+    if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
+  }
+
+  func cancel() { completion.withLock { $0 = nil } }
+}

@@ -1,0 +1,44 @@
+import Model
+import ProconsulCertificates
+import ProconsulStore
+
+/// What the built-in provider signs leaf certificates with, as stored: the root itself in the primary datacenter, an
+/// intermediate certificate in others.
+struct StoredAuthority: Sendable {
+  /// The id of the provider's state.
+  var id: String
+  var authority: CertificateAuthority
+  var isIntermediate = false
+
+  /// The PEM certificates that stand between a leaf and the roots that are trusted, in order.
+  func chain(under root: CARoot) -> [String] {
+    guard isIntermediate else { return root.intermediateCerts }
+    let own = authority.certificate.pem
+    return [own] + root.intermediateCerts.filter { $0 != own }
+  }
+}
+
+extension StateSnapshot {
+  /// The stored key that signs below a root; nil if this provider has none.
+  ///
+  /// The id of a provider state is a digest of its options, and its computation differs between releases. Snapshots and logs
+  /// may contain either form, so the root is matched by its key, and the id is left unchanged for servers that use it.
+  ///
+  /// - Throws: `CertificatesError` for an unreadable root.
+  func storedAuthority(under root: CARoot) throws(CertificatesError) -> StoredAuthority? {
+    let certificate = try SignedCertificate(pem: root.rootCert)
+    // The newest first: a renewed intermediate certificate is stored beside the one that it replaces.
+    for stored in caProviderStates.sorted(by: { $0.modifyIndex > $1.modifyIndex }) {
+      guard let key = try? PrivateKey(pem: stored.privateKey.revealed) else { continue }
+      if let authority = try? CertificateAuthority(certificate, key: key) {
+        return StoredAuthority(id: stored.id, authority: authority)
+      }
+      if !stored.intermediateCert.isEmpty, let intermediate = try? SignedCertificate(pem: stored.intermediateCert),
+        intermediate.isSigned(by: certificate), let authority = try? CertificateAuthority(intermediate, key: key)
+      {
+        return StoredAuthority(id: stored.id, authority: authority, isIntermediate: true)
+      }
+    }
+    return nil
+  }
+}

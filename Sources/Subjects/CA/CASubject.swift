@@ -1,0 +1,92 @@
+import Model
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulStore
+
+/// The certificate authority of the mesh, and the certificates of services and agents.
+enum CASubject: Subject {
+  static let commands: [any LogCommand.Type] = [CARequest.self, CALeafRequest.self]
+  static let queries: [any ReadQuery.Type] = [ConnectCARoots.self, ConnectCAConfigurationGet.self]
+  static let writes: [any WriteRequest.Type] = [
+    ConnectCAConfigurationSet.self, ConnectCASign.self, ConnectCASignIntermediate.self,
+  ]
+  static let endpoints = Endpoints.certificateAuthority
+
+  static let snapshotSections = [
+    SnapshotSection(
+      SnapshotRecord.caRoot, of: CARoot.self, feature: .certificateAuthority, indexes: [IndexName.caRoots]
+    ) { tables, writer in
+      try writer.add(rows: tables.caRoots)
+    } restore: { root, transaction in
+      transaction.restore(root)
+    },
+    SnapshotSection(
+      SnapshotRecord.caProviderState, of: CAProviderState.self, feature: .certificateAuthority,
+      indexes: [IndexName.caProvider]
+    ) { tables, writer in
+      try writer.add(rows: tables.caProviderStates.sorted { $0.key < $1.key }.map(\.value))
+    } restore: { state, transaction in
+      transaction.restore(state)
+    },
+    SnapshotSection(SnapshotRecord.caConfiguration, of: CAConfiguration.self, feature: .certificateAuthority) {
+      tables, writer in
+      if let row = tables.caConfiguration { try writer.add(rows: [row]) }
+    } restore: { configuration, transaction in
+      transaction.tables.caConfiguration = Row(configuration)
+    },
+  ]
+
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    guard let settings = leader.components[AuthoritySettings.self] else { return }
+    let task = CALeaderTask(settings, leader)
+    leader.add(task)
+    leader.components[CAManager.self] = task.manager
+  }
+}
+
+/// Runs the CA while this server leads.
+private final class CALeaderTask: LeaderTask {
+  let manager: CAManager
+  /// Nil in the primary datacenter.
+  private let secondary: SecondaryAuthority?
+  private let proposals: LeaderProposals
+
+  init(_ settings: AuthoritySettings, _ leader: LeaderContext) {
+    let proposals = leader.proposals
+    self.proposals = proposals
+    manager = CAManager(
+      settings, datacenter: leader.datacenter, store: leader.store, loop: leader.loop, logger: leader.logger
+    ) {
+      proposals.propose($0, $1)
+    }
+    secondary = leader.secondary.map {
+      SecondaryAuthority(
+        settings, $0, store: leader.store, loop: leader.loop, logger: leader.logger, proposals: proposals)
+    }
+  }
+
+  func startLeading() {
+    // The CA needs several commands, each waiting for the previous one.
+    guard proposals.canPropose(Command(CARequest(.incrementSerial))) else { return }
+    manager.startLeading()
+    secondary?.startLeading()
+  }
+
+  func stopLeading() {
+    manager.stopLeading()
+    secondary?.stopLeading()
+  }
+}
+
+extension WriteContext {
+  /// Nil on servers without a service mesh.
+  var authority: (any CertificateSigner)? { components[CAManager.self] }
+  /// Nil on servers without `auto_config`.
+  var autoConfiguration: AutoConfigService? { components[AutoConfigService.self] }
+}
+
+extension SnapshotRecord {
+  static let caRoot: UInt8 = 13
+  static let caProviderState: UInt8 = 14
+  static let caConfiguration: UInt8 = 15
+}

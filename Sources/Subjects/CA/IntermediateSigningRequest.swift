@@ -1,0 +1,41 @@
+import Model
+import ProconsulCertificates
+import ProconsulKernel
+
+/// What the authority of another datacenter wants to have certified, so that everybody trusts what it signs there. Pure.
+package struct IntermediateSigningRequest: Sendable {
+  private let request: SigningRequest
+
+  /// - Throws: `ServerError.invalid` for what is no request for the identity of an authority.
+  init(pem: String) throws(ServerError) {
+    do throws(CertificatesError) {
+      request = try SigningRequest(pem: pem)
+    } catch {
+      throw .invalid("\(error)")
+    }
+  }
+
+  package func check(trustDomain: String) throws(ServerError) {
+    let names = request.names
+    guard names.uris.count == 1, names.dnsNames.isEmpty, names.addresses.isEmpty,
+      let identity = SPIFFEIdentity(uri: names.uris[0]), identity.kind == .authority
+    else { throw .invalid("CSR of an intermediate authority must name one trust domain, and nothing else") }
+    guard identity.trustDomain == trustDomain.lowercased() else {
+      throw .invalid("CSR is for a different trust domain: \(identity.trustDomain), we are \(trustDomain)")
+    }
+  }
+
+  /// The certificate of an authority that may certify services and agents, but no further authorities.
+  package func sign(
+    _ authority: CertificateAuthority, trustDomain: String, lifetime: GoDuration, serial: UInt64, now: Int64
+  ) throws(CertificatesError) -> SignedCertificate {
+    let from = now &- LeafSigningRequest.clockSkew
+    var template = CertificateTemplate(
+      .authority(pathLengthMax: 0), subject: SubjectName([]),
+      validity: try Validity(notBefore: from, notAfter: from &+ lifetime.wholeSeconds),
+      usages: [.digitalSignature, .certificateSigning, .revocationListSigning])
+    template.names.uris = [SPIFFEIdentity(trustDomain: trustDomain, .authority).uri]
+    template.serial = CertificateSerial(UInt128(serial))
+    return try authority.sign(template, for: request.publicKey)
+  }
+}

@@ -1,0 +1,105 @@
+import Model
+import ProconsulKernel
+
+/// Asks about a node.
+package struct NodeSpecificRequest: RPCReadRequest {
+  package var datacenter = ""
+  package var node = ""
+  package var peerName = ""
+  package var mergeCentralConfig = false
+  package var options = RPCQueryOptions()
+
+  package init() {}
+
+  package static let schema = Schema<NodeSpecificRequest>("structs.NodeSpecificRequest") {
+    $0.field("Datacenter", \.datacenter)
+    $0.field("Node", \.node)
+    $0.field("PeerName", \.peerName)
+    $0.field("MergeCentralConfig", \.mergeCentralConfig)
+    $0.embed(\.options)
+  }
+}
+
+/// A query about one node.
+package protocol NodeQuery: ReadQuery where Request == NodeSpecificRequest {
+  /// Its name, or its id where the query says so.
+  var node: String { get }
+  init(node: String)
+}
+
+extension NodeQuery {
+  package var request: NodeSpecificRequest {
+    var request = NodeSpecificRequest()
+    request.node = node
+    return request
+  }
+
+  package init(request: NodeSpecificRequest) throws(ServerError) { self.init(node: request.node) }
+}
+
+/// Asks about a service.
+package struct ServiceSpecificRequest: SelectiveRequest {
+  package var datacenter = ""
+  package var peerName = ""
+  package var samenessGroup = ""
+  package var nodeMetaFilters = StringMap()
+  package var serviceName = ""
+  package var serviceKind = ""
+  /// Of releases before 1.3; `serviceTags` goes before.
+  package var serviceTag = ""
+  package var serviceTags: [String] = []
+  package var serviceAddress = ""
+  /// Whether the tags count.
+  package var tagFilter = false
+  package var connect = false
+  package var ingress = false
+  package var mergeCentralConfig = false
+  /// 1: only what is passing; 2: without what is critical.
+  package var healthFilterType = 0
+  package var source = QuerySource()
+  package var options = RPCQueryOptions()
+
+  package init() {}
+
+  package static let schema = Schema<ServiceSpecificRequest>("structs.ServiceSpecificRequest") {
+    $0.field("Datacenter", \.datacenter)
+    $0.field("PeerName", \.peerName)
+    $0.field("SamenessGroup", \.samenessGroup)
+    $0.field("NodeMetaFilters", \.nodeMetaFilters)
+    $0.field("ServiceName", \.serviceName)
+    $0.field("ServiceKind", \.serviceKind)
+    $0.field("ServiceTag", \.serviceTag)
+    $0.field("ServiceTags", \.serviceTags)
+    $0.field("ServiceAddress", \.serviceAddress)
+    $0.field("TagFilter", \.tagFilter)
+    $0.field("Connect", \.connect)
+    $0.field("Ingress", \.ingress)
+    $0.field("MergeCentralConfig", \.mergeCentralConfig)
+    $0.field("HealthFilterType", \.healthFilterType)
+    $0.field("Source", \.source)
+    $0.embed(\.options)
+  }
+}
+
+extension ServiceSpecificRequest {
+  init(_ service: String, tags: [String] = [], selection: NodeSelection = NodeSelection()) {
+    self.init(selection)
+    serviceName = service
+    serviceTags = tags
+    tagFilter = !tags.isEmpty
+  }
+
+  /// Those that instances must have.
+  var wantedTags: [String] {
+    guard tagFilter else { return [] }
+    return serviceTags.isEmpty && !serviceTag.isEmpty ? [serviceTag] : serviceTags
+  }
+
+  /// - Throws: `ServerError.invalid` where there is none.
+  func requiredName(of thing: String = "service") throws(ServerError) -> String {
+    if serviceName.isEmpty { throw .invalid("Must provide \(thing) name") }
+    return serviceName
+  }
+}
+
+extension DCSpecificRequest: SelectiveRequest {}

@@ -1,0 +1,153 @@
+import Model
+import ProconsulKernel
+import ProconsulStore
+
+/// All nodes.
+package struct CatalogNodes: ReadQuery {
+  package static let method = "Catalog.ListNodes"
+  package var selection: NodeSelection
+
+  package init(selection: NodeSelection = NodeSelection()) { self.selection = selection }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<Node>]> {
+    state.nodes().map { selection.apply(to: $0, in: state) { $0 } }
+  }
+
+  package var request: DCSpecificRequest { DCSpecificRequest(selection) }
+  package init(request: DCSpecificRequest) { self.init(selection: request.selection) }
+  package typealias Response = IndexedNodes
+}
+
+package typealias IndexedNodes = IndexedReply<NodesContent>
+package enum NodesContent: FilteredContent {
+  package typealias Element = Row<Node>
+  package typealias Root = Node
+  package static let schema = describe("structs.IndexedNodes", "Nodes", .neverNil)
+}
+
+/// Asks for a node, by its name or id, and its services.
+package protocol NodeServicesQuery: NodeQuery where Reply == NodeServices? {
+  /// Whether proxies and gateways come with what config entries add to them.
+  var mergesConfiguration: Bool { get set }
+}
+
+extension NodeServicesQuery {
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<NodeServices?> {
+    let found = state.nodeServices(node)
+    guard mergesConfiguration else { return found }
+    return found.merged(in: state) { node, merge in
+      if let services = node?.services { node?.services = services.map(merge) }
+    }
+  }
+
+  /// A node that may not be seen hides what is on it.
+  package func limit(_ reply: inout NodeServices?, to reader: Reader) -> Bool {
+    guard let node = reply?.node else { return false }
+    if node.isVisible(to: reader) { return reply?.services.limit(to: reader) ?? false }
+    reply = nil
+    return true
+  }
+
+  package var request: NodeSpecificRequest {
+    var request = NodeSpecificRequest()
+    request.node = node
+    request.mergeCentralConfig = mergesConfiguration
+    return request
+  }
+
+  package init(request: NodeSpecificRequest) throws(ServerError) {
+    if request.node.isEmpty { throw .invalid("Must provide node") }
+    self.init(node: request.node)
+    mergesConfiguration = request.mergeCentralConfig
+  }
+}
+
+/// A node and its services by their ids.
+package struct CatalogNodeServices: NodeServicesQuery, CacheableQuery {
+  package static let method = "Catalog.NodeServices"
+  package var node: String
+  package var mergesConfiguration = false
+
+  package init(node: String) { self.node = node }
+
+  package static func response(_ reply: NodeServices?) -> IndexedNodeServices {
+    IndexedNodeServices(reply.map { NodeServicesByID($0) })
+  }
+
+  package static func reply(_ response: IndexedNodeServices) -> NodeServices? {
+    guard let found = response.value, let node = found.node else { return nil }
+    return NodeServices(node: node, services: found.services.sorted { bytewiseLess($0.key, $1.key) }.map(\.value))
+  }
+}
+
+package typealias IndexedNodeServices = IndexedReply<NodeServicesContent>
+package enum NodeServicesContent: IndexedContent {
+  package typealias Value = NodeServicesByID?
+  package static let schema = describe("structs.IndexedNodeServices", "NodeServices")
+
+  package static func filter(_ value: inout NodeServicesByID?, by expression: String) throws(FilterError) {
+    let filter = try Filter<NodeService>(expression)
+    guard let services = value?.services else { return }
+    let selected = try filter.select(from: Array(services)) { $0.value.value }
+    value?.services = Dictionary(uniqueKeysWithValues: selected.map { ($0.key, $0.value) })
+  }
+}
+
+package struct NodeServicesByID: Record {
+  package var node: Row<Node>?
+  package var services: [String: Row<NodeService>] = [:]
+
+  package init() {}
+
+  init(_ found: NodeServices) {
+    node = found.node
+    for service in found.services { services[service.value.id] = service }
+  }
+
+  package static let schema = Schema<NodeServicesByID>("structs.NodeServices") {
+    $0.field("Node", \.node)
+    $0.field("Services", \.services, .neverNil)
+  }
+}
+
+/// A node and the list of its services, as agents ask that compare it with what they know.
+package struct CatalogNodeServiceList: NodeServicesQuery {
+  package static let method = "Catalog.NodeServiceList"
+  package var node: String
+  package var mergesConfiguration = false
+
+  package init(node: String) { self.node = node }
+
+  package static func response(_ reply: NodeServices?) -> IndexedNodeServiceList {
+    var list = NodeServiceList()
+    list.node = reply?.node
+    list.services = reply?.services ?? []
+    return IndexedNodeServiceList(list)
+  }
+
+  package static func reply(_ response: IndexedNodeServiceList) -> NodeServices? {
+    response.value.node.map { NodeServices(node: $0, services: response.value.services) }
+  }
+}
+
+package typealias IndexedNodeServiceList = IndexedReply<NodeServiceListContent>
+package enum NodeServiceListContent: IndexedContent {
+  package static let empty = NodeServiceList()
+  package static let schema = describe("structs.IndexedNodeServiceList", "NodeServices")
+
+  package static func filter(_ value: inout NodeServiceList, by expression: String) throws(FilterError) {
+    try value.services.filter(expression) { $0.value }
+  }
+}
+
+package struct NodeServiceList: Record {
+  package var node: Row<Node>?
+  package var services: [Row<NodeService>] = []
+
+  package init() {}
+
+  package static let schema = Schema<NodeServiceList>("structs.NodeServiceList") {
+    $0.field("Node", \.node)
+    $0.field("Services", \.services, .neverNil)
+  }
+}

@@ -1,0 +1,182 @@
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulRoutes
+
+/// `/v1/catalog/`: nodes and services as the servers know them.
+extension Endpoints {
+  private static let read: Endpoint.Traits = [.consistency, .metaOnFailure]
+
+  static let catalog: [Endpoint] = [
+    Endpoint("/v1/catalog/register", [], Route(.put, .servers, Catalog.register)),
+    Endpoint("/v1/catalog/deregister", [], Route(.put, .servers, Catalog.deregister)),
+    Endpoint("/v1/catalog/datacenters", [], Route(.get, .open, Catalog.datacenters)),
+    Endpoint("/v1/catalog/nodes", read, Route(.get, .servers, Catalog.nodes)),
+    Endpoint("/v1/catalog/services", read, Route(.get, .servers, Catalog.services)),
+    Endpoint("/v1/catalog/service/", read, Route(.get, .servers, Catalog.service)),
+    Endpoint("/v1/catalog/connect/", read, Route(.get, .servers, Catalog.connect)),
+    Endpoint("/v1/catalog/node/", read, Route(.get, .servers, Catalog.node)),
+    Endpoint("/v1/catalog/node-services/", read, Route(.get, .servers, Catalog.nodeServices)),
+    Endpoint("/v1/catalog/gateway-services/", read, Route(.get, .servers, Catalog.gatewayServices)),
+  ]
+}
+
+enum Catalog {
+  // MARK: writes
+
+  static func register(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let registration = try request.decode(RegisterRequest.self)
+    exchange.write(CatalogRegister(registration), datacenter: registration.datacenter) { _ in exchange.bool(true) }
+  }
+
+  static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let removal = try request.decode(DeregisterRequest.self, DecodingContext(.api))
+    exchange.write(CatalogDeregister(removal), datacenter: removal.datacenter) { _ in exchange.bool(true) }
+  }
+
+  // MARK: lists
+
+  static func datacenters(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let send: @Sendable ([String]) -> Void = { names in
+      exchange.json(exchange.head()) { $0.array(names) { $0.string($1) } }
+    }
+    let directory = api.datacenterDirectory
+    guard options.cache != nil else { return exchange.answer(directory.datacenters(on: exchange.loop), send) }
+    api.cache.read("Catalog.ListDatacenters", options, on: exchange.loop) { _, loop, answer in
+      directory.datacenters(on: loop).whenComplete { result in
+        answer(result.map { Answer(value: $0, index: 1) }.mapError { $0 as? ServerError ?? .rejected("\($0)") })
+      }
+      return nil
+    } completion: {
+      exchange.takeCached($0) { send($0.value) }
+    }
+  }
+
+  static func nodes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let filter = try FilterParameter<Node>(request)
+    exchange.read(CatalogNodes(selection: request.selection(exchange.api)), options) { answer in
+      filter.select(from: answer.value, as: { $0.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  static func services(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let services: CatalogServices
+    do throws(FilterError) {
+      services = try CatalogServices(nodeMeta: request.nodeMeta, filter: request.query["filter"] ?? "")
+    } catch {
+      throw HTTPError(error)
+    }
+    exchange.readCached(services, options) { answer in
+      exchange.list(exchange.head(answer, options), .tags, answer.value) { writer, service in
+        writer.member(service.name)
+        writer.array(service.tags) { $0.string($1) }
+      }
+    }
+  }
+
+  // MARK: instances
+
+  static func service(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try instances(request, exchange, connect: false)
+  }
+
+  static func connect(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try instances(request, exchange, connect: true)
+  }
+
+  private static func instances(
+    _ request: borrowing Request, _ exchange: Exchange, connect: Bool
+  ) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
+    let filter = try FilterParameter<ServiceNode>(request)
+    let service = request.suffix
+    let tags = request.query.all("tag")
+    var query = CatalogServiceNodes(
+      service: service, tags: tags, connect: connect, selection: request.selection(exchange.api))
+    query.peer = request.query["peer"] ?? ""
+    query.mergesConfiguration = request.mergesConfiguration
+    exchange.readCached(query, options) { answer in
+      filter.select(from: answer.value, as: { ServiceNode($0) }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .catalog, found) { ServiceNode($1).encodeJSON(&$0) }
+      }
+    }
+  }
+
+  // MARK: one node
+
+  static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try nodeServices(request, exchange) { found, writer in
+      guard let found else { return writer.null() }
+      writer.beginObject()
+      writer.member("Node")
+      found.node.encodeJSON(&writer)
+      writer.member("Services")
+      writer.beginObject()
+      for service in found.services.sorted(by: { bytewiseLess($0.value.id, $1.value.id) }) {
+        writer.member(service.value.id)
+        service.encodeJSON(&writer)
+      }
+      writer.endObject()
+      writer.endObject()
+    }
+  }
+
+  static func nodeServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try nodeServices(request, exchange) { found, writer in
+      writer.beginObject()
+      writer.member("Node")
+      if let found { found.node.encodeJSON(&writer) } else { writer.null() }
+      writer.member("Services")
+      if let found, found.hasServices {
+        writer.array(found.services) { $1.encodeJSON(&$0) }
+      } else {
+        writer.null()
+      }
+      writer.endObject()
+    }
+  }
+
+  private static func nodeServices(
+    _ request: borrowing Request, _ exchange: Exchange,
+    _ encode: @escaping @Sendable (ShownNode?, inout JSONWriter) -> Void
+  ) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    let filter = try FilterParameter<NodeService>(request)
+    var query = CatalogNodeServices(node: request.suffix)
+    query.mergesConfiguration = request.mergesConfiguration
+    exchange.read(query, options) { answer in
+      filter.select(from: answer.value?.services ?? [], as: { $0.value }, for: exchange) { found in
+        let shown = answer.value.map { all in
+          ShownNode(node: all.node, services: found, hasServices: !all.services.isEmpty || answer.isFiltered)
+        }
+        exchange.json(exchange.head(answer, options)) { encode(shown, &$0) }
+      }
+    }
+  }
+
+  /// A node with those of its services that are to be shown.
+  private struct ShownNode {
+    let node: Row<Node>
+    let services: [Row<NodeService>]
+    /// Whether it has any, shown or not: no list and an empty list look different.
+    let hasServices: Bool
+  }
+
+  // MARK: gateways
+
+  static func gatewayServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    exchange.read(CatalogGatewayServices(gateway: request.suffix), options) { answer in
+      exchange.json(exchange.head(answer, options)) { $0.array(answer.value) { $1.encodeJSON(&$0) } }
+    }
+  }
+}

@@ -1,0 +1,32 @@
+import Model
+import ProconsulRoutes
+
+extension Node: WANAddressed {
+  package var withWANAddresses: Node {
+    var node = self
+    if let address = taggedAddresses["wan"], !address.isEmpty { node.address = address }
+    return node
+  }
+}
+
+extension NodeService: WANAddressed {
+  package var withWANAddresses: NodeService {
+    var service = self
+    guard let place = taggedAddresses["wan"], !place.address.isEmpty else { return service }
+    service.address = place.address
+    if place.port > 0 { service.port = place.port }
+    return service
+  }
+}
+
+extension ServiceInstance: WANAddressed {
+  package var withWANAddresses: ServiceInstance {
+    ServiceInstance(node: node.withWANAddresses, service: service.withWANAddresses, checks: checks)
+  }
+}
+
+extension NodeServices: WANAddressed {
+  package var withWANAddresses: NodeServices {
+    NodeServices(node: node.withWANAddresses, services: services.map(\.withWANAddresses))
+  }
+}

@@ -1,0 +1,47 @@
+import Model
+import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+extension RegisterRequest: RecordCommand {
+  package static let commandType = CommandType(0, feature: nil)
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    try transaction.register(self)
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    var catalog = CatalogPermissions(state)
+    return catalog.toRegister(self)
+  }
+
+  package var requiredFeatures: [LogFeature] { checks.contains(where: \.followsSession) ? [.sessionCheck] : [] }
+  package static var contentFeatures: [LogFeature] { [.sessionCheck] }
+  package var exceededLimit: String? { PartLimits.problem(self) }
+
+  package var applyMetric: MetricSample? { Self.metric }
+  private static let metric = MetricsRegistry.shared.sample("fsm.register")
+}
+
+/// Sessions end with their checks and nodes, and release their locks. That is what they are for, so it needs no further permission.
+extension DeregisterRequest: RecordCommand {
+  package static let commandType = CommandType(1, feature: nil)
+
+  package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    transaction.deregister(self)
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    CatalogPermissions(state).toDeregister(self)
+  }
+
+  package var applyMetric: MetricSample? { Self.metric }
+  private static let metric = MetricsRegistry.shared.sample("fsm.deregister")
+}
+
+extension LogFeature {
+  /// Servers without support refuse the session of such a check, and so lack its locks.
+  static let sessionCheck = LogFeature(name: "a check of type session", consul: ReleaseNumber(1, 21))
+}

@@ -1,0 +1,91 @@
+import Model
+import ProconsulStore
+
+extension StateTransaction {
+  func checkRow(_ id: String, node: NodeKey) -> Row<HealthCheck>? { tables.checks[node.bytes(of: id)] }
+
+  /// Stores a check unless it is unchanged. Its node, and its service if it has one, must exist.
+  mutating func put(_ check: HealthCheck) {
+    var check = check
+    let node = check.nodeKey
+    if check.status.isEmpty { check.status = CheckStatus.critical.rawValue }
+    if check.status == CheckStatus.critical.rawValue { destroySessions(ofCheck: check.checkID, node: node) }
+    update(check)
+  }
+
+  /// The same without an effect on sessions.
+  mutating func update(_ check: HealthCheck) {
+    var check = check
+    let node = check.nodeKey
+    if let service = serviceEntry(check.serviceID, node: node)?.service.value {
+      check.serviceName = service.service
+      check.serviceTags = service.tags
+    }
+    if let old = checkRow(check.checkID, node: node)?.value {
+      check.createIndex = old.createIndex
+      check.modifyIndex = old.modifyIndex
+      if check == old { return }
+    } else {
+      check.createIndex = index
+    }
+    check.modifyIndex = index
+    store(check)
+  }
+
+  /// Stores a check unchanged, with its own indexes.
+  mutating func store(_ check: HealthCheck) {
+    let row = Row(check)
+    let old = tables.checks.put(row, owner: owner)
+    if let old, !old.value.serviceID.isSameName(as: check.serviceID) {
+      detach(old.value)
+      checkChanged(old.value)
+    }
+    attach(row)
+    if let old, old.value.status != check.status {
+      notifyWatchers(of: .checkStatus(old.value.status.folded, peer: check.peerName.folded))
+    }
+    checkChanged(check)
+  }
+
+  mutating func removeCheck(_ id: String, node: NodeKey) {
+    guard let removed = tables.checks.remove(node.bytes(of: id), owner: owner)?.value else { return }
+    detach(removed)
+    checkChanged(removed)
+    if removed.serviceID.isEmpty { bumpIndex(IndexName.services, of: node.peer) }
+    destroySessions(ofCheck: id, node: node)
+  }
+
+  private mutating func checkChanged(_ check: HealthCheck) {
+    let node = check.nodeKey
+    bumpIndex(IndexName.checks, of: node.peer)
+    notifyWatchers(of: .checks(peer: node.peer))
+    notifyWatchers(of: .nodeChecks(node))
+    notifyWatchers(of: .checkStatus(check.status.folded, peer: node.peer))
+    if check.serviceID.isEmpty {
+      servicesChanged(of: node)
+    } else if let entry = serviceEntry(check.serviceID, node: node) {
+      healthChanged(entry)
+    }
+  }
+
+  // MARK: Checks with their owners
+
+  private mutating func attach(_ row: Row<HealthCheck>) {
+    replaceChecks(row.value) { $0.with(row) }
+  }
+
+  private mutating func detach(_ check: HealthCheck) {
+    replaceChecks(check) { $0.without(check.checkID) }
+  }
+
+  /// Updates the list of checks in the entry of the check's service, or of its node.
+  private mutating func replaceChecks(_ check: HealthCheck, _ change: ([Row<HealthCheck>]) -> [Row<HealthCheck>]) {
+    if check.serviceID.isEmpty {
+      guard let entry = nodeEntry(check.nodeKey) else { return }
+      tables.nodes.put(NodeEntry(name: entry.name, node: entry.node, checks: change(entry.checks)), owner: owner)
+    } else if let entry = serviceEntry(check.serviceID, node: check.nodeKey) {
+      let changed = ServiceEntry(nodeName: entry.nodeName, service: entry.service, checks: change(entry.checks))
+      tables.services.put(changed, owner: owner)
+    }
+  }
+}

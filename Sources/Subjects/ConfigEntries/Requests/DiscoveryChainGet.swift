@@ -1,0 +1,101 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulStore
+
+/// How the requests to a service find instances: its config entries and those that they lead to, compiled.
+package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
+  package static let method = "DiscoveryChain.Get"
+  package static var needsMesh: Bool { true }
+  package var service = ""
+  /// Where the chain is evaluated; "" is where it is asked for.
+  package var evaluateIn = ""
+  package var overrides = DiscoveryChainOverrides()
+  private var datacenter = ""
+  // Consul Enterprise has more than one of them.
+  private var namespace = ""
+  private var partition = ""
+
+  package init() {}
+
+  package init(_ service: String, evaluateIn: String = "", overrides: DiscoveryChainOverrides = .init()) {
+    self.service = service
+    self.evaluateIn = evaluateIn
+    self.overrides = overrides
+  }
+
+  package func with(_ server: ServerContext) -> DiscoveryChainGet {
+    var query = self
+    query.datacenter = server.datacenter
+    return query
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Result<CompiledDiscoveryChain, ServerError>> {
+    // Server names end in the trust domain, which a new datacenter learns with its first roots.
+    let roots = ConnectCARoots().evaluate(state)
+    let compiler = DiscoveryChainCompiler(
+      datacenter: evaluateIn.isEmpty ? datacenter : evaluateIn,
+      trustDomain: roots.value.trustDomain, overrides: overrides)
+    let source = WatchedEntries(state)
+    let addresses = state.virtualAddresses(of: service)
+    let compiled: Result<CompiledDiscoveryChain, ServerError>
+    do throws(DiscoveryChainError) {
+      var chain = try compiler.compile(service, in: source)
+      if let found = addresses.value {
+        chain.autoVirtualIPs = DiscoveryVirtualIPs([found.assigned])
+        chain.manualVirtualIPs = DiscoveryVirtualIPs(found.manual)
+      }
+      compiled = .success(chain)
+    } catch {
+      compiled = .failure(.invalid(error.description))
+    }
+    return QueryResult(
+      index: max(state.configEntryIndex, roots.index), value: compiled,
+      watch: source.points + addresses.watch + roots.watch)
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
+  package func limit(_ reply: inout Reply, to reader: Reader) -> Bool { false }
+
+  package static func == (a: DiscoveryChainGet, b: DiscoveryChainGet) -> Bool {
+    a.service == b.service && a.evaluateIn == b.evaluateIn && a.overrides == b.overrides
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(service)
+    hasher.combine(evaluateIn)
+    hasher.combine(overrides.protocol)
+  }
+
+  package static let arguments = describe("structs.DiscoveryChainRequest") {
+    $0.field("Name", \.query.service)
+    $0.field("EvaluateInDatacenter", \.query.evaluateIn)
+    $0.field("EvaluateInNamespace", \.query.namespace)
+    $0.field("EvaluateInPartition", \.query.partition)
+    $0.field("OverrideMeshGateway", \.query.overrides.meshGateway)
+    $0.field("OverrideProtocol", \.query.overrides.protocol)
+    $0.field("OverrideConnectTimeout", \.query.overrides.connectTimeout)
+  }
+
+  package init(request: ReadArguments<DiscoveryChainGet>) throws(ServerError) {
+    if request.query.service.isEmpty { throw .invalid("Must provide service name") }
+    self = request.query
+  }
+
+  package static func response(
+    _ reply: Result<CompiledDiscoveryChain, ServerError>
+  ) throws(ServerError) -> DiscoveryChainResponse {
+    DiscoveryChainResponse(try reply.get())
+  }
+
+  package static func reply(_ response: DiscoveryChainResponse) -> Result<CompiledDiscoveryChain, ServerError> {
+    response.value.map { .success($0) } ?? .failure(.invalid("the answer has no discovery chain"))
+  }
+}
+
+package typealias DiscoveryChainResponse = IndexedReply<DiscoveryChainContent>
+package enum DiscoveryChainContent: IndexedContent {
+  package typealias Value = CompiledDiscoveryChain?
+  package static let schema = describe("structs.DiscoveryChainResponse", "Chain")
+}

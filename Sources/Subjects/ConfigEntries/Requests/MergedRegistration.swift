@@ -1,0 +1,124 @@
+import Model
+import ProconsulStore
+
+// What config entries add to the registration of a proxy or gateway. What the registration says itself goes first.
+
+extension NodeService {
+  /// What to ask to learn that; nil for services that are neither.
+  package var configurationQuery: ServiceConfigurationGet? {
+    guard let representedService else { return nil }
+    let proxy = proxy.value
+    var query = ServiceConfigurationGet(representedService)
+    query.mode = proxy.mode
+    query.meshGateway = proxy.meshGateway
+    query.upstreams = proxy.upstreams.filter(\.isService).map {
+      PeeredServiceName($0.destinationName, peer: $0.destinationPeer)
+    }
+    return query
+  }
+
+  /// Merges the answer to `configurationQuery`.
+  package mutating func merge(_ central: ServiceConfiguration) {
+    if representedService == nil { return }
+    var merged = proxy.value
+    merged.merge(central)
+    if kind == ServiceKind.connectProxy { merged.mergeUpstreams(central.upstreams) }
+    proxy = Boxed(merged)
+  }
+}
+
+extension ConnectProxyConfig {
+  fileprivate mutating func merge(_ central: ServiceConfiguration) {
+    config = config.completed(with: central.proxyConfig)
+    if mode.isEmpty { mode = central.mode }
+    if mutualTLSMode.isEmpty { mutualTLSMode = central.mutualTLSMode }
+    if meshGateway.mode.isEmpty { meshGateway = central.meshGateway }
+    if expose.isEmptyValue { expose = central.expose }
+    if accessLogs.isEmptyValue { accessLogs = central.accessLogs }
+    if envoyExtensions.isEmpty { envoyExtensions = central.envoyExtensions }
+    if transparentProxy.outboundListenerPort == 0 {
+      transparentProxy.outboundListenerPort = central.transparentProxy.outboundListenerPort
+    }
+    if !transparentProxy.dialedDirectly { transparentProxy.dialedDirectly = central.transparentProxy.dialedDirectly }
+  }
+
+  /// A transparent proxy also gets those that only config entries name.
+  fileprivate mutating func mergeUpstreams(_ central: [UpstreamSettings]) {
+    var settings: [[String]: DynamicMap] = [:]
+    for found in central { settings[[found.upstream.serviceName.name, found.upstream.peer]] = found.config }
+    var named: Set<[String]> = []
+    for index in upstreams.indices where upstreams[index].isService {
+      let key = [upstreams[index].destinationName, upstreams[index].destinationPeer]
+      named.insert(key)
+      if let config = settings[key] { upstreams[index].merge(config) }
+    }
+    guard mode == "transparent" else { return }
+    for found in central where named.insert([found.upstream.serviceName.name, found.upstream.peer]).inserted {
+      upstreams.append(Upstream(found))
+    }
+  }
+}
+
+extension Upstream {
+  fileprivate var isService: Bool { ["", "service"].contains(destinationType) }
+
+  fileprivate mutating func merge(_ central: DynamicMap) {
+    if meshGateway.mode.isEmpty { meshGateway.mode = central.meshGatewayMode }
+    config = config.completed(with: central)
+    // It has a field of its own.
+    config["mesh_gateway"] = nil
+  }
+
+  fileprivate init(_ settings: UpstreamSettings) {
+    self.init()
+    destinationName = settings.upstream.serviceName.name
+    destinationPeer = settings.upstream.peer
+    destinationNamespace = "default"
+    destinationPartition = "default"
+    config = settings.config
+    meshGateway.mode = settings.config.meshGatewayMode
+    centrallyConfigured = true
+  }
+}
+
+extension DynamicMap {
+  /// With the members of another map that this one lacks, or has as null.
+  fileprivate func completed(with other: DynamicMap) -> DynamicMap {
+    if members.isEmpty { return other }
+    var merged = other
+    for (name, value) in members where value != .null || other[name] == nil { merged[name] = value }
+    return merged
+  }
+
+  fileprivate var meshGatewayMode: String { self["mesh_gateway"]?["Mode"]?.string ?? "" }
+}
+
+extension QueryResult {
+  /// The same answer with the proxies and gateways in it merged, for `?merge-central-config`.
+  ///
+  /// - Parameter change: replaces each row with what its second argument makes of it.
+  func merged(
+    in state: StateSnapshot, _ change: (inout Value, (Row<NodeService>) -> Row<NodeService>) -> Void
+  ) -> QueryResult {
+    let source = WatchedEntries(state)
+    var result = self
+    change(&result.value) { row in
+      guard let query = row.value.configurationQuery else { return row }
+      var service = row.value
+      service.merge(query.configuration(in: source))
+      return Row(service)
+    }
+    guard !source.points.isEmpty else { return result }
+    result.index = max(index, state.configEntryIndex)
+    result.watch += source.points
+    return result
+  }
+}
+
+extension QueryResult<[ServiceInstance]> {
+  func merged(in state: StateSnapshot) -> Self {
+    merged(in: state) { instances, merge in
+      for index in instances.indices { instances[index].service = merge(instances[index].service) }
+    }
+  }
+}

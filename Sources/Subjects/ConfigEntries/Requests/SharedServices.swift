@@ -1,0 +1,71 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulStore
+
+/// A service and the peers that may use it.
+package struct SharedService: Record {
+  package var service = ""
+  package var consumers = Consumers()
+
+  package struct Consumers: Record {
+    /// In byte order.
+    package var peers: [String] = []
+
+    package init() {}
+
+    package static let schema = Schema<Consumers>("pbconfigentry.Consumers") {
+      $0.field("Peers", \.peers, .omitEmpty)
+    }
+  }
+
+  package init() {}
+
+  package static let schema = Schema<SharedService>("api.ResolvedExportedService") {
+    $0.field("Service", \.service)
+    $0.field("Consumers", \.consumers)
+  }
+}
+
+/// Which services peers may use: those that the config entry names and, where it says any, those that there are.
+package struct SharedServices: PlainQuery {
+  package static let method = "ConfigEntry.ResolvedExportedServices"
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[SharedService]> {
+    var result = QueryResult<[SharedService]>(
+      index: state.configEntryIndex, value: [], watch: [.configEntries(.exportedServices)])
+    var peers: [String: Set<String>] = [:]
+    for exported in state.entries(ExportedServices.self).flatMap(\.services) {
+      let consumers = exported.consumers.map(\.peer).filter { !$0.isEmpty }
+      guard exported.name == anyService else {
+        peers[exported.name, default: []].formUnion(consumers)
+        continue
+      }
+      let catalog = state.serviceNames(kind: ServiceKind.typical)
+      result.index = max(result.index, catalog.index)
+      result.watch += catalog.watch
+      for name in catalog.value where name != "consul" { peers[name, default: []].formUnion(consumers) }
+    }
+    result.value = peers.filter { !$0.value.isEmpty }.sorted { bytewiseLess($0.key, $1.key) }.map { name, consumers in
+      var shared = SharedService()
+      shared.service = name
+      shared.consumers.peers = consumers.sorted(by: bytewiseLess)
+      return shared
+    }
+    return result
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { .meshRead }
+  package func limit(_ reply: inout [SharedService], to reader: Reader) -> Bool { false }
+
+  package typealias Response = IndexedReply<SharedServicesContent>
+}
+
+package enum SharedServicesContent: FilteredContent {
+  package typealias Element = SharedService
+  package typealias Root = SharedService
+  package static let schema = describe("SharedServicesResponse", "Services")
+}

@@ -1,0 +1,23 @@
+import Model
+import ProconsulMeshRules
+import ProconsulStore
+
+/// The entries of one version of the state, and which of them somebody looked for: a change of another one does not matter.
+final class WatchedEntries: ConfigEntrySource {
+  private let state: StateSnapshot
+  private var seen: Set<WatchPoint> = []
+
+  init(_ state: StateSnapshot) { self.state = state }
+
+  var points: [WatchPoint] { Array(seen) }
+
+  func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
+    seen.insert(.configEntry(Kind.kind, name.folded))
+    return state.entry(kind, name)
+  }
+
+  func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
+    seen.insert(.configEntries(Kind.kind))
+    return state.entries(kind)
+  }
+}

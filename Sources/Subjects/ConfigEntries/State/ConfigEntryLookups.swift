@@ -1,0 +1,91 @@
+import Model
+import ProconsulMeshRules
+import ProconsulStore
+
+extension Tables: ConfigEntrySource {
+  func configEntry(_ kind: ConfigEntryKind, _ name: String) -> ConfigEntry? {
+    configEntries[.of(kind.rawValue, name)]?.entry
+  }
+
+  package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
+    configEntry(Kind.kind, name)?.as(Kind.self)
+  }
+
+  package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
+    configEntries.rows.values(prefix: .of(Kind.kind.rawValue, closed: true)).compactMap { $0.entry.as(Kind.self) }
+  }
+}
+
+extension StateSnapshot: ConfigEntrySource {
+  package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? { tables.entry(kind, name) }
+  package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] { tables.entries(kind) }
+
+  /// The index of the last change of any config entry.
+  package var configEntryIndex: UInt64 { tables.index(of: IndexName.configEntries) }
+
+  /// A config entry. All entries share an index, but changes of others do not wake this query.
+  package func configEntry(_ kind: ConfigEntryKind, _ name: String) -> QueryResult<ConfigEntry?> {
+    QueryResult(
+      index: configEntryIndex, value: tables.configEntry(kind, name),
+      watch: [.configEntry(kind, name.folded)])
+  }
+
+  /// The entries of the given kinds, in that order, sorted by name.
+  package func configEntries(_ kinds: [ConfigEntryKind]) -> QueryResult<[ConfigEntry]> {
+    let entries = kinds.flatMap { kind in
+      tables.configEntries.rows.values(prefix: .of(kind.rawValue, closed: true)).map(\.entry)
+    }
+    return QueryResult(
+      index: configEntryIndex, value: entries, watch: kinds.map { .configEntries($0) })
+  }
+
+  // MARK: Intentions
+
+  /// All intentions, in order of precedence.
+  package func intentions() -> QueryResult<[Intention]> {
+    intentions { $0.flatMap(\.intentions) }
+  }
+
+  /// The intentions with a service as source or destination, in order of precedence.
+  package func intentions(about service: String, as side: IntentionSide) -> QueryResult<[Intention]> {
+    guard side == .destination else {
+      return intentions { $0.flatMap(\.intentions).filter { $0.concerns(service, as: .source) } }
+    }
+    let entries = Set([service, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
+    return QueryResult(
+      index: configEntryIndex, value: entries.flatMap(\.intentions).inOrder(),
+      watch: [.configEntry(.serviceIntentions, service.folded), .configEntry(.serviceIntentions, anyService)])
+  }
+
+  /// An intention by source and destination.
+  package func intention(source: String, destination: String) -> QueryResult<Intention?> {
+    QueryResult(
+      index: configEntryIndex,
+      value: tables.entry(ServiceIntentions.self, destination)?.intentions
+        .first { $0.sourceName == source && $0.sourcePeer.isEmpty && $0.sourceSamenessGroup.isEmpty },
+      watch: [.configEntry(.serviceIntentions, destination.folded)])
+  }
+
+  /// An intention of the legacy API, by id.
+  package func intention(id: String) -> QueryResult<Intention?> {
+    QueryResult(
+      index: configEntryIndex,
+      value: tables.legacyIntentions(id: id)?.intentions.first { $0.id == id },
+      watch: [.configEntries(.serviceIntentions)])
+  }
+
+  /// The result of changing one intention in its config entry.
+  ///
+  /// - Throws: `ConfigEntryError` if the change is invalid.
+  package func outcome(of op: IntentionOp, _ mutation: IntentionMutation) throws(ConfigEntryError)
+    -> IntentionChange.Outcome
+  {
+    try tables.outcome(of: op, mutation)
+  }
+
+  private func intentions(_ choose: ([ServiceIntentions]) -> [Intention]) -> QueryResult<[Intention]> {
+    QueryResult(
+      index: configEntryIndex,
+      value: choose(tables.entries(ServiceIntentions.self)).inOrder(), watch: [.configEntries(.serviceIntentions)])
+  }
+}

@@ -1,0 +1,206 @@
+import Model
+import ProconsulMeshRules
+import ProconsulStore
+
+/// The services behind ingress and terminating gateways: those named by the gateways' config entries and, for the wildcard `*`,
+/// all matching ones.
+extension Tables {
+  /// Sorted by name and port.
+  func services(behindGateway name: String) -> [GatewayService] {
+    let found =
+      (entry(IngressGateway.self, name).map { links(of: $0) } ?? [])
+      + (entry(TerminatingGateway.self, name).map { links(of: $0) } ?? [])
+    return found.sorted { a, b in
+      a.service.name == b.service.name ? a.port < b.port : bytewiseLess(a.service.name, b.service.name)
+    }
+  }
+
+  private func links(of gateway: IngressGateway) -> [GatewayService] {
+    gateway.listeners.flatMap { listener in
+      let candidates = names(ofKind: KindOf.connectEnabled).filter { speaks($0, listener.protocol) }
+      return expand(gateway.common, listener.services, candidates, \.name) { link, service in
+        link.port = listener.port
+        link.protocol = listener.protocol
+        link.hosts = service.hosts
+      }
+    }
+  }
+
+  private func links(of gateway: TerminatingGateway) -> [GatewayService] {
+    let candidates = names(ofKind: KindOf.typical) + entries(ServiceDefaults.self).map(\.common.name)
+    return expand(gateway.common, gateway.services, candidates.filter(isOutsideMesh), \.name) { link, service in
+      link.caFile = service.caFile
+      link.certFile = service.certFile
+      link.keyFile = service.keyFile
+      link.sni = service.sni
+      link.autoHostRewrite = !service.disableAutoHostRewrite
+    }
+  }
+
+  /// One link for each named service and, for the wildcard, for each other candidate.
+  private func expand<Service>(
+    _ gateway: ConfigEntryFields, _ services: [Service], _ candidates: [String], _ name: (Service) -> String,
+    _ fill: (inout GatewayService, Service) -> Void
+  ) -> [GatewayService] {
+    var taken = Set(services.map { name($0).folded })
+    return services.flatMap { service in
+      let isWildcard = name(service) == anyService
+      let names = isWildcard ? candidates.filter { taken.insert($0.folded).inserted } : [name(service)]
+      return names.map { name in
+        var link = GatewayService()
+        link.gateway = ServiceName(gateway.name)
+        link.service = ServiceName(name)
+        link.gatewayKind = gateway.kind
+        link.isFromWildcard = isWildcard
+        link.serviceKind = kind(ofService: name)
+        link.createIndex = gateway.modifyIndex
+        link.modifyIndex = gateway.modifyIndex
+        fill(&link, service)
+        return link
+      }
+    }
+  }
+
+  /// The names of the gateways of a kind that expose a service.
+  fileprivate func gateways(_ kind: ConfigEntryKind, leadingTo service: String) -> [String] {
+    switch kind {
+    case .ingressGateway:
+      let isInMesh = kindNames[.of(KindOf.connectEnabled, service)] != nil
+      return entries(IngressGateway.self).filter { gateway in
+        gateway.listeners.contains { listener in
+          listener.services.contains {
+            $0.name == anyService ? isInMesh && speaks(service, listener.protocol) : $0.name.isSameName(as: service)
+          }
+        }
+      }.map(\.common.name)
+    case .terminatingGateway:
+      return entries(TerminatingGateway.self).filter { gateway in
+        gateway.services.contains {
+          $0.name == anyService ? isOutsideMesh(service) : $0.name.isSameName(as: service)
+        }
+      }.map(\.common.name)
+    default: return []
+    }
+  }
+
+  // MARK: What fits
+
+  private func names(ofKind kind: String) -> [String] {
+    kindNames.rows.values(prefix: .of(kind, closed: true)).map(\.name)
+  }
+
+  private func speaks(_ service: String, _ protocol: String) -> Bool {
+    ServiceProtocol.of(service, in: self) == `protocol`
+  }
+
+  /// Whether a service is an external destination or has instances that need a terminating gateway. Never true for the
+  /// cluster's own servers.
+  private func isOutsideMesh(_ service: String) -> Bool {
+    if entry(ServiceDefaults.self, service)?.destination != nil { return true }
+    if service.isSameName(as: "consul") { return false }
+    return services.index(Schemas.ServiceIndex.name).values(prefix: ServiceKey(service).prefix)
+      .contains { $0.needsGateway }
+  }
+
+  private func kind(ofService name: String) -> String {
+    if kindNames[.of(KindOf.typical, name)] != nil { return "service" }
+    return entry(ServiceDefaults.self, name)?.destination == nil ? "" : "destination"
+  }
+}
+
+extension StateSnapshot {
+  /// The services behind an ingress or a terminating gateway.
+  package func gatewayServices(_ gateway: String) -> QueryResult<[GatewayService]> {
+    let services = tables.services(behindGateway: gateway)
+    let exists = [ConfigEntryKind.ingressGateway, .terminatingGateway]
+      .contains { tables.configEntry($0, gateway) != nil }
+    return following(services, catalog: exists)
+  }
+
+  /// The links of all gateways.
+  package func gatewayServices() -> QueryResult<[GatewayService]> {
+    let names = tables.entries(IngressGateway.self).map(\.common.name)
+    let others = tables.entries(TerminatingGateway.self).map(\.common.name)
+    let all = Set(names + others).sorted(by: bytewiseLess)
+    return following(all.flatMap { tables.services(behindGateway: $0) }, catalog: !all.isEmpty)
+  }
+
+  /// The instances of the datacenter's mesh gateways, with their checks.
+  package func meshGateways() -> QueryResult<[ServiceInstance]> {
+    let names = serviceNames(kind: ServiceKind.meshGateway)
+    var result = QueryResult<[ServiceInstance]>(index: names.index, value: [], watch: names.watch)
+    for name in names.value {
+      let found = healthServiceNodes(name)
+      result.index = max(result.index, found.index)
+      result.value += found.value.filter { $0.service.value.kind == ServiceKind.meshGateway }
+      result.watch += found.watch
+    }
+    return result
+  }
+
+  /// The instances of the ingress gateways that expose a service, with their checks.
+  package func ingressNodes(_ service: String, peer: String = "") -> QueryResult<[ServiceInstance]> {
+    gatewayInstances(.ingressGateway, leadingTo: ServiceKey(service, peer: peer), checks: true)
+      .map { complete($0, checks: true) }
+  }
+
+  /// The instances of the gateways of a kind that expose a service. Imported services have none.
+  func gatewayInstances(
+    _ kind: ConfigEntryKind, leadingTo service: ServiceKey, checks: Bool
+  ) -> QueryResult<[ServiceEntry]> {
+    guard service.peer.isEmpty else { return QueryResult(index: 0, value: [], watch: [.connect(service)]) }
+    let names = tables.gateways(kind, leadingTo: service.name).map { ServiceKey($0) }
+    var result = following([ServiceEntry](), catalog: !tables.isEmpty(kind))
+    for name in names {
+      let found = instances(of: name, Schemas.ServiceIndex.name).filter { $0.service.value.kind == kind.rawValue }
+      result.value += found
+      result.index = max(result.index, serviceIndex(name, exists: !found.isEmpty, checks: checks))
+      result.watch.append(checks ? .index(IndexName.service(name)) : .instances(name))
+    }
+    return result
+  }
+
+  /// A result that depends on the gateways' config entries.
+  ///
+  /// - Parameter catalog: whether it also depends on the catalog and the services' protocols.
+  private func following<Value>(_ value: Value, catalog: Bool) -> QueryResult<Value> {
+    var indexes = [IndexName.gatewayServices]
+    var watch: [WatchPoint] = []
+    if catalog {
+      indexes += [IndexName.kindNames(KindOf.typical), IndexName.kindNames(KindOf.connectEnabled)]
+      watch = [.configEntries(.serviceDefaults), .configEntries(.proxyDefaults)]
+    }
+    let index = indexes.map { tables.index(of: $0) }.max() ?? 0
+    return QueryResult(
+      index: catalog ? max(index, configEntryIndex) : index, value: value, watch: watch + indexes.map { .index($0) })
+  }
+}
+
+extension StateTransaction {
+  /// Records that the services behind gateways may have changed.
+  mutating func gatewaysChanged() { bumpIndex(IndexName.gatewayServices) }
+
+  /// The same after an instance was added, changed or removed, if no other instance of its service needs a gateway.
+  mutating func gatewaysChanged(_ entry: ServiceEntry) {
+    guard entry.needsGateway, !tables.isEmpty(.terminatingGateway) else { return }
+    let place = Key.of(entry.nodeName, entry.service.value.id)
+    let all = tables.services.index(Schemas.ServiceIndex.name).values(prefix: entry.serviceKey.prefix)
+    let hasOthers = all.contains { $0.needsGateway && Key.of($0.nodeName, $0.service.value.id) != place }
+    if !hasOthers { gatewaysChanged() }
+  }
+}
+
+extension ServiceEntry {
+  /// Whether mesh services can reach this instance itself only through a terminating gateway: it is local and not
+  /// connect-native.
+  var needsGateway: Bool {
+    service.value.kind == ServiceKind.typical && !service.value.connect.value.native && service.value.peerName.isEmpty
+  }
+}
+
+extension Tables {
+  /// Whether there is no config entry of a kind.
+  func isEmpty(_ kind: ConfigEntryKind) -> Bool {
+    configEntries.rows.identity(prefix: .of(kind.rawValue, closed: true)) == nil
+  }
+}

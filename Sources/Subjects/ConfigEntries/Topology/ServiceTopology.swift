@@ -1,0 +1,153 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulStore
+
+/// What a service of the mesh calls, and what calls it, for people who look at the mesh.
+package struct ServiceTopologyGet: ReadQuery {
+  package static let method = "Internal.ServiceTopology"
+  package var service: String
+  /// `ServiceKind.typical` or that of an ingress gateway.
+  package var kind: String
+  private var server = ServerContext(datacenter: "", allowsByDefault: true)
+
+  package init(_ service: String, kind: String) {
+    self.service = service
+    self.kind = kind
+  }
+
+  package func with(_ server: ServerContext) -> Self {
+    var query = self
+    query.server = server
+    return query
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedServiceTopology> {
+    let proxies = state.serviceDump(kind: ServiceKind.connectProxy)
+    let links = state.gatewayServices()
+    let search = TopologySearch(
+      state: state, server: server, proxies: proxies.value.map(\.service.value).filter { $0.peerName.isEmpty },
+      links: links.value.filter { $0.gatewayKind == ServiceKind.ingressGateway })
+    return QueryResult(
+      index: max(proxies.index, links.index, state.configEntryIndex),
+      value: IndexedServiceTopology(kind.isEmpty ? search.topology(of: service) : search.topology(ofGateway: service)),
+      watch: proxies.watch + links.watch
+        + [.configEntries(.serviceIntentions), .configEntries(.serviceDefaults), .configEntries(.proxyDefaults)])
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
+
+  package var request: ServiceSpecificRequest {
+    var request = ServiceSpecificRequest(service)
+    request.serviceKind = kind
+    return request
+  }
+
+  package init(request: ServiceSpecificRequest) throws(ServerError) {
+    try self.init(request.requiredName(), kind: request.serviceKind)
+  }
+
+  package typealias Response = IndexedServiceTopology
+}
+
+package struct IndexedServiceTopology: RPCReply, GuardedReply {
+  package var topology: ServiceTopology?
+  package var isFiltered = false
+  package var meta = RPCQueryMeta()
+
+  package init() {}
+  init(_ topology: ServiceTopology) { self.topology = topology }
+
+  package mutating func limit(to reader: Reader) -> Bool {
+    func isHidden(_ node: CheckServiceNode) -> Bool { !(node.instance?.isVisible(to: reader) ?? false) }
+    guard let all = topology, (all.upstreams + all.downstreams).contains(where: isHidden) else { return false }
+    topology?.upstreams.removeAll(where: isHidden)
+    topology?.downstreams.removeAll(where: isHidden)
+    isFiltered = true
+    return true
+  }
+
+  package static let schema = Schema<IndexedServiceTopology>("structs.IndexedServiceTopology") {
+    $0.field("ServiceTopology", \.topology)
+    $0.field("FilteredByACLs", \.isFiltered)
+    $0.embed(\.meta)
+  }
+}
+
+package struct ServiceTopology: Record {
+  /// Instances of the services that are called, and their proxies.
+  package var upstreams: [CheckServiceNode] = []
+  /// The same of those that call.
+  package var downstreams: [CheckServiceNode] = []
+  /// By service.
+  package var upstreamDecisions: [String: IntentionSummary] = [:]
+  package var downstreamDecisions: [String: IntentionSummary] = [:]
+  /// Why a service is among them; see `TopologySource`.
+  package var upstreamSources: [String: String] = [:]
+  package var downstreamSources: [String: String] = [:]
+  package var `protocol` = ""
+  /// Whether the service's own proxies are transparent.
+  package var isTransparent = false
+
+  package init() {}
+
+  package static let schema = Schema<ServiceTopology>("structs.ServiceTopology") {
+    $0.field("Upstreams", \.upstreams)
+    $0.field("Downstreams", \.downstreams)
+    $0.field("UpstreamDecisions", \.upstreamDecisions)
+    $0.field("DownstreamDecisions", \.downstreamDecisions)
+    $0.field("MetricsProtocol", \.protocol)
+    $0.field("TransparentProxy", \.isTransparent)
+    $0.field("UpstreamSources", \.upstreamSources)
+    $0.field("DownstreamSources", \.downstreamSources)
+  }
+}
+
+/// From what it is known that one service calls another.
+enum TopologySource: String {
+  /// The registration of the caller's proxy, or the config entry of a gateway.
+  case registration = "proxy-registration"
+  /// The caller's proxy is transparent, and an intention allows the call: one that names both services, or one for several.
+  case specificIntention = "specific-intention"
+  case wildcardIntention = "wildcard-intention"
+  /// The same without an intention of their own, where all services may call each other.
+  case allowedByDefault = "default-allow"
+}
+
+/// What intentions say about a call.
+package struct IntentionSummary: Record {
+  /// False where it depends on the request.
+  package var isAllowed = false
+  package var hasPermissions = false
+  /// Which system wrote the intention, if it says so.
+  package var externalSource = ""
+  /// Whether the intention names both services.
+  package var isExact = false
+  package var allowsByDefault = false
+
+  package init() {}
+
+  init(_ decision: IntentionDecision, allowsByDefault: Bool) {
+    isAllowed = decision.isAllowed
+    self.allowsByDefault = allowsByDefault
+    guard let intention = decision.intention else { return }
+    hasPermissions = !intention.permissions.isEmpty
+    externalSource = intention.meta["external-source"] ?? ""
+    isExact = intention.sourceName != anyService && intention.destinationName != anyService
+  }
+
+  /// Why a transparent proxy makes such calls; nil if it cannot.
+  var source: TopologySource? {
+    guard isAllowed || hasPermissions else { return nil }
+    return isExact ? .specificIntention : allowsByDefault ? .allowedByDefault : .wildcardIntention
+  }
+
+  package static let schema = Schema<IntentionSummary>("structs.IntentionDecisionSummary") {
+    $0.field("Allowed", \.isAllowed)
+    $0.field("HasPermissions", \.hasPermissions)
+    $0.field("ExternalSource", \.externalSource)
+    $0.field("HasExact", \.isExact)
+    $0.field("DefaultAllow", \.allowsByDefault)
+  }
+}

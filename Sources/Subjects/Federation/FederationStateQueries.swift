@@ -1,0 +1,89 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+/// What a datacenter tells the others.
+package struct FederationStateGet: DescribedQuery, SingleRightQuery {
+  package static let method = "FederationState.Get"
+  package static let duration = RequestMetrics.duration("federation_state.get")
+  package var name = ""
+
+  package init() {}
+  package init(of datacenter: String) { name = datacenter }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<FederationState>?> {
+    state.federationState(of: name)
+  }
+
+  package var right: Permission { .operatorRead }
+  /// All of them are written in the primary datacenter, and are up to date only there.
+  package func forPrimary(_ here: ForwardingContext) -> Self? { self }
+
+  package static let arguments = describe("structs.FederationStateQuery") {
+    $0.field("TargetDatacenter", \.query.name)
+  }
+  package typealias Response = IndexedReply<FederationStateContent>
+}
+
+/// The same of all datacenters.
+package struct FederationStateList: PlainQuery, SingleRightQuery {
+  package static let method = "FederationState.List"
+  package static let duration = RequestMetrics.duration("federation_state.list")
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<FederationState>]> { state.federationStates() }
+
+  package var right: Permission { .operatorRead }
+  package func forPrimary(_ here: ForwardingContext) -> Self? { self }
+  package typealias Response = IndexedReply<FederationStatesContent>
+}
+
+/// The mesh gateways of all datacenters that have any.
+package struct FederationGateways: CacheableQuery, PlainQuery {
+  package static let method = "FederationState.ListMeshGateways"
+  package static let duration = RequestMetrics.duration("federation_state.list_mesh_gateways")
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[String: [CheckServiceNode]]> {
+    state.federationStates().map { states in
+      var gateways: [String: [CheckServiceNode]] = [:]
+      for state in states where !state.value.meshGateways.isEmpty {
+        gateways[state.value.datacenter] = state.value.meshGateways
+      }
+      return gateways
+    }
+  }
+
+  /// Gateways are shown as the catalog of their own datacenter would show them.
+  package func limit(_ reply: inout [String: [CheckServiceNode]], to reader: Reader) -> Bool {
+    var isFiltered = false
+    for (datacenter, gateways) in reply {
+      let visible = gateways.filter { $0.instance?.isVisible(to: reader) ?? false }
+      if visible.count == gateways.count { continue }
+      isFiltered = true
+      reply[datacenter] = visible.isEmpty ? nil : visible
+    }
+    return isFiltered
+  }
+
+  package typealias Response = IndexedReply<FederationGatewaysContent>
+}
+
+package enum FederationStateContent: IndexedContent {
+  package typealias Value = Row<FederationState>?
+  package static let schema = describe("structs.FederationStateResponse", "State")
+}
+
+package enum FederationStatesContent: IndexedContent {
+  package typealias Value = [Row<FederationState>]
+  package static let schema = describe("structs.IndexedFederationStates", "States")
+}
+
+package enum FederationGatewaysContent: IndexedContent {
+  package static let empty: [String: [CheckServiceNode]] = [:]
+  package static let schema = describe("structs.DatacenterIndexedCheckServiceNodes", "DatacenterNodes")
+}

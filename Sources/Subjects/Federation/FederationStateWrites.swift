@@ -1,0 +1,40 @@
+import Model
+import ProconsulKernel
+import ProconsulTelemetry
+
+/// Notes down what a datacenter tells the others, or forgets it. The leaders of all datacenters do so, about their own.
+package struct FederationStateApply: WriteRequest {
+  package static let method = "FederationState.Apply"
+  package static let duration = RequestMetrics.duration("federation_state.apply")
+  package var operation: FederationStateRequest.Operation
+  package var state: FederationState
+
+  package init(_ operation: FederationStateRequest.Operation, _ state: FederationState) {
+    self.operation = operation
+    self.state = state
+  }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    if state.datacenter.isEmpty { throw .invalid(StateError.missingDatacenter.description) }
+    var request = self.request
+    request.datacenter = context.datacenter
+    // The index of this change will be that of the primary datacenter, where it is carried out.
+    request.state?.primaryModifyIndex = 0
+    if operation == .upsert, state.updatedAt.isUnset { request.state?.updatedAt = context.now }
+    return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
+  }
+
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  package var request: FederationStateRequest { FederationStateRequest(operation, state) }
+
+  package init(request: FederationStateRequest) throws(ServerError) {
+    guard let operation = FederationStateRequest.Operation(rawValue: request.op) else {
+      throw .invalid("Invalid federation state operation \"\(request.op)\"")
+    }
+    guard let state = request.state else { throw .invalid("Must provide a federation state") }
+    self.init(operation, state)
+  }
+
+  package typealias Response = Bool
+}

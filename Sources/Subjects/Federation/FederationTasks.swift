@@ -1,0 +1,146 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulStore
+import Synchronization
+
+/// Tells the other datacenters which mesh gateways lead to this one, and takes over what they tell, while this server leads.
+///
+/// Everything is written in the primary datacenter. The others keep copies, which they need where the primary itself is reached
+/// through gateways.
+final class FederationTasks: LeaderTask {
+  private let datacenter: String
+  /// Nil in the primary datacenter.
+  private let secondary: SecondaryDatacenter?
+  private let store: StateStore
+  private let loop: any EventLoop
+  private let logger: Logger
+  private let proposals: LeaderProposals
+  private let copies: ReplicationRounds?
+  private let publishing = Mutex<Task<Void, Never>?>(nil)
+
+  init(
+    datacenter: String, _ secondary: SecondaryDatacenter?, store: StateStore, loop: any EventLoop, logger: Logger,
+    proposals: LeaderProposals
+  ) {
+    self.datacenter = datacenter
+    self.secondary = secondary
+    self.store = store
+    self.loop = loop
+    self.logger = logger
+    self.proposals = proposals
+    copies = secondary.map {
+      ReplicationRounds($0, of: "federation-state", failure: "failed to replicate federation states", logger: logger)
+    }
+  }
+
+  func startLeading() {
+    stopLeading()
+    publishing.withLock { $0 = Task { await self.publish() } }
+    copies?.start { (index, token) async throws(ServerError) in try await self.copy(since: index, token: token) }
+  }
+
+  func stopLeading() {
+    copies?.stop()
+    publishing.withLock {
+      $0?.cancel()
+      $0 = nil
+    }
+  }
+
+  // MARK: the own state
+
+  private func publish() async {
+    let pace = secondary?.primary.pace ?? ReplicationPace()
+    var failures = 0
+    var known = store.current.federationState(of: datacenter).value?.value.meshGateways
+    while !Task.isCancelled {
+      let current = store.current
+      let gateways = current.meshGateways()
+      do throws(ServerError) {
+        let nodes = gateways.value.map { CheckServiceNode($0) }
+        if known != nodes { try await publish(nodes) }
+        (known, failures) = (nodes, 0)
+        try await change(of: gateways.watch, since: current)
+      } catch {
+        if Task.isCancelled { return }
+        failures += 1
+        logger.warning("failed to publish the mesh gateways of this datacenter", metadata: ["error": "\(error)"])
+      }
+      // Checks of gateways may change often.
+      try? await Task.sleep(for: .nanoseconds(pace.pause(afterFailures: failures).nanoseconds))
+    }
+  }
+
+  private func publish(_ gateways: [CheckServiceNode]) async throws(ServerError) {
+    var state = FederationState()
+    state.datacenter = datacenter
+    state.meshGateways = gateways
+    state.updatedAt = WallClock.now()
+    guard let secondary else { return try await log(.upsert, state) }
+    let call = CancellableCall<Bool>()
+    _ = try await call.result { [state] completion in
+      secondary.write(FederationStateApply(.upsert, state), on: self.loop, completion)
+      return nil
+    }
+  }
+
+  private func change(of points: [WatchPoint], since seen: StateSnapshot) async throws(ServerError) {
+    let call = CancellableCall<Void>()
+    try await call.result { completion in
+      guard let watch = self.store.register(points, seen: seen, { _ in completion(.success(())) }) else {
+        completion(.success(()))
+        return nil
+      }
+      return PendingWatch(watch: watch, store: self.store)
+    }
+  }
+
+  // MARK: the others'
+
+  /// Waits for a change in the primary and applies it here.
+  private func copy(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
+    guard let secondary else { return index }
+    var options = QueryOptions()
+    options.token = token.revealed
+    options.minIndex = index
+    let call = CancellableCall<Answer<[Row<FederationState>]>>()
+    let answer = try await call.result { [options] completion in
+      secondary.query(FederationStateList(), options, on: self.loop, completion)
+    }
+    let current = store.current
+    for state in answer.value.map(\.value) {
+      let own = current.federationState(of: state.datacenter).value?.value
+      if own?.withoutIndexes != state.withoutIndexes { try await log(.upsert, state) }
+    }
+    let known = Set(answer.value.map(\.value.datacenter))
+    for state in current.federationStates().value where !known.contains(state.value.datacenter) {
+      try await log(.delete, state.value)
+    }
+    return answer.index
+  }
+
+  private func log(_ operation: FederationStateRequest.Operation, _ state: FederationState) async throws(ServerError) {
+    var request = FederationStateRequest(operation, state)
+    request.datacenter = datacenter
+    _ = try await proposals.commit(Command(request))
+  }
+}
+
+private struct PendingWatch: PendingQuery {
+  let watch: Watch
+  let store: StateStore
+
+  func cancel() { store.cancel(watch) }
+}
+
+extension FederationState {
+  /// Without the indexes of one datacenter.
+  fileprivate var withoutIndexes: FederationState {
+    var state = self
+    (state.createIndex, state.modifyIndex) = (0, 0)
+    return state
+  }
+}

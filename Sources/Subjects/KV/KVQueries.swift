@@ -1,0 +1,106 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+/// One key.
+package struct KVGet: DescribedQuery {
+  package static let method = "KVS.Get"
+  package var key = ""
+
+  package init() {}
+  package init(key: String) { self.key = key }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<KVEntry>?> { state.kvEntry(key) }
+
+  package func permission(_ reader: Reader) -> Permission? { .keyRead(key) }
+  package func limit(_ reply: inout Row<KVEntry>?, to reader: Reader) -> Bool { false }
+
+  package static let arguments = describe("structs.KeyRequest") { $0.field("Key", \.query.key) }
+  package static func response(_ reply: Row<KVEntry>?) -> IndexedEntries { IndexedEntries(reply.map { [$0] } ?? []) }
+  package static func reply(_ response: IndexedEntries) -> Row<KVEntry>? { response.value.first }
+}
+
+/// All keys under a prefix, with their values.
+package struct KVList: DescribedQuery {
+  package static let method = "KVS.List"
+  package var prefix = ""
+
+  package init() {}
+  package init(prefix: String) { self.prefix = prefix }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Listing<Row<KVEntry>>> {
+    state.kvEntries(prefix: prefix)
+  }
+
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Listing<Row<KVEntry>>> {
+    guard let sight = reader.sight(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
+    return LimitedResult(state.kvEntries(prefix: prefix, sight: sight), isFiltered: !reader.isAnonymous)
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { reader.listsKeysByPolicy ? .keyList(prefix) : nil }
+  package func limit(_ reply: inout Listing<Row<KVEntry>>, to reader: Reader) -> Bool { false }
+
+  package static let arguments = describe("structs.KeyRequest") { $0.field("Key", \.query.prefix) }
+  package static func response(_ reply: Listing<Row<KVEntry>>) -> IndexedEntries { IndexedEntries(Array(reply)) }
+  package static func reply(_ response: IndexedEntries) -> Listing<Row<KVEntry>> { Listing(response.value) }
+}
+
+/// The names under a prefix, cut behind the first separator that follows it.
+package struct KVKeys: DescribedQuery {
+  package static let method = "KVS.ListKeys"
+  package var prefix = ""
+  /// "" does not cut.
+  package var separator = ""
+
+  package init() {}
+  package init(prefix: String, separator: String) {
+    self.prefix = prefix
+    self.separator = separator
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Listing<String>> {
+    state.kvKeys(prefix: prefix, separator: separator)
+  }
+
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Listing<String>> {
+    guard let sight = reader.sight(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
+    return LimitedResult(
+      state.kvKeys(prefix: prefix, separator: separator, sight: sight), isFiltered: !reader.isAnonymous)
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { reader.listsKeysByPolicy ? .keyList(prefix) : nil }
+  package func limit(_ reply: inout Listing<String>, to reader: Reader) -> Bool { false }
+
+  package static let arguments = describe("structs.KeyListRequest") {
+    $0.field("Prefix", \.query.prefix)
+    $0.field("Seperator", \.query.separator)
+  }
+  package static func response(_ reply: Listing<String>) -> IndexedKeys { IndexedKeys(Array(reply)) }
+  package static func reply(_ response: IndexedKeys) -> Listing<String> { Listing(response.value) }
+}
+
+package typealias IndexedEntries = IndexedReply<EntriesContent>
+package enum EntriesContent: IndexedContent {
+  package typealias Value = [Row<KVEntry>]
+  package static let schema = describe("structs.IndexedDirEntries", "Entries")
+}
+
+package typealias IndexedKeys = IndexedReply<KeysContent>
+package enum KeysContent: IndexedContent {
+  package typealias Value = [String]
+  package static let schema = describe("structs.IndexedKeyList", "Keys")
+}
+
+extension Reader {
+  /// Which of the keys that begin with `prefix` may be read; nil if all that there are.
+  fileprivate func sight(of prefix: String, in state: StateSnapshot) -> KeySight? {
+    if isUnlimited { return nil }
+    let sight = KeySight(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
+    return state.hidesKeys(prefix: prefix, from: sight) ? sight : nil
+  }
+}
+
+extension KVEntry: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.keyRead(key)) }
+}

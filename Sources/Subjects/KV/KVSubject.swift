@@ -1,0 +1,57 @@
+import Model
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulStore
+
+/// The key-value store, with the tombstones of deleted keys.
+enum KVSubject: Subject {
+  static let commands: [any LogCommand.Type] = [KVSRequest.self, TombstoneRequest.self]
+  static let queries: [any ReadQuery.Type] = [KVGet.self, KVList.self, KVKeys.self]
+  static let writes: [any WriteRequest.Type] = [KVApply.self]
+  static let endpoints = Endpoints.kv
+
+  static let snapshotSections = [
+    SnapshotSection(SnapshotRecord.kv, of: KVEntry.self, feature: nil, indexes: [IndexName.kvs]) { tables, writer in
+      try writer.add(rows: tables.kv.rows.values)
+    } restore: { entry, transaction in
+      transaction.restore(entry)
+    },
+    SnapshotSection(SnapshotRecord.tombstone, of: KVEntry.self, feature: nil, indexes: [IndexName.tombstones]) {
+      tables, writer in
+      for tombstone in tables.tombstones.rows.values { try writer.add(KVEntry(tombstone)) }
+    } restore: { entry, transaction in
+      transaction.restoreTombstone(entry)
+    },
+  ]
+
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    leader.add(TombstoneReaper(leader))
+  }
+}
+
+extension SnapshotRecord {
+  static let kv: UInt8 = 2
+  static let tombstone: UInt8 = 5
+}
+
+extension KVEntry {
+  /// A tombstone as snapshots store it.
+  fileprivate init(_ tombstone: Tombstone) {
+    self.init()
+    key = tombstone.key
+    modifyIndex = tombstone.index
+  }
+}
+
+extension StateTransaction {
+  /// Stores a key unchanged, with its own indexes.
+  fileprivate mutating func restore(_ entry: KVEntry) {
+    bumpIndex(IndexName.kvs, to: entry.modifyIndex)
+    tables.kv.put(Row(entry), owner: owner)
+  }
+
+  fileprivate mutating func restoreTombstone(_ entry: KVEntry) {
+    bumpIndex(IndexName.tombstones, to: entry.modifyIndex)
+    tables.tombstones.put(Tombstone(key: entry.key, index: entry.modifyIndex), owner: owner)
+  }
+}

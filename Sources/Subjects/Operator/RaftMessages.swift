@@ -1,0 +1,74 @@
+import Model
+import ProconsulKernel
+
+/// Takes a server out of consensus.
+package struct RaftRemovePeerRequest: RPCWriteRequest {
+  package var datacenter = ""
+  package var id = ""
+  package var address = ""
+  package var token = ""
+
+  package init() {}
+
+  package static let schema = Schema<RaftRemovePeerRequest>("structs.RaftRemovePeerRequest") {
+    $0.field("Datacenter", \.datacenter)
+    $0.field("ID", \.id)
+    $0.field("Address", \.address)
+    $0.field("Token", \.token)
+  }
+}
+
+/// A server as consensus knows it.
+package struct RaftServerEntry: Record {
+  package var id = ""
+  package var node = ""
+  package var address = ""
+  package var isLeader = false
+  package var protocolVersion = ""
+  package var isVoter = false
+  /// The last entry that it is known to have; 0 where nothing is known of it.
+  package var lastIndex: UInt64 = 0
+
+  package init() {}
+
+  package static let schema = Schema<RaftServerEntry>("structs.RaftServer") {
+    $0.field("ID", \.id)
+    $0.field("Node", \.node)
+    $0.field("Address", \.address)
+    $0.field("Leader", \.isLeader)
+    $0.field("ProtocolVersion", \.protocolVersion)
+    $0.field("Voter", \.isVoter)
+    $0.field("LastIndex", \.lastIndex)
+  }
+}
+
+/// The servers of consensus.
+package struct RaftConfigurationResponse: Record {
+  package var servers: [RaftServerEntry] = []
+  package var index: UInt64 = 0
+
+  package init() {}
+
+  package static let schema = Schema<RaftConfigurationResponse>("structs.RaftConfigurationResponse") {
+    $0.field("Servers", \.servers)
+    $0.field("Index", \.index)
+  }
+}
+
+/// How far a server's log is.
+package struct RaftStats: Record {
+  /// "0" on the leader, "never", or a duration.
+  package var lastContact = ""
+  package var lastTerm: UInt64 = 0
+  package var lastIndex: UInt64 = 0
+
+  package init() {}
+
+  package var isOfLeader: Bool { lastContact == "0" }
+
+  package static let schema = Schema<RaftStats>("structs.RaftStats") {
+    $0.field("LastContact", \.lastContact)
+    $0.field("LastTerm", \.lastTerm)
+    $0.field("LastIndex", \.lastIndex)
+  }
+}

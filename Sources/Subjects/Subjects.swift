@@ -1,0 +1,40 @@
+import Model
+import ProconsulKernel
+
+package enum Subjects {
+  /// In the order of their records in a snapshot, which is Consul's: a record may refer to those before it.
+  package static let all: [any Subject.Type] = [
+    VirtualIPSubject.self,
+    CatalogSubject.self,
+    CoordinateSubject.self,
+    SessionSubject.self,
+    ACLSubject.self,
+    KVSubject.self,
+    TransactionSubject.self,
+    PreparedQuerySubject.self,
+    OperatorSubject.self,
+    CASubject.self,
+    ConfigEntrySubject.self,
+    FederationSubject.self,
+    SystemMetadataSubject.self,
+    PeeringSubject.self,
+  ]
+
+  package static let commands = CommandTable(all.flatMap { $0.commands })
+  package static let snapshotFormat = SnapshotFormat(all.flatMap { $0.snapshotSections })
+  package static let endpoints = all.flatMap { $0.endpoints }
+
+  /// What a server must support to restore a snapshot record of this type; nil if all servers do.
+  package static func feature(ofRecord type: UInt8) -> LogFeature? {
+    if type == SnapshotRecord.chunking { return nil }
+    guard let section = snapshotFormat[type] else { return commands.feature(ofType: type) }
+    return section.feature
+  }
+
+  /// Every feature that a command or a snapshot of this release may need.
+  package static let features: [LogFeature] = {
+    let types = 0..<Command.ignoreFlag
+    let ofTypes = types.compactMap { commands.feature(ofType: $0) } + types.compactMap { feature(ofRecord: $0) }
+    return ofTypes + all.flatMap { $0.commands }.flatMap { $0.contentFeatures } + [.rulesOfConsul]
+  }()
+}

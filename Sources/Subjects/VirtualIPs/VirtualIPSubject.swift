@@ -1,0 +1,49 @@
+import Model
+import ProconsulKernel
+import ProconsulStore
+
+/// The addresses by which transparent proxies tell services apart.
+enum VirtualIPSubject: Subject {
+  static let commands: [any LogCommand.Type] = [ServiceVirtualIP.self]
+  static let queries: [any ReadQuery.Type] = [VirtualIPForService.self]
+  static let writes: [any WriteRequest.Type] = [ManualAddressAssignment.self]
+
+  static let snapshotSections = [
+    SnapshotSection(
+      SnapshotRecord.virtualIP, of: ServiceVirtualIP.self, feature: .virtualIPs, indexes: [IndexName.virtualIPs]
+    ) { tables, writer in
+      try writer.add(rows: tables.virtualIPs.rows.values)
+    } restore: { row, transaction in
+      transaction.restore(row)
+    }.renewable,
+    SnapshotSection(SnapshotRecord.freeVirtualIP, of: FreeVirtualIP.self, feature: .virtualIPs) { tables, writer in
+      try writer.add(rows: tables.freeVirtualIPs.rows.values)
+    } restore: { row, transaction in
+      transaction.restore(row)
+    }.renewable,
+  ]
+}
+
+/// As a command, it sets the manual virtual IPs of a service.
+extension ServiceVirtualIP: RecordCommand {
+  package static let commandType = CommandType(43, feature: .manualVirtualIPs)
+
+  package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    .value(transaction.setManualAddresses(self))
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    // It may take addresses from any other service.
+    [RequiredPermission(.meshWrite)]
+  }
+}
+
+extension LogFeature {
+  static let virtualIPs = LogFeature(name: "a virtual address", consul: ReleaseNumber(1, 11))
+  static let manualVirtualIPs = LogFeature(name: "a virtual address that a user chose", consul: ReleaseNumber(1, 16))
+}
+
+extension SnapshotRecord {
+  static let virtualIP: UInt8 = 32
+  static let freeVirtualIP: UInt8 = 33
+}

@@ -1,0 +1,28 @@
+/// A token bucket. A pure core: time is passed in, in nanoseconds.
+package struct TokenBucket: Sendable {
+  package let rate: Double
+  /// The capacity in tokens.
+  package let burst: Double
+  private var tokens: Double
+  private var last: UInt64
+
+  /// - Parameter burst: number of requests at once; nil for one second's worth.
+  package init(rate: Double, burst: Double? = nil, now: UInt64) {
+    self.rate = rate
+    self.burst = max(burst ?? rate, 1)
+    tokens = self.burst
+    last = now
+  }
+
+  /// Takes a token. Returns false if the rate is exceeded.
+  package mutating func take(now: UInt64) -> Bool {
+    if rate.isInfinite { return true }
+    if now > last {
+      tokens = min(tokens + Double(now - last) / 1_000_000_000 * rate, burst)
+      last = now
+    }
+    guard tokens >= 1 else { return false }
+    tokens -= 1
+    return true
+  }
+}
