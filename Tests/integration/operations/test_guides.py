@@ -1,0 +1,59 @@
+"""The examples of the tutorial and the guides work as they are printed. `pages.py` says how to write them."""
+import os
+import sys
+
+import pytest
+from harness import Agent, program
+
+from .pages import Example, Shell, examples
+from .tools import blocks
+
+
+@pytest.fixture
+def programs(binary, tmp_path_factory):
+    """A folder at the front of the shell's PATH."""
+    folder = tmp_path_factory.mktemp("programs")
+    (folder / "consul").symlink_to(binary)
+    (folder / "python3").symlink_to(os.path.realpath(sys.executable))
+    for name, package in ("curl", "curl"), ("dig", "dnsutils"), ("jq", "jq"):
+        (folder / name).symlink_to(program(name, f"Debian: {package}"))
+    return folder
+
+
+@pytest.fixture
+def shell(own_network, programs, tmp_path):
+    """In a network of its own, because the pages use the default ports."""
+    with Shell(tmp_path, {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(tmp_path), "TMPDIR": str(tmp_path)}) as shell:
+        yield shell
+
+
+@pytest.mark.duration(15)
+def test_the_tutorial_leads_from_one_agent_to_a_secured_mesh(shell, programs):
+    (programs / "envoy").symlink_to(program("envoy", "Tests/integration/requirements.txt"))
+    shell.follow("docs/start/tutorial.md")
+
+
+@pytest.mark.parametrize("guide", ["services", "keys", "sessions-and-locks", "watches", "prepared-queries"])
+def test_the_examples_of_a_guide_print_what_it_shows(shell, binary, guide):
+    page = f"docs/guides/{guide}.md"
+    fragments = [f"-hcl={block}" for block in blocks(page, "hcl")]
+    with Agent(binary, name="n1", arguments=fragments, tuned=False):
+        shell.follow(page)
+
+
+def test_a_page_is_split_into_commands_and_their_output():
+    page = "```sh\na\nb\n```\n```hcl\nc\n```\n```console\n$ d \\\n  e |\n  f\ng\nh\n$ i\n```\n"
+    assert list(examples(page)) == [Example("a\nb\n"), Example("d \\\n  e |\n  f\n", "g\nh\n"), Example("i\n", "")]
+
+
+@pytest.mark.parametrize("example", [
+    Example("false\ntrue\n"),
+    Example("false | cat\n"),
+    Example("echo a; false\n", "a\n"),
+    Example("echo a; echo b\n", "a\n"),
+    Example("echo a >&2\n", ""),
+    Example("echo abc\n", "a…d\n"),
+], ids=["early failure", "failure in a pipe", "status", "more output", "error output", "wildcard"])
+def test_an_example_that_is_wrong_fails(shell, example):
+    with pytest.raises(AssertionError):
+        shell.check(example)
