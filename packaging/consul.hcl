@@ -1,5 +1,5 @@
 # The agent reads every .hcl and .json file of this directory. `consul validate /etc/consul.d` checks them.
-# All options: /usr/share/doc/proconsul/configuration.md
+# All options: /usr/share/doc/proconsul/reference/configuration.md
 
 data_dir = "/var/lib/consul"
 

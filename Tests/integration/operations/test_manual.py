@@ -1,4 +1,4 @@
-"""What docs/operating/monitoring.md and the compose file say works as it is written."""
+"""The examples in the pages on monitoring, and the compose file, work as written."""
 import contextlib
 import json
 import os
@@ -10,6 +10,12 @@ import yaml
 from harness import PROJECT, Process, wait_until
 
 from .tools import blocks
+
+PAGES = [f"docs/operating/{name}.md" for name in ("monitoring", "troubleshooting", "audit-log")]
+
+
+def examples(language):
+    return [block for page in PAGES for block in blocks(page, language)]
 
 
 @pytest.fixture
@@ -29,10 +35,10 @@ def test_the_commands_of_the_manual_work_and_their_report_holds_no_secret(start_
     config = tmp_path / "config"
     config.mkdir()
     (config / "hidden.json").write_text(json.dumps(hidden))
-    for number, block in enumerate(blocks("docs/operating/monitoring.md", "hcl")):
+    for number, block in enumerate(examples("hcl")):
         (config / f"{number}.hcl").write_text(block.replace("/var/lib/consul", str(tmp_path)).replace("127.0.0.1", ip))
     start_agent(ip=ip, arguments=[f"-config-dir={config}"], tuned=False)
-    done = subprocess.run(["sh", "-exc", "".join(blocks("docs/operating/monitoring.md", "sh"))], cwd=tmp_path, capture_output=True, text=True,
+    done = subprocess.run(["sh", "-exc", "".join(examples("sh"))], cwd=tmp_path, capture_output=True, text=True,
                           env={**environment, "CONSUL_HTTP_ADDR": f"{ip}:8500"}, check=False)
     assert done.returncode == 0 and "WARN" not in done.stderr, done.stderr + done.stdout[:2000]
     with tarfile.open(tmp_path / "report.tar.gz") as archive:
