@@ -27,8 +27,8 @@ package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvert
     case .invalid(let message): message
     case .cannotRead(let path, let reason): "config: Open failed on \(path). \(reason)"
     case .unknownExtension(let path):
-      "file \(path) has unknown extension; must be .hcl or .json, or config format must be set"
-    case .unknownFormat: "-config-format must be either 'hcl' or 'json"
+      "file \(path) ends in neither .hcl nor .json: rename it, or pass -config-format"
+    case .unknownFormat: "unknown -config-format: choose hcl or json"
     }
   }
 

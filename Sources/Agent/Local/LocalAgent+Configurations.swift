@@ -23,7 +23,7 @@ extension LocalAgent {
     let pending = backend.query(query, options, on: loop) { [logger] result in
       if case .failure(let error) = result {
         logger.warning(
-          "cannot read proxy-defaults and service-defaults for now, registering without news from them",
+          "cannot read proxy-defaults and service-defaults yet, registering with their last known values",
           metadata: ["service": "\(service.id)", "error": "\(error)"])
       }
       answer.succeed(try? result.get().value)

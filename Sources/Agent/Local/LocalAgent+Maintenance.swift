@@ -4,7 +4,7 @@ import ProconsulChecks
 
 extension LocalAgent {
   private static func missingReason(_ what: String) -> String {
-    "Maintenance mode is enabled for this \(what), but no reason was provided. This is a default message."
+    "This \(what) was put into maintenance mode without a reason."
   }
 
   /// Enables or disables maintenance mode of the node. Does nothing if it is already in that mode: the first reason stays.

@@ -62,16 +62,16 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
     case .checkStatusInvalid: "Bad check status"
     case .updateStatusInvalid(let status): "Invalid check status: '\(status)'"
     case .managedProxyRefused:
-      "Managed proxies cannot be registered over the API; to enable, configure 'connect.proxy.allow_managed_api_registration' to true"
+      "Managed proxies cannot be registered over the API. Define the service in a configuration file, or set connect.proxy.allow_managed_api_registration"
     case .serviceIDMissing: "Missing service ID"
     case .unknownService(let id):
-      "Unknown service ID \"\(id)\". Ensure that the service ID is passed, not the service name."
-    case .unknownCheck(let id): "Unknown check ID \"\(id)\". Ensure that the check ID is passed, not the check name."
+      "Unknown service ID \"\(id)\". GET /v1/agent/services lists this agent's IDs, which may differ from the names."
+    case .unknownCheck(let id): "Unknown check ID \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     case .noSuchService(let id): "ServiceID \"\(id)\" does not exist"
     case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
     case .scriptsDisabled(let text), .checkUnsupported(let text): text
     case .noSidecarPortLeft(let minimum, let maximum):
-      "no port provided for sidecar_service and none left in the configured range [\(minimum), \(maximum)]"
+      "no sidecar port is free in [\(minimum), \(maximum)]: give sidecar_service a port, or raise ports.sidecar_max_port"
     case .definition(let what, let reason): "\(what): \(reason)"
     case .storage(let reason): "failed persisting registration: \(reason)"
     }

@@ -15,7 +15,7 @@ package enum AgentError: Error, Equatable, CustomStringConvertible {
     switch self {
     case .unusableFile(let path, let reason): "cannot use \(path): \(reason)"
     case .damagedFile(let path, let reason): "cannot use \(path): \(reason). \(Self.remedy(path))"
-    case .invalidNodeID(let id): "failed to setup node ID: specified NodeID is invalid: \(Self.problem(id))"
+    case .invalidNodeID(let id): "node_id is not a UUID: \(Self.problem(id))"
     case .storage(let reason): reason
     case .listen(let what, let address, let option, let reason):
       "cannot listen on \(address) for \(what) (`\(option)`): \(reason)"

@@ -44,19 +44,19 @@ enum DebugCommand {
     if let extra = invocation.arguments.first { throw CommandFailure("Too many arguments: \(extra)") }
     let duration = invocation[durationFlag] ?? .minutes(2)
     guard duration >= shortest else {
-      throw CommandFailure("Capture validation failed: duration must be longer than \(shortest)")
+      throw CommandFailure("-duration is too short: the minimum is \(shortest)")
     }
     let interval = invocation[intervalFlag] ?? min(.seconds(30), duration)
     guard interval >= shortestInterval else {
-      throw CommandFailure("Capture validation failed: interval must be longer than \(shortestInterval)")
+      throw CommandFailure("-interval is too short: the minimum is \(shortestInterval)")
     }
     guard interval <= duration else {
       throw CommandFailure(
-        "Capture validation failed: duration (\(duration)) must be longer than interval (\(interval))")
+        "-interval (\(interval)) exceeds -duration (\(duration)): shorten it")
     }
     let wanted = invocation[capture].isEmpty ? targets : invocation[capture].map { aliases[$0] ?? $0 }
     if let unknown = wanted.first(where: { !targets.contains($0) }) {
-      throw CommandFailure("Capture validation failed: unknown target: \(unknown)")
+      throw CommandFailure("Unknown -capture target: \(unknown)")
     }
     let client = try invocation.client()
     let agent = try await explaining("error querying target agent") { try await client.agent.describe() }

@@ -13,7 +13,7 @@ enum EventTarget {
   /// - Throws: `CommandFailure` for invalid expressions, and for a tag without a service.
   static func target(_ invocation: Invocation) throws -> Events.Target {
     guard invocation[tag].isEmpty || !invocation[service].isEmpty else {
-      throw CommandFailure("Cannot provide tag filter without service filter.")
+      throw CommandFailure("-tag filters the tags of services: add -service")
     }
     for (subject, pattern) in [("node", invocation[node]), ("service", invocation[service]), ("tag", invocation[tag])] {
       _ = try RegularExpression(pattern, complaint: "Failed to compile \(subject) filter regexp")

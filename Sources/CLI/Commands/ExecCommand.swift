@@ -8,7 +8,7 @@ enum ExecCommand {
   private static let shell = Flag.bool("shell", default: true, "Run the command in a shell.")
   private static let verbose = Flag.bool("verbose", "Show each step.")
   private static let wait = Flag.duration(
-    "wait", default: .seconds(1), "How long to wait for further answers before the command is considered complete.")
+    "wait", default: .seconds(1), "How long to wait for further responses before the command is considered complete.")
   private static let replication = Flag.duration(
     "wait-repl", default: .milliseconds(200), "How long to wait for the command to be replicated to all servers.")
 
@@ -51,10 +51,10 @@ enum ExecCommand {
     var job = RemoteJob()
     job.wait = invocation[wait]
     switch invocation.arguments {
-    case []: throw CommandFailure("Must specify a command to execute", showsHelp: true)
+    case []: throw CommandFailure("Missing command: pass the program to run, or - with a script on standard input", showsHelp: true)
     case ["-"]:
       job.script = try invocation.console.readInput()
-      guard !job.script.isEmpty else { throw CommandFailure("Must specify a command to execute", showsHelp: true) }
+      guard !job.script.isEmpty else { throw CommandFailure("Missing command: pass the program to run, or - with a script on standard input", showsHelp: true) }
     case let words where invocation[shell]: job.command = words.joined(separator: " ")
     case let words: job.arguments = words
     }

@@ -30,12 +30,12 @@ enum KeyringCommand {
     let changes = [invocation[install], invocation[use], invocation[remove]].filter { !$0.isEmpty }
     let count = changes.count + (invocation[list] ? 1 : 0) + (invocation[listPrimary] ? 1 : 0)
     if count == 0 { throw CommandFailure(Help.page(of: command)) }
-    guard count == 1 else { throw CommandFailure("Only a single action is allowed") }
+    guard count == 1 else { throw CommandFailure("Pass only one of -install, -use, -remove, -list and -list-primary") }
     guard (0...5).contains(invocation[relayFactor]) else {
-      throw CommandFailure("Error parsing relay factor: Relay factor must be in range: [0, 5]")
+      throw CommandFailure("-relay-factor is out of range: choose 0 to 5")
     }
     if invocation[localOnly], !changes.isEmpty {
-      throw CommandFailure("Error validating local-only: local-only can only be set for list requests")
+      throw CommandFailure("Key changes always reach all datacenters: use -local-only with -list or -list-primary")
     }
     let client = try invocation.client()
     if changes.isEmpty { return try await show(client, invocation) }

@@ -44,12 +44,12 @@ enum LockCommand {
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard invocation.arguments.count >= 2 else {
-      throw CommandFailure("Key prefix and child command must be specified")
+      throw CommandFailure("Expected a key prefix and the program to run under the lock")
     }
-    guard invocation[limit] > 0 else { throw CommandFailure("Lock holder limit must be positive") }
+    guard invocation[limit] > 0 else { throw CommandFailure("-n must be 1 or more") }
     let patience = invocation.values.has(attempt) ? invocation[attempt] : invocation[timeout]
-    guard patience.nanoseconds >= 0 else { throw CommandFailure("Timeout must be positive") }
-    guard invocation[monitorRetry] >= 0 else { throw CommandFailure("Number for 'monitor-retry' must be >= 0") }
+    guard patience.nanoseconds >= 0 else { throw CommandFailure("-timeout must not be negative") }
+    guard invocation[monitorRetry] >= 0 else { throw CommandFailure("-monitor-retry must not be negative") }
 
     let prefix = invocation.arguments[0].split(separator: "/").joined(separator: "/")
     let words = Array(invocation.arguments.dropFirst())
@@ -101,7 +101,7 @@ private struct LockedRun {
     tell("Setting up lock at path: \(exclusion.key)")
     tell("Attempting lock acquisition")
     guard try await acquire() else {
-      throw CommandFailure("Shutdown triggered or timeout during lock acquisition")
+      throw CommandFailure("The lock was not acquired: -timeout expired, or the command was interrupted")
     }
     tell("Starting handler")
     let (outcome, wasLost) = await runChild()

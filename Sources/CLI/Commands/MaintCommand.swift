@@ -32,12 +32,12 @@ enum MaintCommand {
     let changes = enables || invocation[disable]
     let id = invocation[service]
     guard !(enables && invocation[disable]) else {
-      throw CommandFailure("Only one of -enable or -disable may be provided")
+      throw CommandFailure("-enable and -disable conflict: pass only one")
     }
     guard enables || invocation[reason].isEmpty else {
-      throw CommandFailure("Reason may only be provided with -enable")
+      throw CommandFailure("-reason explains why maintenance begins: use it with -enable")
     }
-    guard changes || id.isEmpty else { throw CommandFailure("Service requires either -enable or -disable") }
+    guard changes || id.isEmpty else { throw CommandFailure("-service needs an action: add -enable or -disable") }
     let agent = try invocation.client().agent
     guard changes else {
       let checks = try await explaining("Error getting checks") { try await agent.healthChecks() }

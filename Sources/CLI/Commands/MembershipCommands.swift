@@ -14,7 +14,7 @@ enum MembershipCommands {
       flags: [ClientFlags.partition.any, joinWAN.any]
     ) { invocation in
       guard !invocation.arguments.isEmpty else {
-        throw CommandFailure("At least one address to join must be specified.", showsHelp: true)
+        throw CommandFailure("Missing address: pass that of any member of the cluster", showsHelp: true)
       }
       let agent = try invocation.client().agent
       var joined = 0
@@ -60,7 +60,7 @@ enum MembershipCommands {
       flags: [ClientFlags.partition.any, prune.any, leaveWAN.any]
     ) { invocation in
       guard invocation.arguments.count == 1 else {
-        throw CommandFailure("A single node name must be specified to force leave.", showsHelp: true)
+        throw CommandFailure("Expected one argument: the name of the failed node", showsHelp: true)
       }
       let agent = try invocation.client().agent
       try await explaining("Error force leaving") {

@@ -27,7 +27,7 @@ enum MonitorCommand {
           for try await piece in stream { console.write(.out, Self.shown(piece)) }
           // A cancelled stream ends like one whose agent has stopped.
           try Task.checkCancellation()
-          console.err("Remote side ended the monitor! This usually means that the\nremote side has exited or crashed.")
+          console.err("The agent closed the log stream. Check whether it is still running.")
           return 1
         }
       } catch is CancellationError {

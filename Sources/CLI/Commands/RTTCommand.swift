@@ -4,7 +4,7 @@ import Model
 /// `consul rtt`: the network distance between two nodes.
 enum RTTCommand {
   private static let wan = Flag.bool("wan", "Use the WAN coordinates of servers.")
-  private static let wrongNames = "Node names must be specified as <node name>.<datacenter> with -wan"
+  private static let wrongNames = "-wan needs each server's datacenter: write NODE.DATACENTER, such as n1.dc1"
 
   static var command: Command {
     Command(
@@ -24,7 +24,7 @@ enum RTTCommand {
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard (1...2).contains(invocation.arguments.count) else {
-      throw CommandFailure("One or two node names must be specified", showsHelp: true)
+      throw CommandFailure("Expected one node name, or two", showsHelp: true)
     }
     let client = try invocation.client()
     let isWAN = invocation[wan]

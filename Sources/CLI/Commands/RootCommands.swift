@@ -29,7 +29,7 @@ extension CommandTree {
     .group("services", "Manages the services of an agent", ServicesCommands.group),
     .group("snapshot", "Saves, restores and inspects snapshots of the servers' state", SnapshotCommands.group),
     .group("tls", "Creates certificates for a cluster", TLSCommands.group),
-    .group("troubleshoot", "Finds out why services do not reach each other", TroubleshootCommands.group),
+    .group("troubleshoot", "Finds out why services cannot reach each other", TroubleshootCommands.group),
     .command("validate", "Checks a configuration") { ValidateCommand.command },
     .command("version", "Shows the version of this program") { VersionCommand.command },
     .command("watch", "Watches the cluster for changes") { WatchCommand.command },

@@ -62,10 +62,10 @@ enum ServicesCommands {
   private static func definitions(_ invocation: Invocation) throws -> [Dynamic] {
     let describes = !invocation[name].isEmpty || !invocation[id].isEmpty
     guard describes || !invocation.arguments.isEmpty else {
-      throw CommandFailure("Service registration requires at least one argument or flags.")
+      throw CommandFailure("Nothing to register: pass -name, or files with service definitions")
     }
     guard !describes || invocation.arguments.isEmpty else {
-      throw CommandFailure("Service registration requires arguments or -id, not both.")
+      throw CommandFailure("Files cannot be combined with -name or -id: define the service one way")
     }
     guard describes else {
       return try services(in: invocation.arguments).map { definition in
@@ -134,10 +134,10 @@ enum ServicesCommands {
       flags: ClientFlags.tenancy + [id.any]
     ) { invocation in
       guard !invocation[id].isEmpty || !invocation.arguments.isEmpty else {
-        throw CommandFailure("Service deregistration requires at least one argument or -id.")
+        throw CommandFailure("Nothing to deregister: pass -id, or files with service definitions")
       }
       guard invocation[id].isEmpty || invocation.arguments.isEmpty else {
-        throw CommandFailure("Service deregistration requires arguments or -id, not both.")
+        throw CommandFailure("Files cannot be combined with -id: name the service one way")
       }
       let ids =
         invocation[id].isEmpty

@@ -18,7 +18,7 @@ enum ValidateCommand {
       flags: [format.any, quiet.any]
     ) { invocation in
       guard !invocation.arguments.isEmpty else {
-        throw CommandFailure("Must specify at least one config file or directory")
+        throw CommandFailure("Nothing to validate: pass configuration files or directories")
       }
       var flags = AgentFlags()
       flags.configPaths = invocation.arguments

@@ -13,8 +13,7 @@ enum VersionReport {
     Revision \(Commit.revision)
     Build Date \(Commit.date)
     Protocol \(spokenProtocol) spoken by default, understands \(understoodProtocols.lowerBound) to \
-    \(understoodProtocols.upperBound) (agent will automatically use protocol >\(spokenProtocol) when speaking to \
-    compatible agents)
+    \(understoodProtocols.upperBound) (agents agree on the version automatically)
     \(Release.product) v\(Release.productVersion)
 
     """

@@ -66,7 +66,7 @@ enum WatchCommand {
   private static func watch(_ invocation: Invocation) throws -> Watch {
     guard !invocation[type].isEmpty else { throw CommandFailure("Watch type must be specified", showsHelp: true) }
     guard !internalTypes.contains(invocation[type]) else {
-      throw CommandFailure("Type \(invocation[type]) is not supported in the CLI tool")
+      throw CommandFailure("Type \(invocation[type]) works only in the watches of an agent's configuration")
     }
     var parameters = DynamicObject()
     for flag in [type, key, prefix, service, state, name, filter] where !invocation[flag].isEmpty {
@@ -76,7 +76,7 @@ enum WatchCommand {
     if !invocation[passingOnly].isEmpty {
       guard let value = parseBoolean(invocation[passingOnly]) else {
         throw CommandFailure(
-          "Failed to parse passingonly flag: strconv.ParseBool: parsing \"\(invocation[passingOnly])\": invalid syntax")
+          "-passingonly must be true or false, not \"\(invocation[passingOnly])\"")
       }
       parameters.append("passingonly", .bool(value))
     }

@@ -4,7 +4,7 @@ enum ReportFormat {
 
   static func isJSON(_ invocation: Invocation) throws -> Bool {
     guard ["pretty", "json"].contains(invocation[flag]) else {
-      throw CommandFailure("Invalid format, valid formats are {pretty|json}")
+      throw CommandFailure("Unknown -format: choose pretty or json")
     }
     return invocation[flag] == "json"
   }

@@ -88,14 +88,14 @@ struct ProgramTests {
       (["kv", "put", "dash", "--", "-x"], "Error! Too many arguments (expected 1 or 2, got 3)"),
       (["kv", "put", "f", "@absent.json"], "Error! Failed to read file: open absent.json: no such file or directory"),
       (["kv", "put", "-base64", "i", "%%%"], "Error! Cannot base 64 decode data: illegal base64 data at input byte 0"),
-      (["kv", "put", "-acquire", "k", "x"], "Error! Missing -session (required with -acquire and -release)"),
+      (["kv", "put", "-acquire", "k", "x"], "Error! Locks belong to a session: pass its id as -session"),
       (["kv", "put", "/slash", "x"], "Error! Failed writing data: Invalid key. Key must not begin with a '/': /slash"),
       (["kv", "delete"], "Error! Missing KEY argument"),
-      (["kv", "delete", "-modify-index=1", "a"], "Cannot specify -modify-index without -cas!"),
-      (["kv", "delete", "-cas", "-recurse", "-modify-index=3", "b"], "Cannot specify both -cas and -recurse!"),
+      (["kv", "delete", "-modify-index=1", "a"], "-modify-index is only checked with -cas: add -cas"),
+      (["kv", "delete", "-cas", "-recurse", "-modify-index=3", "b"], "-cas works on a single key: remove -recurse"),
       (
         ["kv", "delete", "-cas", "a"],
-        "Cannot delete a key that does not exist. Provide a -modify-index greater than than 0."
+        "-cas needs the key's current index as -modify-index: \"consul kv get -detailed\" shows it"
       ),
       (["kv", "export", "a", "b"], "Too many arguments (expected 1, got 2)"),
       (["kv", "import"], "Error! Missing DATA argument"),
@@ -108,38 +108,38 @@ struct ProgramTests {
       (["catalog", "nodes", "extra"], "Too many arguments (expected 0, got 1)"),
       (["members", "-status=["], "Failed to compile status regexp: error parsing regexp: missing closing ]: `[`"),
       (["members", "-status", "x("], "Failed to compile status regexp: error parsing regexp: missing closing ): `x(`"),
-      (["maint", "-enable", "-disable"], "Only one of -enable or -disable may be provided"),
-      (["maint", "-disable", "-reason=x"], "Reason may only be provided with -enable"),
-      (["maint", "-service=web"], "Service requires either -enable or -disable"),
-      (["event", "-name=a", "-tag=blue"], "Cannot provide tag filter without service filter."),
+      (["maint", "-enable", "-disable"], "-enable and -disable conflict: pass only one"),
+      (["maint", "-disable", "-reason=x"], "-reason explains why maintenance begins: use it with -enable"),
+      (["maint", "-service=web"], "-service needs an action: add -enable or -disable"),
+      (["event", "-name=a", "-tag=blue"], "-tag filters the tags of services: add -service"),
       (
         ["event", "-name=a", "-service=["],
         "Failed to compile service filter regexp: error parsing regexp: missing closing ]: `[`"
       ),
-      (["lock", "locks/a"], "Key prefix and child command must be specified"),
-      (["lock", "-n=0", "locks/a", "true"], "Lock holder limit must be positive"),
-      (["lock", "-timeout=-1s", "locks/a", "true"], "Timeout must be positive"),
-      (["lock", "-monitor-retry=-1", "locks/a", "true"], "Number for 'monitor-retry' must be >= 0"),
+      (["lock", "locks/a"], "Expected a key prefix and the program to run under the lock"),
+      (["lock", "-n=0", "locks/a", "true"], "-n must be 1 or more"),
+      (["lock", "-timeout=-1s", "locks/a", "true"], "-timeout must not be negative"),
+      (["lock", "-monitor-retry=-1", "locks/a", "true"], "-monitor-retry must not be negative"),
       (["watch", "-type=nonsense"], "Unsupported watch type: nonsense"),
-      (["watch", "-type=connect_roots"], "Type connect_roots is not supported in the CLI tool"),
+      (["watch", "-type=connect_roots"], "Type connect_roots works only in the watches of an agent's configuration"),
       (
         ["watch", "-type=services", "-passingonly=maybe"],
-        #"Failed to parse passingonly flag: strconv.ParseBool: parsing "maybe": invalid syntax"#
+        #"-passingonly must be true or false, not "maybe""#
       ),
       (["version", "-format=yaml"], "Unknown format: yaml"),
-      (["validate"], "Must specify at least one config file or directory"),
-      (["validate", "-config-format=toml", "x"], "-config-format must be either 'hcl' or 'json"),
+      (["validate"], "Nothing to validate: pass configuration files or directories"),
+      (["validate", "-config-format=toml", "x"], "unknown -config-format: choose hcl or json"),
       (
         ["validate", "absent.hcl"],
         "Config validation failed: config: Open failed on absent.hcl. open absent.hcl: no such file or directory"
       ),
       (["agent", "-dev", "extra"], "==> Unexpected extra arguments: [extra]"),
       (["agent", "-bind", "127.0.0.1"], "==> data_dir cannot be empty"),
-      (["services", "register"], "Service registration requires at least one argument or flags."),
-      (["services", "register", "-port=1"], "Service registration requires at least one argument or flags."),
+      (["services", "register"], "Nothing to register: pass -name, or files with service definitions"),
+      (["services", "register", "-port=1"], "Nothing to register: pass -name, or files with service definitions"),
       (
         ["services", "register", "-name=x", "web.json"],
-        "Service registration requires arguments or -id, not both."
+        "Files cannot be combined with -name or -id: define the service one way"
       ),
       (
         ["services", "register", "absent.json"],
@@ -149,34 +149,33 @@ struct ProgramTests {
         ["services", "register", "-name=x", "-tagged-address=lan=10.0.0.1:port"],
         "Invalid tagged address: 10.0.0.1:port"
       ),
-      (["services", "deregister"], "Service deregistration requires at least one argument or -id."),
+      (["services", "deregister"], "Nothing to deregister: pass -id, or files with service definitions"),
       (
         ["services", "deregister", "-id=web", "web.json"],
-        "Service deregistration requires arguments or -id, not both."
+        "Files cannot be combined with -id: name the service one way"
       ),
       (
         ["connect", "envoy", "-bootstrap"],
-        "No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required"
+        "No proxy selected: pass -sidecar-for, -proxy-id or -gateway"
       ),
-      (["connect", "envoy", "-gateway=x"], "Gateway must be one of: api, terminating, mesh, or ingress"),
+      (["connect", "envoy", "-gateway=x"], "Unknown -gateway: choose mesh, ingress, terminating or api"),
       (
         ["connect", "envoy", "-mesh-gateway", "-gateway=mesh"],
-        "The mesh-gateway flag is deprecated and cannot be used alongside the gateway flag"
+        "-gateway replaces the deprecated -mesh-gateway: pass only -gateway"
       ),
       (
         ["connect", "envoy", "-proxy-id=a", "-expose-servers"],
-        "'-expose-servers' can only be used for mesh gateways"
+        "-expose-servers needs -gateway=mesh"
       ),
       (["connect", "envoy", "-sidecar-for=web", "-node-name=n"], "'-node-name' requires '-proxy-id'"),
       (
         ["connect", "envoy", "-proxy-id=a", "-prometheus-cert-file=/x"],
-        "Must provide a CA (-prometheus-ca-file or -prometheus-ca-path) as well as -prometheus-cert-file and "
-          + "-prometheus-key-file to enable TLS for prometheus metrics"
+        "The TLS flags for metrics are incomplete: pass -prometheus-cert-file, -prometheus-key-file, and -prometheus-ca-file or -prometheus-ca-path"
       ),
       (["connect", "redirect-traffic"], "==> -proxy-uid is required"),
       (
         ["connect", "redirect-traffic", "-proxy-uid=1234"],
-        "==> either -proxy-id or -proxy-inbound-port are required"
+        "==> The proxy's port is unknown: pass -proxy-id or -proxy-inbound-port"
       ),
       (
         ["connect", "redirect-traffic", "-proxy-uid=a b", "-proxy-inbound-port=1"], "==> Invalid -proxy-uid: a b"
@@ -203,8 +202,8 @@ struct ProgramTests {
       (["watch"], "Watch type must be specified"),
       (["event"], "Event name must be specified"),
       (["event", "-name=a", "one", "two"], "Too many command line arguments."),
-      (["join"], "At least one address to join must be specified."),
-      (["force-leave", "a", "b"], "A single node name must be specified to force leave."),
+      (["join"], "Missing address: pass that of any member of the cluster"),
+      (["force-leave", "a", "b"], "Expected one argument: the name of the failed node"),
     ])
   func refusalsWithHelp(words: [String], text: String) async {
     let captured = CapturedConsole()

@@ -80,9 +80,9 @@ final class TLSCommandTests {
   @Test("Invalid flags are rejected before a file is written")
   func refusals() async throws {
     _ = await makeAuthority()
-    #expect(await makeCertificate().err == "Please provide either -server, -client, or -cli\n")
+    #expect(await makeCertificate().err == "Say whom the certificate is for: pass exactly one of -server, -client and -cli\n")
     #expect(await makeCertificate("-client", "-node=n1").err == "-node requires -server\n")
-    #expect(await makeCertificate("-server", "-ca=").err == "Please provide the ca\n")
+    #expect(await makeCertificate("-server", "-ca=").err == "-ca is empty: pass the file with the CA certificate\n")
     #expect(
       await makeCertificate("-client", "-additional-ipaddress=10.1").err
         == "failed to create certificate: \"10.1\" is not an IP address\n")

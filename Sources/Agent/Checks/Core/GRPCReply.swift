@@ -98,7 +98,7 @@ struct GRPCReply: Sendable, Equatable {
     }
     guard status == .ok else { return .failed(code: status, message: statusMessage) }
     guard let payload = GRPCMessage.unframed(message), let serving = HealthMessages.status(in: payload) else {
-      return .failed(code: .internal, message: "the answer is not a HealthCheckResponse")
+      return .failed(code: .internal, message: "the response is not a HealthCheckResponse")
     }
     return .serving(serving)
   }

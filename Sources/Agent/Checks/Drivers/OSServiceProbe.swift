@@ -55,7 +55,7 @@ struct UnitState: Sendable, Equatable {
     switch active {
     case "active", "reloading", "refreshing": return .passing(state)
     case "inactive", "failed", "deactivating": return .critical(state)
-    case "": return ProbeResult(status: .warning, output: "systemd says nothing about service \"\(service)\"")
+    case "": return ProbeResult(status: .warning, output: "systemd reports no state for service \"\(service)\"")
     default: return ProbeResult(status: .warning, output: state)
     }
   }

@@ -36,7 +36,7 @@ enum AddressResolver {
   private static func bindAddress(_ reader: inout SettingReader) throws(ConfigurationError) -> IPAddress {
     let words = reader.words("bind_addr")
     guard words.count <= 1 else {
-      throw .invalid("bind_addr cannot contain multiple addresses. Use 'addresses.{dns,http,https}' instead.")
+      throw .invalid("bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr")
     }
     guard let word = words.first else { throw .invalid("bind_addr cannot be empty") }
     guard !word.hasPrefix("unix://") else { throw .invalid("bind_addr cannot be a unix socket") }
@@ -66,10 +66,10 @@ enum AddressResolver {
       return interface.flags.contains("forwardable") && address.isSpecialPurpose == bind.isIPv4
     }.map(\.address)
     guard let first = candidates.first else {
-      throw .invalid("Error detecting \(kind) address: No \(kind) address found")
+      throw .invalid("No \(kind) address found: name the one that other agents should use with -bind or -advertise")
     }
     guard candidates.count == 1 else {
-      throw .invalid("Multiple \(kind) addresses found. Please configure one with 'bind' and/or 'advertise'.")
+      throw .invalid("Multiple \(kind) addresses found: choose the one that other agents should use with -bind or -advertise")
     }
     return first
   }

@@ -3,214 +3,214 @@ extension AgentFlag {
   package static let all: [AgentFlag] = [
     AgentFlag(
       "advertise", .string, "advertise_addr",
-      "Sets the advertise address to use."),
+      "Address at which other agents reach this one. Defaults to the -bind address."),
     AgentFlag(
       "advertise-wan", .string, "advertise_addr_wan",
-      "Sets address to advertise on WAN instead of -advertise address."),
+      "Address at which other datacenters reach this agent. Defaults to the -advertise address."),
     AgentFlag(
       "allow-write-http-from", .strings, "http_config.allow_write_http_from",
-      "Only allow write endpoint calls from given network. CIDR format, can be specified multiple times."),
+      "Network, in CIDR notation, whose clients may send write requests to the HTTP API; by default all may. May be given several times."),
     AgentFlag(
       "alt-domain", .string, "alt_domain",
-      "Alternate domain to use for DNS interface."),
+      "Second DNS domain that serves the same records as -domain."),
     AgentFlag(
       "auto-reload-config", .bool, "auto_reload_config",
-      "Watches config files for changes and auto reloads the files when modified."),
+      "Reload whenever a configuration, certificate or key file changes."),
     AgentFlag(
       "bind", .string, "bind_addr",
-      "Sets the bind address for cluster communication."),
+      "IP address, or address template, on which gossip and server RPC listen. Defaults to 0.0.0.0."),
     AgentFlag(
       "bootstrap", .bool, "bootstrap",
-      "Sets server to bootstrap mode."),
+      "Let this server elect itself leader. Use it on at most one server of a datacenter; -bootstrap-expect is safer."),
     AgentFlag(
       "bootstrap-expect", .int, "bootstrap_expect",
-      "Sets server to expect bootstrap mode."),
+      "Number of servers that must have joined before a new cluster elects its first leader. Give all servers the same number."),
     AgentFlag(
       "check_output_max_size", .int, "check_output_max_size",
-      "Sets the maximum output size for checks on this agent"),
+      "Bytes of output to keep from each run of a health check. Defaults to 4096."),
     AgentFlag(
       "client", .string, "client_addr",
-      "Sets the address to bind for client access. This includes RPC, DNS, HTTP, HTTPS and gRPC (if configured)."),
+      "IP addresses, separated by spaces, on which HTTP, HTTPS, DNS and gRPC listen. Defaults to 127.0.0.1."),
     AgentFlag(
       "config-dir", .strings, target: .configDirectory,
-      "Path to a directory to read configuration files from. This will read every file ending in '.json' as configuration in this directory in alphabetical order. Can be specified multiple times."
+      "Directory whose .hcl and .json files are loaded, sorted by name. Subdirectories are skipped. May be given several times."
     ),
     AgentFlag(
       "config-file", .strings, target: .configFile,
-      "Path to a file in JSON or HCL format with a matching file extension. Can be specified multiple times."),
+      "Configuration file, ending in .hcl or .json. Later files override earlier ones. May be given several times."),
     AgentFlag(
       "config-format", .string, target: .configFormat,
-      "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'"),
+      "Parse every configuration file as hcl or as json, whatever its name."),
     AgentFlag(
       "data-dir", .string, "data_dir",
-      "Path to a data directory to store agent state."),
+      "Directory for the state that must survive a restart. Required, except with -dev."),
     AgentFlag(
       "datacenter", .string, "datacenter",
-      "Datacenter of the agent."),
+      "Datacenter that this agent belongs to: lower-case letters, digits, - and _. Defaults to dc1."),
     AgentFlag(
       "default-query-time", .string, "default_query_time",
-      "the amount of time a blocking query will wait before Consul will force a response. This value can be overridden by the 'wait' query parameter."
+      "How long a blocking query waits for a change if it has no wait parameter. Defaults to 5m."
     ),
     AgentFlag(
       "dev", .bool, target: .development,
-      "Starts the agent in development mode."),
+      "Run a single server that keeps all state in memory, with the web UI and the service mesh enabled. Not for production."),
     AgentFlag(
       "disable-host-node-id", .bool, "disable_host_node_id",
-      "Setting this to true will prevent Consul from using information from the host to generate a node ID, and will cause Consul to generate a random node ID instead."
+      "Pick a new node id at random, which is the default. With =false it is derived from the machine's id."
     ),
     AgentFlag(
       "disable-keyring-file", .bool, "disable_keyring_file",
-      "Disables the backing up of the keyring to a file."),
+      "Keep the gossip keys in memory only. Keys installed with \"consul keyring\" are then lost on restart."),
     AgentFlag(
       "dns-port", .int, "ports.dns",
-      "DNS port to use."),
+      "UDP and TCP port of the DNS server; -1 disables it. Defaults to 8600."),
     AgentFlag(
       "domain", .string, "domain",
-      "Domain to use for DNS interface."),
+      "DNS domain under which nodes and services are served. Defaults to consul."),
     AgentFlag(
       "enable-local-script-checks", .bool, "enable_local_script_checks",
-      "Enables health check scripts from configuration file."),
+      "Allow health checks that run programs, but only those defined in configuration files."),
     AgentFlag(
       "enable-script-checks", .bool, "enable_script_checks",
-      "Enables health check scripts."),
+      "Allow health checks that run programs, including those registered over HTTP. Without ACLs, any API client can then run commands on this host; prefer -enable-local-script-checks."),
     AgentFlag(
       "encrypt", .string, "encrypt",
-      "Provides the gossip encryption key."),
+      "Key that encrypts gossip, from \"consul keygen\". Ignored once the data directory holds a keyring."),
     AgentFlag(
       "grpc-port", .int, "ports.grpc",
-      "Sets the gRPC API port to listen on."),
+      "Port for gRPC without TLS, from which proxies get their configuration. Disabled by default, except with -dev."),
     AgentFlag(
       "grpc-tls-port", .int, "ports.grpc_tls",
-      "Sets the gRPC-TLS API port to listen on."),
+      "Port for gRPC over TLS; -1 disables it. Defaults to 8503 on servers, and is disabled on clients."),
     AgentFlag(
       "hcl", .strings, target: .fragment,
-      "hcl config fragment. Can be specified multiple times."),
+      "Options in HCL, which override those in configuration files. May be given several times."),
     AgentFlag(
       "http-port", .int, "ports.http",
-      "Sets the HTTP API port to listen on."),
+      "Port of the HTTP API; -1 disables it. Defaults to 8500."),
     AgentFlag(
       "https-port", .int, "ports.https",
-      "Sets the HTTPS API port to listen on."),
+      "Port of the HTTP API over TLS. Disabled by default."),
     AgentFlag(
       "join", .strings, "retry_join",
-      "(deprecated) An alias for -retry-join. The -join flag will be removed in a future release."),
+      "Deprecated: use -retry-join, which does the same."),
     AgentFlag(
       "join-wan", .strings, "retry_join_wan",
-      "(deprecated) An alias for -retry-join-wan. The -join-wan flag will be removed in a future release."),
+      "Deprecated: use -retry-join-wan, which does the same."),
     AgentFlag(
       "log-file", .string, "log_file",
-      "Path to the file the logs get written to"),
+      "Also write the log to this file, or into this directory if the path ends with a slash."),
     AgentFlag(
       "log-json", .bool, "log_json",
-      "Output logs in JSON format."),
+      "Write each log record as one line of JSON."),
     AgentFlag(
       "log-level", .string, "log_level",
-      "Log level of the agent."),
+      "Least severe level to log: trace, debug, info, warn or error. Defaults to info."),
     AgentFlag(
       "log-rotate-bytes", .int, "log_rotate_bytes",
-      "Maximum number of bytes that should be written to a log file"),
+      "Start a new log file after this many bytes. By default size does not matter."),
     AgentFlag(
       "log-rotate-duration", .string, "log_rotate_duration",
-      "Time after which log rotation needs to be performed"),
+      "Start a new log file after this time. Defaults to 24h."),
     AgentFlag(
       "log-rotate-max-files", .int, "log_rotate_max_files",
-      "Maximum number of log file archives to keep"),
+      "How many rotated log files are kept: 0, the default, keeps all, and -1 none."),
     AgentFlag(
       "max-query-time", .string, "max_query_time",
-      "the maximum amount of time a blocking query can wait before Consul will force a response. Consul applies jitter to the wait time. The jittered time will be capped to MaxQueryTime."
+      "Upper limit for the wait parameter of blocking queries. Defaults to 10m."
     ),
     AgentFlag(
       "node", .string, "node_name",
-      "Name of this node. Must be unique in the cluster."),
+      "Node name, which no other member of the datacenter may have. Defaults to the host name."),
     AgentFlag(
       "node-id", .string, "node_id",
-      "A unique ID for this node across space and time. Defaults to a randomly-generated ID that persists in the data-dir."
+      "UUID that identifies the node even if its name or address changes. By default the agent generates one and saves it in the data directory."
     ),
     AgentFlag(
       "node-meta", .pairs, "node_meta",
-      "An arbitrary metadata key/value pair for this node, of the format key:value. Can be specified multiple times."),
+      "Metadata that describes the node in the catalog, for filters and DNS. May be given several times."),
     AgentFlag(
       "non-voting-server", .bool, "non_voting_server",
-      "(Enterprise-only) DEPRECATED: -read-replica should be used instead"),
+      "Deprecated name of -read-replica; has no effect."),
     AgentFlag(
       "pid-file", .string, "pid_file",
-      "Path to file to store agent PID."),
+      "File to which the agent writes its process id."),
     AgentFlag(
       "primary-gateway", .strings, "primary_gateways",
-      "Address of a mesh gateway in the primary datacenter to use to bootstrap WAN federation at start time with retries enabled. Can be specified multiple times."
+      "Has no effect: servers connect to other datacenters directly, not through mesh gateways."
     ),
     AgentFlag(
       "protocol", .int, "protocol",
-      "Sets the protocol version. Defaults to latest."),
+      "Has no effect: the agent is compatible with versions 2 and 3 of the agent protocol."),
     AgentFlag(
       "raft-protocol", .int, "raft_protocol",
-      "Sets the Raft protocol version. Defaults to latest."),
+      "Raft protocol version; only 3 is supported."),
     AgentFlag(
       "read-replica", .bool, "read_replica",
-      "(Enterprise-only) This flag is used to make the server not participate in the Raft quorum, and have it only receive the data replication stream. This can be used to add read scalability to a cluster in cases where a high volume of reads to servers are needed."
+      "Has no effect: read replicas are not supported, so the server becomes a voter like any other."
     ),
     AgentFlag(
       "recursor", .strings, "recursors",
-      "Address of an upstream DNS server. Can be specified multiple times."),
+      "DNS server to which queries outside -domain are forwarded. May be given several times."),
     AgentFlag(
       "rejoin", .bool, "rejoin_after_leave",
-      "Ignores a previous leave and attempts to rejoin the cluster."),
+      "On start, contact the members known from the last run, even if the agent left the cluster gracefully."),
     AgentFlag(
       "retry-interval", .string, "retry_interval",
-      "Time to wait between join attempts."),
+      "Pause after a failed attempt of -retry-join. Defaults to 30s."),
     AgentFlag(
       "retry-interval-wan", .string, "retry_interval_wan",
-      "Time to wait between join -wan attempts."),
+      "Pause after a failed attempt of -retry-join-wan. Defaults to 30s."),
     AgentFlag(
       "retry-join", .strings, "retry_join",
-      "Address of an agent to join at start time with retries enabled. Can be specified multiple times."),
+      "Member of the cluster to join on start, by address or host name. The agent keeps trying until one responds. May be given several times."),
     AgentFlag(
       "retry-join-wan", .strings, "retry_join_wan",
-      "Address of an agent to join -wan at start time with retries enabled. Can be specified multiple times."),
+      "Server of another datacenter to join on start. The agent keeps trying until one responds. May be given several times."),
     AgentFlag(
       "retry-max", .int, "retry_max",
-      "Maximum number of join attempts. Defaults to 0, which will retry indefinitely."),
+      "Exit with an error after this many failed attempts of -retry-join. By default there is no limit."),
     AgentFlag(
       "retry-max-wan", .int, "retry_max_wan",
-      "Maximum number of join -wan attempts. Defaults to 0, which will retry indefinitely."),
+      "Exit with an error after this many failed attempts of -retry-join-wan. By default there is no limit."),
     AgentFlag(
       "segment", .string, "segment",
-      "(Enterprise-only) Sets the network segment to join."),
+      "Network segments are not supported: the agent refuses to start if one is named."),
     AgentFlag(
       "serf-lan-allowed-cidrs", .strings, "serf_lan_allowed_cidrs",
-      "Networks (eg: 192.168.1.0/24) allowed for Serf LAN. Can be specified multiple times."),
+      "Network, in CIDR notation, from which LAN gossip is accepted; by default from all. May be given several times."),
     AgentFlag(
       "serf-lan-bind", .string, "serf_lan",
-      "Address to bind Serf LAN listeners to."),
+      "Address on which LAN gossip listens, if it differs from -bind."),
     AgentFlag(
       "serf-lan-port", .int, "ports.serf_lan",
-      "Sets the Serf LAN port to listen on."),
+      "UDP and TCP port of gossip within the datacenter. Defaults to 8301."),
     AgentFlag(
       "serf-wan-allowed-cidrs", .strings, "serf_wan_allowed_cidrs",
-      "Networks (eg: 192.168.1.0/24) allowed for Serf WAN (other datacenters). Can be specified multiple times."),
+      "Network, in CIDR notation, from which WAN gossip is accepted; by default from all. May be given several times."),
     AgentFlag(
       "serf-wan-bind", .string, "serf_wan",
-      "Address to bind Serf WAN listeners to."),
+      "Address on which WAN gossip listens, if it differs from -bind."),
     AgentFlag(
       "serf-wan-port", .int, "ports.serf_wan",
-      "Sets the Serf WAN port to listen on."),
+      "UDP and TCP port of gossip between the servers of all datacenters; -1 disables it. Defaults to 8302."),
     AgentFlag(
       "server", .bool, "server",
-      "Switches agent to server mode."),
+      "Run as a server, which stores the cluster's state and takes part in Raft, instead of as a client."),
     AgentFlag(
       "server-port", .int, "ports.server",
-      "Sets the server port to listen on."),
+      "TCP port on which a server accepts RPCs and Raft traffic. Defaults to 8300."),
     AgentFlag(
       "syslog", .bool, "enable_syslog",
-      "Enables logging to syslog."),
+      "Also send the log to the local syslog daemon."),
     AgentFlag(
       "ui", .bool, "ui_config.enabled",
-      "Enables the built-in static web UI server."),
+      "Serve the built-in web UI on the HTTP and HTTPS ports."),
     AgentFlag(
       "ui-content-path", .string, "ui_config.content_path",
-      "Sets the external UI path to a string. Defaults to: /ui/ "),
+      "URL path under which the web UI is served. Defaults to /ui/."),
     AgentFlag(
       "ui-dir", .string, "ui_config.dir",
-      "Path to directory containing the web UI resources."),
+      "Serve the files in this directory as the web UI. Cannot be combined with -ui."),
   ]
 }

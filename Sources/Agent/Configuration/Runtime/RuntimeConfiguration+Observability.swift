@@ -97,10 +97,10 @@ extension RuntimeConfiguration {
       var blocked: [String] = []
       for rule in rules {
         switch rule.first {
-        case nil: warnings.append("Cannot have empty filter rule in prefix_filter")
+        case nil: warnings.append("telemetry.prefix_filter: skipping an empty rule")
         case "+": allowed.append(String(rule.dropFirst()))
         case "-": blocked.append(String(rule.dropFirst()))
-        default: warnings.append("Filter rule must begin with either '+' or '-': \"\(rule)\"")
+        default: warnings.append("telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"\(rule)\"")
         }
       }
       return (allowed, blocked)

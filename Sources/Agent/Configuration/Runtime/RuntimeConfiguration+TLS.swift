@@ -41,7 +41,7 @@ extension RuntimeConfiguration {
     init(_ reader: inout SettingReader) throws(ConfigurationError) {
       let misplaced = ["tls.grpc", "tls.https"].first { reader.values["\($0).verify_server_hostname"] != nil }
       guard misplaced == nil else {
-        throw .invalid("verify_server_hostname is only valid in the tls.defaults and tls.internal_rpc stanzas")
+        throw .invalid("verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults")
       }
       var defaults = Interface()
       Self.fill(&defaults, &reader, "tls.defaults")
@@ -84,7 +84,7 @@ extension RuntimeConfiguration {
       if let version = Version(rawValue: text) { return version }
       let known = Version.allCases.map(\.rawValue).joined(separator: ", ")
       reader.problem(
-        "\(path): invalid TLS version: no matching TLS version found for \(text), please specify one of [\(known)]")
+        "\(path): unknown TLS version \(text): choose from [\(known)]")
       return nil
     }
 
@@ -92,7 +92,7 @@ extension RuntimeConfiguration {
       _ text: String, _ version: Version, _ reader: inout SettingReader, _ path: String
     ) -> [String] {
       guard version != .tls13 else {
-        reader.problem("\(path): TLS 1.3 cipher suites are not configurable")
+        reader.problem("\(path): TLS 1.3 has fixed cipher suites: remove this option, or lower tls_min_version")
         return []
       }
       let names = text.split(separator: ",").map { AddressTemplate.trimmed(String($0)) }

@@ -12,7 +12,7 @@ package enum ReferencePage {
     ("Service mesh", SettingTable.mesh), ("Raft", SettingTable.raft), ("Gossip", SettingTable.gossip),
     ("Telemetry", SettingTable.telemetry), ("Traces and audit log", SettingTable.tracingAndAudit),
     ("Services, checks and watches", SettingTable.definitions),
-    ("Consul Enterprise options", SettingTable.enterprise),
+    ("Unsupported features", SettingTable.enterprise),
     ("Development and tests", SettingTable.development),
   ]
 

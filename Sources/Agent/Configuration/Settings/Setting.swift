@@ -24,7 +24,7 @@ package struct Setting: Sendable {
     package let rawValue: UInt8
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// An option of Consul Enterprise: accepted, with a warning.
+    /// An option of a feature that only Consul's commercial edition has: accepted, with a warning.
     package static let enterprise = Traits(rawValue: 1 << 1)
     /// A secret: never shown.
     package static let secret = Traits(rawValue: 1 << 2)

@@ -19,6 +19,6 @@ enum EnterpriseSettings {
   static func warnings(_ values: SettingValues) -> [String] {
     // The audit log does work, given a sink.
     names.filter { $0.paths.contains { values[$0] != nil } && ($0.shown != "audit" || values["audit.sink"] == nil) }
-      .map { "\"\($0.shown)\" is a Consul Enterprise configuration and will have no effect" }
+      .map { "\"\($0.shown)\" is not supported and has no effect: remove it" }
   }
 }

@@ -10,14 +10,14 @@ enum CertificateAuthoritySettings {
     let leaf = try duration(connect, "LeafCertTTL") ?? .hours(72)
     let intermediate = try duration(connect, "IntermediateCertTTL") ?? .hours(8760)
     guard leaf >= .hours(1) else {
-      throw .invalid("leaf cert TTL must be greater or equal than \(GoDuration.hours(1))")
+      throw .invalid("leaf_cert_ttl is too short: the minimum is \(GoDuration.hours(1))")
     }
-    guard leaf <= .hours(8760) else { throw .invalid("leaf cert TTL must be less than \(GoDuration.hours(8760))") }
+    guard leaf <= .hours(8760) else { throw .invalid("leaf_cert_ttl is too long: the maximum is \(GoDuration.hours(8760))") }
     guard intermediate >= leaf.scaled(by: 3) else {
-      throw .invalid("Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=\(leaf.scaled(by: 3))).")
+      throw .invalid("intermediate_cert_ttl must cover three times leaf_cert_ttl: raise it to \(leaf.scaled(by: 3))")
     }
     if let root = try duration(connect, "RootCertTTL"), root <= intermediate {
-      throw .invalid("root cert TTL must be greater than the intermediate cert TTL (\(intermediate)).")
+      throw .invalid("the root must outlive its intermediates: raise root_cert_ttl above \(intermediate)")
     }
     try checkKey(connect)
   }
@@ -27,7 +27,7 @@ enum CertificateAuthoritySettings {
   ) throws(ConfigurationError) -> GoDuration? {
     guard let value = connect.caConfig[name] else { return nil }
     guard case .string(let text) = value, let duration = GoDuration(text) else {
-      let reason = value.string.map { GoDuration.reason($0) } ?? "expected a text such as 72h"
+      let reason = value.string.map { GoDuration.reason($0) } ?? "expected a string such as 72h"
       throw .invalid("connect.ca_config: invalid \(name): \(reason)")
     }
     return duration
@@ -36,17 +36,17 @@ enum CertificateAuthoritySettings {
   private static func checkKey(_ connect: RuntimeConfiguration.Connect) throws(ConfigurationError) {
     let type = connect.caConfig["PrivateKeyType"]?.string ?? "ec"
     guard let bits = connect.caConfig["PrivateKeyBits"]?.int else {
-      guard ["", "ec", "rsa"].contains(type) else { throw .invalid("private key type must be either 'ec' or 'rsa'") }
+      guard ["", "ec", "rsa"].contains(type) else { throw .invalid("unknown private_key_type: choose ec or rsa") }
       return
     }
     switch type {
     case "", "ec":
       guard [0, 224, 256, 384, 521].contains(bits) else {
-        throw .invalid("EC key length must be one of (224, 256, 384, 521) bits")
+        throw .invalid("unsupported private_key_bits for an EC key: choose 224, 256, 384 or 521")
       }
     case "rsa":
-      guard [0, 2048, 4096].contains(bits) else { throw .invalid("RSA key length must be 2048 or 4096 bits") }
-    default: throw .invalid("private key type must be either 'ec' or 'rsa'")
+      guard [0, 2048, 4096].contains(bits) else { throw .invalid("unsupported private_key_bits for an RSA key: choose 2048 or 4096") }
+    default: throw .invalid("unknown private_key_type: choose ec or rsa")
     }
   }
 }
@@ -65,12 +65,12 @@ enum WatchSettings {
     switch handlerType {
     case "http":
       let configuration = watch["http_handler_config"]?.singleObject
-      guard configuration?["path"]?.string?.isEmpty == false else { return "Requires 'path' to be set" }
+      guard configuration?["path"]?.string?.isEmpty == false else { return "the HTTP handler has no URL: set http_handler_config.path" }
     case "script", "":
       let hasHandler = watch["handler"]?.string?.isEmpty == false
       let hasArguments = watch["args"]?.array?.isEmpty == false
-      guard hasHandler || hasArguments else { return "Must define a watch handler" }
-      guard !(hasHandler && hasArguments) else { return "Only one watch handler allowed" }
+      guard hasHandler || hasArguments else { return "the watch has no handler: set args, or handler_type = http" }
+      guard !(hasHandler && hasArguments) else { return "the watch has both handler and args: remove one" }
     default: return "Handler type '\(handlerType)' not recognized"
     }
     return nil

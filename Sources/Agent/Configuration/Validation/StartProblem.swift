@@ -7,21 +7,21 @@ extension RuntimeConfiguration {
   package var startProblem: ConfigurationError? {
     if LogLevel(logging.level) == nil {
       return .invalid(
-        "Invalid log level: \(logging.level). Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]")
+        "Invalid log level: \(logging.level). Choose trace, debug, info, warn or error")
     }
     if let problem = Self.nodeIDProblem(nodeID) {
-      return .invalid("failed to setup node ID: specified NodeID is invalid: \(problem)")
+      return .invalid("node_id is not a UUID: \(problem)")
     }
     if !["allow", "deny"].contains(acl.defaultPolicy) {
-      return .invalid("unexpected ACL default policy value of \"\(acl.defaultPolicy)\"")
+      return .invalid("acl.default_policy must be allow or deny, not \"\(acl.defaultPolicy)\"")
     }
     if !["", "allow", "deny"].contains(defaultIntentionPolicy) {
-      return .invalid("unexpected default intention policy value of \"\(defaultIntentionPolicy)\"")
+      return .invalid("default_intention_policy must be allow or deny, not \"\(defaultIntentionPolicy)\"")
     }
     if !["allow", "deny", "extend-cache", "async-cache"].contains(acl.downPolicy) {
-      return .invalid("invalid ACL down policy \"\(acl.downPolicy)\"")
+      return .invalid("acl.down_policy must be allow, deny, extend-cache or async-cache, not \"\(acl.downPolicy)\"")
     }
-    if autoEncrypt.tls, isServer { return .invalid("auto_encrypt.tls can only be used on a client.") }
+    if autoEncrypt.tls, isServer { return .invalid("auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead") }
     return tlsProblem
   }
 
@@ -37,8 +37,7 @@ extension RuntimeConfiguration {
       }
       if !interface.hasCertificate, !automatic {
         return .invalid(
-          "VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be"
-            + " enabled")
+          "verify_incoming is set, but the agent has no certificate: set cert_file and key_file, or enable auto_encrypt or auto_config")
       }
     }
     return nil

@@ -17,18 +17,18 @@ extension Validation {
       }
       guard !configuration.nodeName.contains("/") else {
         throw .invalid(
-          "'connect.enable_mesh_gateway_wan_federation = true' requires that 'node_name' not contain '/' characters")
+          "node_name contains a slash, which connect.enable_mesh_gateway_wan_federation does not allow: rename the node")
       }
     }
     if !configuration.join.primaryGateways.isEmpty {
       guard isServer else { throw .invalid("'primary_gateways' requires 'server = true'") }
       guard configuration.primaryDatacenter != configuration.datacenter else {
-        throw .invalid("'primary_gateways' should only be configured in a secondary datacenter")
+        throw .invalid("primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter")
       }
     }
     try checkBootstrap(configuration, &warnings)
     if configuration.addresses.advertiseReconnectTimeout > .zero, isServer {
-      throw .invalid("advertise_reconnect_timeout can only be used on a client")
+      throw .invalid("advertise_reconnect_timeout does not apply to servers: remove it")
     }
   }
 
@@ -36,23 +36,21 @@ extension Validation {
     _ configuration: RuntimeConfiguration, _ warnings: inout [String]
   ) throws(ConfigurationError) {
     let expected = configuration.bootstrapExpect
-    if expected > 0, configuration.isDevelopment { throw .invalid("'bootstrap_expect > 0' not allowed in dev mode") }
+    if expected > 0, configuration.isDevelopment { throw .invalid("-dev runs a single server: remove bootstrap_expect") }
     if expected > 0, configuration.bootstrap {
-      throw .invalid("'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive")
+      throw .invalid("bootstrap and bootstrap_expect are both set: remove bootstrap, unless this is the only server")
     }
     if expected > 0, !configuration.isServer { throw .invalid("'bootstrap_expect > 0' requires 'server = true'") }
-    if expected == 1 { warnings.append("BootstrapExpect is set to 1; this is the same as Bootstrap mode.") }
+    if expected == 1 { warnings.append("bootstrap_expect = 1 implies bootstrap = true") }
     if expected == 2 {
       warnings.append(
-        "bootstrap_expect = 2: A cluster with 2 servers will provide no failure tolerance."
-          + " See https://developer.hashicorp.com/docs/internals/consensus.html#deployment-table")
+        "bootstrap_expect = 2: losing either server loses the quorum. Run three servers to survive one failure")
     } else if expected > 2, expected.isMultiple(of: 2) {
       warnings.append(
-        "bootstrap_expect is even number: A cluster with an even number of servers does not achieve optimum fault"
-          + " tolerance. See https://developer.hashicorp.com/docs/internals/consensus.html#deployment-table")
+        "bootstrap_expect = \(expected): these servers survive no more failures than \(expected - 1) would. Run an odd number")
     }
     if configuration.bootstrap || expected == 1 {
-      warnings.append("bootstrap = true: do not enable unless necessary")
+      warnings.append("bootstrap = true: this server elects itself, so no other server of the datacenter may set it")
     }
     if expected > 1 { warnings.append("bootstrap_expect > 0: expecting \(expected) servers") }
   }
@@ -70,19 +68,16 @@ extension Validation {
       configuration.tls.grpc.isConfigured
     {
       throw .invalid(
-        "the `ports.grpc` listener no longer supports TLS. Use `ports.grpc_tls` instead. This message is appearing"
-          + " because GRPC is configured to use TLS, but `ports.grpc_tls` is not defined")
+        "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`")
     }
     if configuration.ports.grpc > 0, configuration.ports.grpc == configuration.ports.grpcTLS {
-      throw .invalid("`ports.grpc` and `ports.grpc_tls` may not use the same port")
+      throw .invalid("`ports.grpc` and `ports.grpc_tls` are equal: give each its own port")
     }
     try checkAutomaticConfiguration(configuration)
     let checks = configuration.checkSettings
     if checks.enableRemoteScripts, !configuration.acl.enabled, configuration.http.allowWriteFrom.isEmpty {
       warnings.append(
-        "using enable-script-checks without ACLs and without allow_write_http_from is DANGEROUS, use"
-          + " enable-local-script-checks instead, see"
-          + " https://www.hashicorp.com/blog/protecting-consul-from-rce-risk-in-specific-configurations/")
+        "enable_script_checks lets anyone who can reach the HTTP API run commands on this host. Switch to enable_local_script_checks, enable ACLs, or set http_config.allow_write_http_from")
     }
   }
 
@@ -92,36 +87,34 @@ extension Validation {
     let automatic = configuration.autoConfig
     if automatic.enabled {
       guard !configuration.isServer else {
-        throw .invalid("auto_config.enabled cannot be set to true for server agents.")
+        throw .invalid("auto_config.enabled is for clients: on a server, set auto_config.authorization instead")
       }
       guard !configuration.autoEncrypt.tls else {
-        throw .invalid("both auto_encrypt.tls and auto_config.enabled cannot be set to true.")
+        throw .invalid("auto_config already provides the agent's certificate: remove auto_encrypt.tls")
       }
       let hasToken = !automatic.introToken.isEmpty || !automatic.introTokenFile.isEmpty
       guard hasToken else {
         throw .invalid(
-          "One of auto_config.intro_token, auto_config.intro_token_file or the CONSUL_INTRO_TOKEN environment variable"
-            + " must be set to enable auto_config")
+          "auto_config has no intro token to present: set auto_config.intro_token, auto_config.intro_token_file or CONSUL_INTRO_TOKEN")
       }
       guard !automatic.serverAddresses.isEmpty else {
-        throw .invalid("auto_config.enabled is set without providing a list of addresses")
+        throw .invalid("auto_config has no server to ask: set auto_config.server_addresses")
       }
       guard configuration.tls.internalRPC.verifyOutgoing else {
-        throw .invalid("auto_config.enabled cannot be set without configuring TLS for server communications")
+        throw .invalid("auto_config needs TLS to the servers: set tls.internal_rpc.verify_outgoing")
       }
     }
     let authorizer = automatic.authorizer
     guard authorizer.enabled else { return }
     guard configuration.isServer else {
-      throw .invalid("auto_config.authorization.enabled cannot be set to true for client agents")
+      throw .invalid("auto_config.authorization is for servers: on a client, set auto_config.enabled instead")
     }
     let sources = [
       !authorizer.jwksURL.isEmpty, !authorizer.validationPublicKeys.isEmpty, !authorizer.oidcDiscoveryURL.isEmpty,
     ]
     guard sources.filter({ $0 }).count == 1 else {
       throw .invalid(
-        "auto_config.authorization.static has invalid configuration: exactly one of 'JWTValidationPubKeys', 'JWKSURL',"
-          + " or 'OIDCDiscoveryURL' must be set for type \"jwt\"")
+        "auto_config.authorization.static needs a single source of keys: set jwt_validation_pub_keys, jwks_url or oidc_discovery_url")
     }
   }
 

@@ -22,11 +22,11 @@ enum Validation {
   private static func checkLimits(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
     let multiplier = configuration.performance.raftMultiplier
     guard (1...10).contains(multiplier) else {
-      throw .invalid("performance.raft_multiplier cannot be \(multiplier). Must be between 1 and 10")
+      throw .invalid("performance.raft_multiplier cannot be \(multiplier): choose a value from 1 to 10")
     }
     guard configuration.raft.protocolVersion == 3 else {
       throw .invalid(
-        "raft_protocol version \(configuration.raft.protocolVersion) is not supported by this version of Consul")
+        "raft_protocol version \(configuration.raft.protocolVersion) is not supported: remove the option, or set it to 3")
     }
     let notNegative: [(String, Int)] = [
       ("autopilot.max_trailing_logs", configuration.autopilot.maxTrailingLogs),
@@ -35,22 +35,22 @@ enum Validation {
       ("bootstrap_expect", configuration.bootstrapExpect),
     ]
     for (path, value) in notNegative where value < 0 {
-      throw .invalid("\(path) cannot be \(value). Must be greater than or equal to zero")
+      throw .invalid("\(path) cannot be \(value): choose 0 or more")
     }
     guard configuration.checkSettings.outputMaxSize > 0 else {
       throw .invalid(
-        "check_output_max_size must be positive, to discard check output use the discard_check_output flag")
+        "check_output_max_size is below 1 byte: raise it, or set discard_check_output to keep no output")
     }
     guard configuration.cache.entryFetchRate > 0 else {
       throw .invalid(
-        "cache.entry_fetch_rate must be strictly positive, was: \(configuration.cache.entryFetchRate)")
+        "cache.entry_fetch_rate must be above 0, but is \(configuration.cache.entryFetchRate)")
     }
     guard configuration.cache.entryFetchMaxBurst > 0 else {
       throw .invalid(
-        "cache.entry_fetch_max_burst must be strictly positive, was: \(configuration.cache.entryFetchMaxBurst)")
+        "cache.entry_fetch_max_burst must be above 0, but is \(configuration.cache.entryFetchMaxBurst)")
     }
     guard configuration.serverRejoinAgeMax >= .hours(6) else {
-      throw .invalid("server_rejoin_age_max can't be set to a duration less than 6 hours")
+      throw .invalid("server_rejoin_age_max is too short: choose 6h or more")
     }
   }
 
@@ -60,38 +60,34 @@ enum Validation {
     let ui = configuration.ui
     let written = configuration.settings.string("ui_config.content_path")
     guard written.utf8.allSatisfy({ isNameByte($0, upperCase: true) || $0 == UInt8(ascii: "/") }) else {
-      throw .invalid("ui-content-path can only contain alphanumeric, -, _, or /. received: \"\(written)\"")
+      throw .invalid("ui_config.content_path allows only letters, digits, -, _ and /, but is \"\(written)\"")
     }
     let isVersion = { (part: Substring) in
       part.count > 1 && part.hasPrefix("v") && part.dropFirst().allSatisfy(\.isNumber)
     }
     guard !ui.contentPath.split(separator: "/").contains(where: isVersion) else {
-      throw .invalid("ui-content-path cannot have 'v[0-9]'. received: \"\(written)\"")
+      throw .invalid("ui_config.content_path could collide with the API: remove the version segment from \"\(written)\"")
     }
     if ui.enabled, !ui.directory.isEmpty {
       throw .invalid(
-        """
-        Both the ui_config.enabled and ui_config.dir (or -ui and -ui-dir) were specified, please provide only one.
-        If trying to use your own web UI resources, use ui_config.dir or the -ui-dir flag.
-        The web UI is included in the binary so use ui_config.enabled or the -ui flag to enable it
-        """)
+        "two web UIs are selected: keep ui_config.enabled (-ui) for the built-in one, or ui_config.dir (-ui-dir) for your own")
     }
     let options = ui.metricsProviderOptionsJSON
     if !options.isEmpty, (try? HCL.parseJSON(Array(options.utf8))) == nil || !options.contains("{") {
       throw .invalid(
-        "ui_config.metrics_provider_options_json must be empty or a string containing a valid JSON object.")
+        "ui_config.metrics_provider_options_json is not a JSON object: correct or remove it")
     }
     let base = ui.metricsProxy.baseURL
     if !base.isEmpty, !base.hasPrefix("http://"), !base.hasPrefix("https://") {
-      throw .invalid("ui_config.metrics_proxy.base_url must be a valid http or https URL.")
+      throw .invalid("ui_config.metrics_proxy.base_url must start with http:// or https://")
     }
     for path in ui.metricsProxy.pathAllowlist where !path.hasPrefix("/") {
-      throw .invalid("ui_config.metrics_proxy.path_allowlist: paths must begin with a slash. received: \"\(path)\"")
+      throw .invalid("ui_config.metrics_proxy.path_allowlist: add a leading slash to \"\(path)\"")
     }
     for (name, url) in ui.dashboardURLTemplates where !url.hasPrefix("http://") && !url.hasPrefix("https://") {
       let shown = Redaction.hidden(inURLs: url)
       throw .invalid(
-        "ui_config.dashboard_url_templates values must be a valid http or https URL. \(name): \"\(shown)\"")
+        "ui_config.dashboard_url_templates.\(name) must start with http:// or https://, but is \"\(shown)\"")
     }
   }
 
@@ -104,7 +100,7 @@ enum Validation {
     guard !datacenter.isEmpty else { throw .invalid("datacenter cannot be empty") }
     guard datacenter.utf8.allSatisfy({ isNameByte($0, upperCase: false) }) else {
       throw .invalid(
-        "datacenter can only contain lowercase alphanumeric, - or _ characters. received: \"\(datacenter)\"")
+        "datacenter allows only lower-case letters, digits, - and _, but is \"\(datacenter)\"")
     }
     if !configuration.isDevelopment {
       let directory = configuration.dataDirectory
@@ -117,19 +113,17 @@ enum Validation {
       throw .invalid("node_meta invalid: \(problem)")
     }
     guard configuration.settings.string("segment").isEmpty, configuration.settings.list("segments").isEmpty else {
-      throw .invalid("Network segments are not supported in this version of Consul")
+      throw .invalid("network segments are not supported: remove segment and segments")
     }
   }
 
   private static func nodeNameWarning(_ name: String) -> String? {
     let valid = name.utf8.allSatisfy { isNameByte($0, upperCase: true) && $0 != UInt8(ascii: "_") }
     if !valid {
-      return "Node name \"\(name)\" will not be discoverable via DNS due to invalid characters."
-        + " Valid characters include all alpha-numerics and dashes."
+      return "Node name \"\(name)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
     }
     guard name.utf8.count > 63 else { return nil }
-    return "Node name \"\(name)\" will not be discoverable via DNS due to it being too long."
-      + " Valid lengths are between 1 and 63 bytes."
+    return "Node name \"\(name)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes."
   }
 
   private static func isNameByte(_ byte: UInt8, upperCase: Bool) -> Bool {
@@ -145,14 +139,14 @@ enum Validation {
   private static func checkAddresses(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
     let addresses = configuration.addresses
     guard !addresses.advertiseLAN.isUnspecified else {
-      throw .invalid("Advertise address cannot be 0.0.0.0, :: or [::]")
+      throw .invalid("other agents cannot connect to a wildcard address: set advertise_addr to an address of this host")
     }
     guard !addresses.advertiseWAN.isUnspecified else {
-      throw .invalid("Advertise WAN address cannot be 0.0.0.0, :: or [::]")
+      throw .invalid("other datacenters cannot connect to a wildcard address: set advertise_addr_wan to an address of this host")
     }
-    for case .unix in addresses.dns { throw .invalid("DNS address cannot be a unix socket") }
+    for case .unix in addresses.dns { throw .invalid("DNS is not served on Unix sockets: set addresses.dns to an IP address") }
     for recursor in configuration.dns.recursors where recursor.hasPrefix("unix://") {
-      throw .invalid("DNS Recursor address cannot be a unix socket: \(recursor)")
+      throw .invalid("recursors must be network addresses, not Unix sockets: \(recursor)")
     }
     try checkDistinct(configuration)
   }

@@ -10,7 +10,7 @@ package enum UserEventError: Error, Equatable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .tagWithoutService: "Cannot provide tag filter without service filter"
+    case .tagWithoutService: "a tag filter applies to services: add a service filter"
     case .invalidFilter(let filter, let reason): "Invalid \(filter) filter: error parsing regexp: \(reason)"
     case .notSent(let reason): "error broadcasting event: \(reason)"
     }

@@ -9,22 +9,18 @@ enum NameWarnings {
     var warnings: [String] = []
     if !isLabel(service.service) {
       warnings.append(
-        "Service name \"\(service.service)\" will not be discoverable via DNS due to invalid characters. "
-          + "Valid characters include all alpha-numerics and dashes.")
+        "Service name \"\(service.service)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens.")
     } else if service.service.utf8.count > labelLengthMaximum {
       warnings.append(
-        "Service name \"\(service.service)\" will not be discoverable via DNS due to it being too long. "
-          + "Valid lengths are between 1 and 63 bytes.")
+        "Service name \"\(service.service)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes.")
     }
     for tag in service.tags where !isLabel(tag) {
       warnings.append(
-        "Service tag \"\(tag)\" will not be discoverable via DNS due to invalid characters. "
-          + "Valid characters include all alpha-numerics and dashes.")
+        "Service tag \"\(tag)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens.")
     }
     for tag in service.tags where isLabel(tag) && tag.utf8.count > labelLengthMaximum {
       warnings.append(
-        "Service tag \"\(tag)\" will not be discoverable via DNS due to it being too long. "
-          + "Valid lengths are between 1 and 63 bytes.")
+        "Service tag \"\(tag)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes.")
     }
     return warnings
   }

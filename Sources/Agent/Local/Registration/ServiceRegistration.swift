@@ -49,10 +49,10 @@ package struct ServiceRegistration: Sendable, Equatable {
   }
 
   private static func problem(with weights: Weights) -> String? {
-    if weights.passing < 1 { return "Passing must be greater than 0" }
-    if weights.warning < 0 { return "Warning must be greater or equal than 0" }
+    if weights.passing < 1 { return "set Passing to 1 or more" }
+    if weights.warning < 0 { return "set Warning to 0 or more" }
     // The weight of an SRV record has 16 bits (RFC 2782).
-    if max(weights.passing, weights.warning) > 65535 { return "DNS Weight must be between 0 and 65535" }
+    if max(weights.passing, weights.warning) > 65535 { return "SRV records carry no weight above 65535" }
     return nil
   }
 

@@ -16,7 +16,7 @@ extension GossipPools: GossipServices {
     response.isWAN = isWAN
     response.datacenter = datacenter
     guard let pool = isWAN ? wan : lan else {
-      response.error = "gossip does not run"
+      response.error = "gossip is not running"
       return response
     }
     do {
@@ -28,7 +28,7 @@ extension GossipPools: GossipServices {
   }
 
   func fire(event name: String, payload: [UInt8]) throws(ServerError) {
-    guard let lan else { throw .rejected("gossip does not run") }
+    guard let lan else { throw .rejected("gossip is not running") }
     do throws(UserEventError) {
       try GossipBroadcaster(lan).send(name: UserEventPayload.prefix + name, payload: payload)
     } catch {

@@ -113,7 +113,7 @@ final class GossipPools: Sendable {
       case .cannotBind(let address, let reason):
         throw .listen(what: what, address: address, option: option, reason: reason)
       case .file(let path, let reason): throw .unusableFile(path: path, reason: reason)
-      default: throw .configuration("\(what) does not start: \(error)")
+      default: throw .configuration("cannot start \(what): \(error)")
       }
     }
   }
@@ -171,7 +171,7 @@ final class GossipPools: Sendable {
   func join(_ address: String, wan isWAN: Bool) async throws(AgentError) {
     guard let pool = isWAN ? wan : lan else {
       throw .configuration(
-        configuration.isServer ? "WAN gossip is not enabled" : "Must be a server to join WAN cluster")
+        configuration.isServer ? "WAN gossip is not enabled" : "only servers take part in the WAN pool: send this request to a server")
     }
     let result = await pool.join([address], ignoresOldEvents: true)
     guard result.joinedCount == 0 else { return }

@@ -95,7 +95,7 @@ struct ProviderFailure {
       if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(host): no such host" }
       return "dial tcp \(host):\(port): unreachable"
     case ChannelError.connectTimeout: return "dial tcp \(host):\(port): i/o timeout"
-    case is NIOTooManyBytesError: return "the answer is too large"
+    case is NIOTooManyBytesError: return "the response is too large"
     case let error as HTTPClientError:
       switch error {
       case .connectTimeout: return "dial tcp \(host):\(port): i/o timeout"

@@ -140,7 +140,7 @@ extension Agent {
       gRPC-TLS: \(ports.grpcTLS), DNS: \(ports.dns))
                 Cluster Addr: \(it.addresses.advertiseLAN) (LAN: \(ports.serfLAN), WAN: \(ports.serfWAN))
 
-      ==> Log data will now stream in as it occurs:
+      ==> The agent's log follows:
 
       """
   }

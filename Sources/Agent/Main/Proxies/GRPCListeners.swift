@@ -64,7 +64,7 @@ struct GRPCListeners: Sendable {
     guard let address = channel.remoteAddress?.ipAddress else { return }
     guard limit.acquire(address) else {
       rejections.log("too many connections; see limits.grpc_max_conns_per_client", from: channel.remoteAddress)
-      throw IOError(errnoCode: EMFILE, reason: "too many connections of one client")
+      throw IOError(errnoCode: EMFILE, reason: "too many connections from one client")
     }
     channel.closeFuture.whenComplete { _ in limit.release(address) }
   }

@@ -60,7 +60,7 @@ actor ManagedProxies {
 
   private func supervise(_ id: String, token: String) async {
     func refuse(_ reason: String) {
-      logger.error("a managed proxy is not started", metadata: ["proxy": "\(id)", "reason": "\(reason)"])
+      logger.error("not starting a managed proxy", metadata: ["proxy": "\(id)", "reason": "\(reason)"])
     }
     guard geteuid() != 0 || configuration.connect.allowManagedProxyAsRoot else {
       return refuse("the agent runs as root, and connect.proxy.allow_managed_root is not set")
@@ -75,7 +75,7 @@ actor ManagedProxies {
       guard running[id]?.token == token, !Task.isCancelled else { return }
       pause = began.duration(to: .now) > .seconds(30) ? .zero : min(pause * 2 + .milliseconds(100), .seconds(10))
       logger.warning(
-        "a managed proxy has ended",
+        "a managed proxy has exited",
         metadata: ["proxy": "\(id)", "status": "\(outcome)", "retry_in": "\(GoDuration(pause))"])
     }
   }

@@ -23,7 +23,7 @@ enum WatchHandler: Sendable {
 
     var description: String {
       switch self {
-      case .missing: "Must define a watch handler"
+      case .missing: "the watch has no handler: set args, or handler_type = http"
       case .wrongMember(let name): "Invalid value of \(name)"
       }
     }

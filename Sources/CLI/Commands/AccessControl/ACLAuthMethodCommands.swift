@@ -132,7 +132,7 @@ enum ACLAuthMethodCommands {
       clientFlags: ClientFlags.query, flags: output + [name.any]
     ) { invocation in
       let name = invocation[self.name]
-      if name.isEmpty { throw CommandFailure("Must specify the -name parameter") }
+      if name.isEmpty { throw CommandFailure("Missing -name") }
       try show(try await find(name, invocation, "Error reading auth method \(name.goQuoted)"), invocation)
       return 0
     }
@@ -170,7 +170,7 @@ enum ACLAuthMethodCommands {
       clientFlags: ClientFlags.query, flags: output + contents + [noMerge.any]
     ) { invocation in
       let name = invocation[self.name]
-      if name.isEmpty { throw CommandFailure("Cannot update an auth method without specifying the -name parameter") }
+      if name.isEmpty { throw CommandFailure("Missing -name: pass the name of the auth method to update") }
       let current = try await find(name, invocation, "Error when retrieving current auth method")
       var method = current
       if invocation[noMerge] {
@@ -212,7 +212,7 @@ enum ACLAuthMethodCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [name.any]
     ) { invocation in
       let name = invocation[self.name]
-      if name.isEmpty { throw CommandFailure("Must specify the -name parameter") }
+      if name.isEmpty { throw CommandFailure("Missing -name") }
       let client = try invocation.client()
       try await explaining("Error deleting auth method \(name.goQuoted)") {
         try await client.acl.deleteAuthMethod(name)

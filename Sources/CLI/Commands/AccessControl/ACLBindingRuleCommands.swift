@@ -108,7 +108,7 @@ enum ACLBindingRuleCommands {
       usage: "Usage: consul acl binding-rule read -id ID [options]", about: "Shows a binding rule.",
       clientFlags: ClientFlags.query, flags: output + [id.any]
     ) { invocation in
-      if invocation[id].isEmpty { throw CommandFailure("Must specify the -id parameter.") }
+      if invocation[id].isEmpty { throw CommandFailure("Missing -id") }
       try show(try await find(invocation[id], invocation, "Error reading binding rule"), invocation)
       return 0
     }
@@ -140,7 +140,7 @@ enum ACLBindingRuleCommands {
       clientFlags: ClientFlags.query, flags: output + contents + [id.any, givenBindType.any, noMerge.any]
     ) { invocation in
       if invocation[id].isEmpty {
-        throw CommandFailure("Cannot update a binding rule without specifying the -id parameter")
+        throw CommandFailure("Missing -id: pass the id of the binding rule to update")
       }
       var rule = try await find(invocation[id], invocation, "Error when retrieving current binding rule")
       if invocation[noMerge] {
@@ -170,7 +170,7 @@ enum ACLBindingRuleCommands {
       usage: "Usage: consul acl binding-rule delete -id ID [options]", about: "Deletes a binding rule.",
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [id.any]
     ) { invocation in
-      if invocation[id].isEmpty { throw CommandFailure("Must specify the -id parameter") }
+      if invocation[id].isEmpty { throw CommandFailure("Missing -id") }
       let id = try await explaining("Error determining binding rule ID") {
         try await fullID(invocation[self.id], invocation)
       }

@@ -63,7 +63,7 @@ enum ACLFlags {
   /// The templated policies from flags or from the file.
   static func templates(_ invocation: Invocation) throws -> [ACLTemplatedPolicy] {
     if !invocation[template].isEmpty, !invocation[templateFile].isEmpty {
-      throw CommandFailure("Cannot combine the use of templated-policy flag with templated-policy-file")
+      throw CommandFailure("-templated-policy and -templated-policy-file conflict: pass only one")
     }
     if !invocation[templateFile].isEmpty { return try templates(inFile: invocation[templateFile]) }
     guard !invocation[template].isEmpty else { return [] }
@@ -79,7 +79,7 @@ enum ACLFlags {
     var variables = ACLTemplatedPolicyVariables()
     for word in words {
       guard let colon = word.firstIndex(of: ":") else {
-        throw CommandFailure("malformed -var argument: \(word.goQuoted), expecting VariableName:Value")
+        throw CommandFailure("-var \(word.goQuoted) has no colon: write it as VARIABLE:VALUE")
       }
       if word[..<colon].lowercased() == "name" { variables.name = String(word[word.index(after: colon)...]) }
     }

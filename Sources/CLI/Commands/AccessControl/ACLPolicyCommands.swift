@@ -87,7 +87,7 @@ enum ACLPolicyCommands {
         return 0
       }
       let name = invocation[self.name]
-      guard !name.isEmpty else { throw CommandFailure("Must specify either the -id or -name parameters") }
+      guard !name.isEmpty else { throw CommandFailure("Missing -id or -name") }
       let policy = try await explaining("Error reading policy \"name:\(name)\"") {
         try await client.acl.policy(name: name, invocation.queryOptions)
       }
@@ -116,7 +116,7 @@ enum ACLPolicyCommands {
   /// The policy id, given directly or by name.
   private static func identify(_ invocation: Invocation) async throws -> String {
     let (id, name) = (invocation[self.id], invocation[self.name])
-    if id.isEmpty, name.isEmpty { throw CommandFailure("Must specify either the -id or -name parameters") }
+    if id.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
     return try await explaining("Error determining policy ID") {
       if !id.isEmpty { return try await ACLLookup.policyID(id, invocation) }
       let all = try await invocation.client().acl.policies()

@@ -62,8 +62,7 @@ enum ACLRoleCommands {
         role.templatedPolicies.isEmpty
       {
         throw CommandFailure(
-          "Cannot create a role without specifying -policy-name, -policy-id, -service-identity, -node-identity, "
-            + "-templated-policy-file or -templated-policy at least once")
+          "The role would grant nothing: add a policy (-policy-name, -policy-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
       }
       let client = try invocation.client()
       let made = try await explaining("Failed to create new role") { [role] in try await client.acl.create(role) }
@@ -78,7 +77,7 @@ enum ACLRoleCommands {
       clientFlags: ClientFlags.query, flags: output + [id.any, name.any]
     ) { invocation in
       let (id, name) = (invocation[self.id], invocation[self.name])
-      if id.isEmpty, name.isEmpty { throw CommandFailure("Must specify either the -id or -name parameters") }
+      if id.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
       let client = try invocation.client()
       if !id.isEmpty {
         let full = try await explaining("Error determining role ID") { try await ACLLookup.roleID(id, invocation) }
@@ -121,7 +120,7 @@ enum ACLRoleCommands {
       clientFlags: ClientFlags.query, flags: output + contents + [id.any, name.any, noMerge.any]
     ) { invocation in
       guard !invocation[id].isEmpty else {
-        throw CommandFailure("Cannot update a role without specifying the -id parameter")
+        throw CommandFailure("Missing -id: pass the id of the role to update")
       }
       let id = try await explaining("Error determining role ID") {
         try await ACLLookup.roleID(invocation[self.id], invocation)
@@ -159,7 +158,7 @@ enum ACLRoleCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [id.any, name.any]
     ) { invocation in
       let (given, name) = (invocation[id], invocation[self.name])
-      if given.isEmpty, name.isEmpty { throw CommandFailure("Must specify the -id or -name parameters") }
+      if given.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
       let client = try invocation.client()
       let id = try await explaining("Error determining role ID") {
         if !given.isEmpty { return try await ACLLookup.roleID(given, invocation) }

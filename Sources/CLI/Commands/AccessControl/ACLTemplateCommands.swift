@@ -45,7 +45,7 @@ enum ACLTemplateCommands {
     ) { invocation in
       let format = try ACLFormat(invocation)
       let name = invocation[self.name]
-      guard !name.isEmpty else { throw CommandFailure("Must specify the -name parameter") }
+      guard !name.isEmpty else { throw CommandFailure("Missing -name") }
       let client = try invocation.client()
       let template = try await explaining("Error reading templated policy \(name.goQuoted)") {
         try await client.acl.templatedPolicy(name, invocation.queryOptions)
@@ -91,7 +91,7 @@ enum ACLTemplateCommands {
     ) { invocation in
       let (name, file) = (invocation[self.name], invocation[self.file])
       if name.isEmpty, file.isEmpty {
-        throw CommandFailure("Cannot preview a templated policy without specifying -name or -file")
+        throw CommandFailure("Nothing to preview: pass -name or -file")
       }
       if !name.isEmpty, !file.isEmpty {
         throw CommandFailure("Cannot specify both -name and -file")
@@ -102,7 +102,7 @@ enum ACLTemplateCommands {
         policy.templateVariables = try ACLFlags.variables(invocation[ACLFlags.variable])
       } else {
         let found = try ACLFlags.templates(inFile: file)
-        guard found.count == 1 else { throw CommandFailure("can only preview a single templated policy at a time") }
+        guard found.count == 1 else { throw CommandFailure("The file must hold exactly one templated policy for a preview") }
         policy = found[0]
       }
       let client = try invocation.client()

@@ -49,7 +49,7 @@ enum ACLTokenCommands {
     return invocation[oldID]
   }
 
-  private static let hint = "Use the -accessor-id parameter to specify token by Accessor ID"
+  private static let hint = "-id is deprecated: use -accessor-id"
 
   // MARK: create
 
@@ -79,8 +79,7 @@ enum ACLTokenCommands {
       token.roles = try await ACLFlags.roles(invocation, invocation[ACLFlags.roleID], invocation[ACLFlags.roleName])
       guard hasRights(token) else {
         throw CommandFailure(
-          "Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, "
-            + "-node-identity, -templated-policy, or -templated-policy-file at least once")
+          "The token would grant nothing: add a policy (-policy-name, -policy-id), a role (-role-name, -role-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
       }
       let client = try invocation.client()
       let made = try await explaining("Failed to create new token") { [token] in try await client.acl.create(token) }
@@ -101,9 +100,9 @@ enum ACLTokenCommands {
       clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, description.any]
     ) { invocation in
       let word = accessorWord(
-        invocation, warning: "The -id parameter is deprecated. Use the -accessor-id parameter instead.")
+        invocation, warning: "-id is deprecated: use -accessor-id")
       guard !word.isEmpty else {
-        throw CommandFailure("Cannot update a token without specifying the -accessor-id parameter")
+        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
       }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let client = try invocation.client()
@@ -127,7 +126,7 @@ enum ACLTokenCommands {
       if invocation[isSelf] {
         if invocation[expanded] {
           throw CommandFailure(
-            "Cannot use both -expanded and -self. Instead, use -expanded and -accessor-id=<accessor id>.")
+            "-expanded does not work with -self: look up the accessor id with -self alone, then pass it as -accessor-id")
         }
         let token = try await explaining("Error reading token") {
           try await client.acl.ownToken(invocation.queryOptions)
@@ -136,7 +135,7 @@ enum ACLTokenCommands {
         return 0
       }
       let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else { throw CommandFailure("Must specify the -accessor-id parameter") }
+      guard !word.isEmpty else { throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids") }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let failure = "Error reading token \(id.goQuoted)"
       if invocation[expanded] {
@@ -189,7 +188,7 @@ enum ACLTokenCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [accessor.any, oldID.any]
     ) { invocation in
       let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else { throw CommandFailure("Must specify the -accessor-id parameter") }
+      guard !word.isEmpty else { throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids") }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let client = try invocation.client()
       try await explaining("Error deleting token \(id.goQuoted)") { try await client.acl.deleteToken(id) }
@@ -228,7 +227,7 @@ enum ACLTokenCommands {
     ) { invocation in
       let word = accessorWord(invocation, warning: hint)
       guard !word.isEmpty else {
-        throw CommandFailure("Cannot update a token without specifying the -accessor-id parameter")
+        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
       }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let client = try invocation.client()

@@ -35,15 +35,12 @@ struct ExpandedTokenText {
     lines += ["=== End of Authorizer Layer 0: Token ==="]
     lines += [
       "=== Start of Authorizer Layer 2: Agent Configuration Defaults (Inherited) ===",
-      "Description: Defined at request-time by the agent that resolves the ACL token; other agents may have different "
-        + "configuration defaults",
+      "Description: These come from the configuration of the agent below, so another agent may decide differently",
       "Resolved By Agent: \"\(text("ResolvedByAgent"))\"", "",
       "Default Policy: \(text("AgentACLDefaultPolicy"))",
-      "\tDescription: Backstop rule used if no preceding layer has a matching rule (refer to default_policy option in "
-        + "agent configuration)",
+      "\tDescription: Decides requests that none of the rules above match (acl.default_policy)",
       "", "Down Policy: \(text("AgentACLDownPolicy"))",
-      "\tDescription: Defines what to do if this Token's information cannot be read from the primary_datacenter (refer to "
-        + "down_policy option in agent configuration)",
+      "\tDescription: Decides requests while the servers that hold the token are unreachable (acl.down_policy)",
       "",
     ]
     return Lines.block(lines)

@@ -136,7 +136,7 @@ enum CatalogCommands {
           ? try await catalog.services(options).value : try await catalog.services(onNode: node, options).value
       }
       guard !services.isEmpty else {
-        invocation.console.err("No services match the given query - try expanding your search.")
+        invocation.console.err("No services found. Check the filters, and that the token may read services.")
         return 0
       }
       invocation.console.out(list(of: services, withTags: invocation[tags]))

@@ -27,12 +27,12 @@ enum ConfigCommands {
     "modify-index", "Expected modify index for -cas; 0 if the entry must not exist.")
 
   private static func requiredKind(_ invocation: Invocation) throws -> String {
-    if invocation[kind].isEmpty { throw CommandFailure("Must specify the -kind parameter") }
+    if invocation[kind].isEmpty { throw CommandFailure("Missing -kind, such as service-defaults") }
     return invocation[kind]
   }
 
   private static func requiredName(_ invocation: Invocation) throws -> String {
-    if invocation[name].isEmpty { throw CommandFailure("Must specify the -name parameter") }
+    if invocation[name].isEmpty { throw CommandFailure("Missing -name") }
     return invocation[name]
   }
 
@@ -48,7 +48,7 @@ enum ConfigCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [cas.any, modifyIndex.any]
     ) { invocation in
       guard invocation.arguments.count == 1, let path = invocation.arguments.first else {
-        throw CommandFailure("Must provide exactly one positional argument to specify the config entry to write")
+        throw CommandFailure("Expected one argument: the file with the config entry, or - for standard input")
       }
       let entry = try ConfigEntryFile.load(path, invocation)
       let client = try invocation.client()
@@ -115,8 +115,8 @@ enum ConfigCommands {
     ) { invocation in
       let (kind, name) = try target(invocation)
       let index = invocation[modifyIndex]
-      if invocation[cas], index == 0 { throw CommandFailure("Must specify a -modify-index greater than 0 with -cas") }
-      if !invocation[cas], index > 0 { throw CommandFailure("Cannot specify -modify-index without -cas") }
+      if invocation[cas], index == 0 { throw CommandFailure("-cas needs the entry's current index: pass it as -modify-index") }
+      if !invocation[cas], index > 0 { throw CommandFailure("-modify-index is only checked with -cas: add -cas") }
       let client = try invocation.client()
       let expected = invocation[cas] ? index : nil
       let isDeleted = try await explaining("Error deleting config entry \(kind)/\(name)") {
@@ -130,11 +130,11 @@ enum ConfigCommands {
 
   private static func target(_ invocation: Invocation) throws -> (kind: String, name: String) {
     guard !invocation[filename].isEmpty else {
-      if invocation[kind].isEmpty { throw CommandFailure("Must specify the -kind or -filename parameter") }
+      if invocation[kind].isEmpty { throw CommandFailure("Missing -kind and -name, or -filename") }
       return (invocation[kind], try requiredName(invocation))
     }
     if !invocation[kind].isEmpty || !invocation[name].isEmpty {
-      throw CommandFailure("filename can't be used with kind or name")
+      throw CommandFailure("-filename already names the entry: remove -kind and -name")
     }
     let entry = try ConfigEntryFile.load(invocation[filename], invocation)
     return (entry.kind.rawValue, entry.name)

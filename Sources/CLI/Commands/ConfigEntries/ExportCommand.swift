@@ -4,10 +4,10 @@ import Model
 /// `consul services export`: lets services of other clusters use a service.
 enum ExportCommand {
   private static let name = Flag.string("name", "Name of the service (required).")
-  private static let peers = Flag.string("consumer-peers", "Peers that may use it, separated by commas (required).")
+  private static let peers = Flag.string("consumer-peers", "Peers that may use the service, separated by commas (required).")
   private static let partitions = Flag.string(
     "consumer-partitions",
-    "Admin partitions that may use it, separated by commas; rejected by agents without partitions.")
+    "Admin partitions that may use the service, separated by commas; rejected by agents without partitions.")
 
   static var command: Command {
     Command(

@@ -14,7 +14,7 @@ enum ExportedServicesCommand {
     ) { invocation in
       let kind = invocation[format]
       guard kind == "pretty" || kind == "json" else {
-        throw CommandFailure("Invalid format, valid formats are {pretty|json}")
+        throw CommandFailure("Unknown -format: choose pretty or json")
       }
       var options = invocation.queryOptions
       options.filter = invocation[filter]

@@ -22,11 +22,11 @@ enum ExposeCommand {
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [service.any, gateway.any, port.any, transport.any, hosts.any]
     ) { invocation in
-      if invocation[service].isEmpty { throw CommandFailure("A service name must be given via the -service flag.") }
+      if invocation[service].isEmpty { throw CommandFailure("Missing -service: pass the name of the service to expose") }
       if invocation[gateway].isEmpty {
-        throw CommandFailure("An ingress gateway service must be given via the -ingress-gateway flag.")
+        throw CommandFailure("Missing -ingress-gateway: pass the gateway's service name")
       }
-      if invocation[port] == 0 { throw CommandFailure("A port must be provided via the -port flag.") }
+      if invocation[port] == 0 { throw CommandFailure("Missing -port: pass the port on which the gateway should listen") }
       let client = try invocation.client()
       try await open(invocation, client)
       try await allow(invocation, client)

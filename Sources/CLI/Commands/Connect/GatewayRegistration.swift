@@ -33,13 +33,13 @@ struct GatewayRegistration {
   private static let meshGateway = Flag.bool("mesh-gateway", "Deprecated: use -gateway=mesh.")
   static let register = Flag.bool("register", "Register the proxy at the agent first.")
   static let service = Flag.string(
-    "service", "Name of the service that the proxy stands for. For a gateway it defaults to its kind.")
+    "service", "Name of the service that the proxy represents. For a gateway it defaults to its kind.")
   private static let lan = Flag.string(
     "address", placeholder: "value",
-    "Address for -register where the gateway is reached inside of the datacenter: ip:port, or a template such as "
+    "Address for -register at which the gateway is reached within the datacenter: ip:port, or a template such as "
       + "{{ GetPrivateIP }}:8443. Ingress and API gateways answer /ready there.")
   private static let wan = Flag.string(
-    "wan-address", placeholder: "value", "The same for other datacenters.")
+    "wan-address", placeholder: "value", "Address for -register at which other datacenters reach the gateway, in the form of -address.")
   private static let bind = Flag.map(
     "bind-address", placeholder: "<name>=<ip>:<port>",
     "Address for -register to listen on instead of the gateway's own; ingress and API gateways take the ports from their "
@@ -57,10 +57,10 @@ struct GatewayRegistration {
   init?(_ invocation: Invocation) throws(CommandFailure) {
     let word = invocation[Self.gateway]
     if invocation[Self.meshGateway], !word.isEmpty {
-      throw CommandFailure("The mesh-gateway flag is deprecated and cannot be used alongside the gateway flag")
+      throw CommandFailure("-gateway replaces the deprecated -mesh-gateway: pass only -gateway")
     }
     guard invocation[Self.meshGateway] || !word.isEmpty else {
-      if invocation[Self.servers] { throw CommandFailure("'-expose-servers' can only be used for mesh gateways") }
+      if invocation[Self.servers] { throw CommandFailure("-expose-servers needs -gateway=mesh") }
       if invocation[Self.register] { throw CommandFailure("-register can only be used for gateways") }
       return nil
     }
@@ -69,10 +69,10 @@ struct GatewayRegistration {
     case "terminating": kind = ServiceKind.terminatingGateway
     case "ingress": kind = ServiceKind.ingressGateway
     case "api": kind = ServiceKind.apiGateway
-    default: throw CommandFailure("Gateway must be one of: api, terminating, mesh, or ingress")
+    default: throw CommandFailure("Unknown -gateway: choose mesh, ingress, terminating or api")
     }
     if invocation[Self.servers], kind != ServiceKind.meshGateway {
-      throw CommandFailure("'-expose-servers' can only be used for mesh gateways")
+      throw CommandFailure("-expose-servers needs -gateway=mesh")
     }
     registers = invocation[Self.register]
     if !registers, !invocation[Self.bind].isEmpty {

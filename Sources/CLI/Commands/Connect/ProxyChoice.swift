@@ -33,7 +33,7 @@ enum ProxyChoice {
       filter = "Kind == \"connect-proxy\" and Proxy.DestinationServiceID == \(service.goQuoted)"
       name = "sidecar proxy registered for \(service)"
     } else {
-      throw CommandFailure("No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required")
+      throw CommandFailure("No proxy selected: pass -sidecar-for, -proxy-id or -gateway")
     }
     let found = try await explaining("Failed to look up the proxy at the agent") {
       try await client.mesh.registrations(matching: filter)
@@ -46,7 +46,7 @@ enum ProxyChoice {
     guard found.count == 1 else {
       let ids = found.map(\.id).joined(separator: ", ")
       throw CommandFailure(
-        "More than one \(name).\n    Start proxy with -proxy-id and one of the following IDs: \(ids)")
+        "More than one \(name). Choose one with -proxy-id: \(ids)")
     }
     return first
   }

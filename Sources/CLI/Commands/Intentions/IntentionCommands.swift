@@ -33,7 +33,7 @@ enum IntentionCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in
       guard invocation.arguments.count == 2 else {
-        throw CommandFailure("Error: command requires exactly two arguments: src and dst", code: 2)
+        throw CommandFailure("Error: expected two arguments, the source and the destination service", code: 2)
       }
       let client = try invocation.client()
       do {
@@ -75,7 +75,7 @@ enum IntentionCommands {
       switch invocation.arguments.count {
       case 1: self = .id(invocation.arguments[0])
       case 2: self = .ends(source: invocation.arguments[0], destination: invocation.arguments[1])
-      default: throw CommandFailure("command requires exactly 1 or 2 arguments")
+      default: throw CommandFailure("Error: expected a source and a destination service, or the id of an intention")
       }
     }
 
@@ -156,10 +156,10 @@ enum IntentionCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [byDestination.any, bySource.any]
     ) { invocation in
       guard invocation.arguments.count == 1, let service = invocation.arguments.first else {
-        throw CommandFailure("Error: command requires exactly one argument: src or dst")
+        throw CommandFailure("Error: expected one argument, the name of a service")
       }
       if invocation[bySource], invocation[byDestination] {
-        throw CommandFailure("Error: only one of -source or -destination may be specified")
+        throw CommandFailure("Error: -source and -destination conflict: pass only one")
       }
       let client = try invocation.client()
       let side = invocation[bySource] ? "source" : "destination"

@@ -22,7 +22,7 @@ enum IntentionCreate {
       flags: ClientFlags.tenancy + [allow.any, deny.any, file.any, replace.any, meta.any]
     ) { invocation in
       if invocation[allow], invocation[deny] {
-        throw CommandFailure("Only one of -allow or -deny may be specified.")
+        throw CommandFailure("-allow and -deny conflict: pass only one")
       }
       let intentions = try intentions(invocation)
       let client = try invocation.client()
@@ -40,7 +40,7 @@ enum IntentionCreate {
   private static func intentions(_ invocation: Invocation) throws -> [Intention] {
     if invocation[file] { return try invocation.arguments.map(load) }
     guard invocation.arguments.count == 2 else {
-      throw CommandFailure("Error: Must specify two arguments: source and destination")
+      throw CommandFailure("Error: expected two arguments, the source and the destination service")
     }
     var intention = Intention()
     intention.sourceName = invocation.arguments[0]

@@ -38,13 +38,13 @@ extension KVCommands {
   private static func condition(_ invocation: Invocation) throws -> KeyValueStore.Condition {
     let index = invocation[modifyIndex]
     guard invocation[checkAndSet] else {
-      guard index == 0 else { throw CommandFailure("Cannot specify -modify-index without -cas!") }
+      guard index == 0 else { throw CommandFailure("-modify-index is only checked with -cas: add -cas") }
       return .none
     }
-    guard !invocation[recurse] else { throw CommandFailure("Cannot specify both -cas and -recurse!") }
+    guard !invocation[recurse] else { throw CommandFailure("-cas works on a single key: remove -recurse") }
     guard index != 0 else {
       throw CommandFailure(
-        "Cannot delete a key that does not exist. Provide a -modify-index greater than than 0.")
+        "-cas needs the key's current index as -modify-index: \"consul kv get -detailed\" shows it")
     }
     return .index(index)
   }

@@ -46,7 +46,7 @@ extension KVCommands {
     }
     let locks = invocation[acquire] || invocation[release]
     guard !locks || !invocation[session].isEmpty else {
-      throw CommandFailure("Error! Missing -session (required with -acquire and -release)")
+      throw CommandFailure("Error! Locks belong to a session: pass its id as -session")
     }
     let pair = KVPair(key: key, value: try value(invocation), flags: invocation[flags])
     let condition = condition(invocation)
@@ -86,7 +86,7 @@ extension KVCommands {
     let written = "Success! Data written to: \(key)"
     return switch condition {
     case .none: (written, "Error! Did not write to \(key)")
-    case .index(0): (written, "Error! Did not write to \(key): CAS performed with index=0 and key already exists.")
+    case .index(0): (written, "Error! Did not write to \(key): CAS failed: the key exists, and -modify-index=0 only creates keys")
     case .index: (written, "Error! Did not write to \(key): CAS failed")
     case .acquire: ("Success! Lock acquired on: \(key)", "Error! Did not acquire lock")
     case .release: ("Success! Lock released on: \(key)", "Error! Did not release lock")

@@ -174,7 +174,7 @@ final class CallbackListener: Sendable {
       throw CommandFailure("Error logging in: rejected by the provider: \(query["error_description"] ?? error)")
     }
     guard let state = query["state"], let code = query["code"] else {
-      send(connection, "400 Bad Request", "The address lacks the code of the provider.")
+      send(connection, "400 Bad Request", "The URL has no authorization code.")
       return nil
     }
     send(connection, "200 OK", "The login is being completed. You can close this window.")

@@ -79,7 +79,7 @@ enum AutopilotCommands {
           applying(old, invocation), ifIndex: old["ModifyIndex"]?.uint ?? 0)
       }
       guard changed else {
-        throw CommandFailure("Configuration could not be atomically updated, please try again")
+        throw CommandFailure("Someone else changed the configuration at the same time: run the command again")
       }
       invocation.console.out("Configuration updated!")
       return 0

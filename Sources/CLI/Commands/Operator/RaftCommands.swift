@@ -76,9 +76,9 @@ enum RaftCommands {
       let (id, address) = (invocation[removedID], invocation[removedAddress])
       let failure = "Error removing peer"
       if id.isEmpty, address.isEmpty {
-        throw CommandFailure("\(failure): an address or id is required for the peer to remove")
+        throw CommandFailure("\(failure): name the server with -id or -address")
       }
-      if !id.isEmpty, !address.isEmpty { throw CommandFailure("\(failure): cannot give both an address and id") }
+      if !id.isEmpty, !address.isEmpty { throw CommandFailure("\(failure): -id and -address conflict: pass only one") }
       let client = try invocation.client()
       try await explaining(failure) { try await client.operator.removePeer(id: id, address: address) }
       invocation.console.out(
@@ -98,12 +98,12 @@ enum RaftCommands {
       flags: [targetID.any]
     ) { invocation in
       let client = try invocation.client()
-      let done = try await explaining("Error transfering leadership: Failed to transfer leadership") {
+      let done = try await explaining("Error transferring leadership") {
         try await client.operator.transferLeadership(to: invocation[targetID])
       } unless: { error in
-        CommandFailure("Error transfering leadership: Failed to transfer leadership \(describe(error))")
+        CommandFailure("Error transferring leadership: \(describe(error))")
       }
-      guard done else { throw CommandFailure("Error transfering leadership: Failed to transfer leadership") }
+      guard done else { throw CommandFailure("Error transferring leadership") }
       invocation.console.out("Success")
       return 0
     }

@@ -24,7 +24,7 @@ enum UsageCommands {
       flags: [onlyBillable.any, onlyConnect.any, all.any]
     ) { invocation in
       if invocation[onlyBillable], invocation[onlyConnect] {
-        throw CommandFailure("Cannot specify both -billable and -connect flags")
+        throw CommandFailure("-billable and -connect conflict: pass one, or neither to see both")
       }
       let client = try invocation.client()
       let usage = try await explaining("Error fetching usage information") {

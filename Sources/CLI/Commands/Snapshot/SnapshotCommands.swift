@@ -40,12 +40,12 @@ enum SnapshotCommands {
     Command(
       usage: "Usage: consul snapshot agent [options] [config file]",
       about: """
-        Saving snapshots periodically is a feature of Consul Enterprise. Run "consul snapshot save" from a timer
+        Periodic snapshots are not supported. Run "consul snapshot save" from a timer
         instead.
         """
     ) { _ in
       throw CommandFailure(
-        "\"consul snapshot agent\" is a Consul Enterprise command. Run \"consul snapshot save\" from a timer instead.")
+        "\"consul snapshot agent\" is not supported. Run \"consul snapshot save\" from a timer instead.")
     }
   }
 

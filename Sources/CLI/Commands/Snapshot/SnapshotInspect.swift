@@ -31,7 +31,7 @@ extension SnapshotCommands {
       switch invocation[format] {
       case "pretty": invocation.console.out(statistics.table)
       case "json": invocation.console.out(statistics.json)
-      case let other: throw CommandFailure("Error outputting enhanced snapshot data: Unknown format: \(other)")
+      case let other: throw CommandFailure("Unknown format: \(other)")
       }
       return 0
     }

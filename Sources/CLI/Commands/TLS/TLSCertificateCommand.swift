@@ -50,9 +50,8 @@ enum TLSCertificateCommand {
 
   private static let serverWarning = """
     ==> WARNING: Server Certificates grants authority to become a
-        server and access all state in the cluster including root keys
-        and all ACL tokens. Do not distribute them to production hosts
-        that are not server nodes. Store them as securely as CA keys.
+        server. Whoever holds this key can read every ACL token and the keys of
+        the mesh's CA, so copy it only to the server that it is meant for.
     """
 
   @Sendable
@@ -82,15 +81,15 @@ enum TLSCertificateCommand {
     let wanted: [Holder] =
       (invocation[server] ? [.server] : []) + (invocation[client] ? [.client] : []) + (invocation[cli] ? [.cli] : [])
     guard wanted.count == 1, let holder = wanted.first else {
-      throw CommandFailure("Please provide either -server, -client, or -cli")
+      throw CommandFailure("Say whom the certificate is for: pass exactly one of -server, -client and -cli")
     }
     if !invocation[node].isEmpty, holder != .server { throw CommandFailure("-node requires -server") }
     return holder
   }
 
   private static func authorityPaths(_ invocation: Invocation) throws -> (String, String) {
-    guard !invocation[authority].isEmpty else { throw CommandFailure("Please provide the ca") }
-    guard !invocation[authorityKey].isEmpty else { throw CommandFailure("Please provide the key") }
+    guard !invocation[authority].isEmpty else { throw CommandFailure("-ca is empty: pass the file with the CA certificate") }
+    guard !invocation[authorityKey].isEmpty else { throw CommandFailure("-key is empty: pass the file with the CA's private key") }
     func path(_ pattern: String) -> String {
       let parts = pattern.split(separator: "#DOMAIN#", omittingEmptySubsequences: false)
       return parts.joined(separator: invocation[domain])

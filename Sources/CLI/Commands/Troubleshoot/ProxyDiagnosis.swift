@@ -100,9 +100,9 @@ struct ProxyDiagnosis {
         : .problem(
           "No healthy endpoints for cluster \(name) \(ending)",
           advice: [
-            "Check that your upstream service is healthy and running",
-            "Check that your upstream service is registered with Consul",
-            "Check that the upstream proxy is healthy and running",
+            "Look for failing health checks on the upstream's instances",
+            "Run \"consul catalog services\" to see whether the upstream is registered",
+            "Make sure that each of its instances has a running sidecar",
           ]),
     ]
   }

@@ -7,7 +7,7 @@ enum TroubleshootCommands {
   static let group = CommandGroup(
     usage: "Usage: consul troubleshoot <subcommand> [options]",
     about: """
-      Finds out why services do not reach each other. "proxy" and "upstreams" ask the Envoy on this host.
+      Finds out why services cannot reach each other. "proxy" and "upstreams" ask the Envoy on this host.
 
           $ consul troubleshoot upstreams
           $ consul troubleshoot proxy -upstream-envoy-id db
@@ -15,7 +15,7 @@ enum TroubleshootCommands {
       """,
     entries: [
       .command("ports", "Shows which ports of an agent can be reached") { ports },
-      .command("proxy", "Examines the way from a proxy to an upstream") { proxy },
+      .command("proxy", "Examines the path from a proxy to an upstream") { proxy },
       .command("upstreams", "Lists the upstreams of a proxy") { upstreams },
     ])
 
@@ -67,7 +67,7 @@ enum TroubleshootCommands {
         "[\(upstream.addresses.joined(separator: " "))] \(isVirtual) map[\(upstream.clusters.joined(separator: " "))]"
     }
     lines += [
-      "If you cannot find the upstream address or cluster for a transparent proxy upstream:",
+      "If an upstream of a transparent proxy is missing here:",
       "- Check intentions: a transparent proxy only knows services that it is allowed to call.",
       "- Look up the name that you call, for example with \"dig backend.virtual.consul\". If the address is not in this list, "
         + "the request does not go through the proxy.",
@@ -106,9 +106,9 @@ enum TroubleshootCommands {
       if diagnosis.isGood {
         invocation.console.out(
           """
-          If you are still experiencing issues, you can:
-          -> Check intentions to ensure the upstream allows traffic from this source
-          -> If using transparent proxy, ensure DNS resolution is to the same IP you have verified here
+          This proxy looks healthy. If requests still fail:
+          -> Run "consul intention check" to see whether the upstream accepts this service
+          -> With a transparent proxy, compare the address that the program resolves with -upstream-ip
           """)
       }
       return 0

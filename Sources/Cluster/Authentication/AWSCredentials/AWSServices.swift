@@ -6,7 +6,7 @@ extension AWSCredentialSources {
   func container(_ region: String) throws(AuthenticationError) -> Progress<AWSRequestSigner>? {
     let url: String
     if let path = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] {
-      guard path.hasPrefix("/") else { throw .provider("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is no path") }
+      guard path.hasPrefix("/") else { throw .provider("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is not a path") }
       url = addresses.container + path
     } else if let full = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] {
       guard Self.isPrivate(full) else {
@@ -44,7 +44,7 @@ extension AWSCredentialSources {
 
   /// The role of an EC2 instance. The metadata service requires a token (version 2).
   func instance(_ region: String) throws(AuthenticationError) -> Progress<AWSRequestSigner> {
-    let nothing = "no credentials of AWS: neither in the environment nor in the profile \(profileName.goQuoted)"
+    let nothing = "no AWS credentials in the environment or in the profile \(profileName.goQuoted)"
     if variables["AWS_EC2_METADATA_DISABLED"]?.lowercased() == "true" { throw .provider(nothing) }
     let base = (variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] ?? addresses.instance).droppingLastSlash
     var request = OutboundRequest(.put, base + "/latest/api/token")
@@ -64,7 +64,7 @@ extension AWSCredentialSources {
 
   private func role(_ base: String, _ token: String, _ region: String) -> Progress<AWSRequestSigner> {
     metadata(base, "iam/security-credentials/", token).then { [self] (response) throws(AuthenticationError) in
-      if response.status == 404 { throw .provider("this machine of AWS has no role") }
+      if response.status == 404 { throw .provider("this EC2 instance has no IAM role") }
       let name = try Self.text(response, "the role of the machine").prefix { !$0.isNewline }
       return handedOut(
         metadataRequest(base, "iam/security-credentials/" + FormEncoding.escape(String(name)), token), region)

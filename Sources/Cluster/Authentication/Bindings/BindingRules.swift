@@ -38,7 +38,7 @@ package enum BindingRules {
     }
     if rule.bindType.isEmpty { throw .rule("Invalid Binding Rule: no BindType is set") }
     if rule.bindVars != nil, rule.bindType != "templated-policy" {
-      throw .rule("invalid Binding Rule: BindVars cannot be set when bind type is not templated-policy.")
+      throw .rule("invalid Binding Rule: only the BindType templated-policy takes BindVars: remove them")
     }
     if rule.bindName.isEmpty { throw .rule("Invalid Binding Rule: no BindName is set") }
     let prefix = "Invalid Binding Rule: invalid BindName or BindVars: "
@@ -82,7 +82,7 @@ package enum BindingRules {
   ) throws(AuthenticationError) -> ACLTemplatedPolicy {
     guard let template = PolicyTemplate.named(rule.bindName) else {
       throw .rule(
-        "Bind name for templated-policy bind type does not match existing template name: \(rule.bindName)")
+        "BindName is none of the templates in `consul acl templated-policy list`: \(rule.bindName)")
     }
     var policy = ACLTemplatedPolicy()
     policy.templateName = template.name

@@ -17,7 +17,7 @@ struct ClaimRules: Sendable {
   /// - Throws: `AuthenticationError.claim`
   func check(_ claims: Claims, now: Timestamp) throws(AuthenticationError) {
     guard claims.issuedAt != nil || claims.notBefore != nil || claims.expiration != nil else {
-      throw .claim("no issue time, notbefore, or expiration time encoded in token")
+      throw .claim("the token has none of the claims iat, nbf and exp, so it would never expire")
     }
     if !issuer.isEmpty, claims.issuer != issuer { throw Self.failure("invalid issuer claim (iss)") }
     try checkTimes(claims, now: now)
@@ -25,7 +25,7 @@ struct ClaimRules: Sendable {
       throw .claim("error validating claims: the token names an audience, but no audiences are bound")
     }
     if !audiences.isEmpty, !audiences.contains(where: claims.audience.contains) {
-      throw .claim("error validating claims: aud claim does not match any bound audience")
+      throw .claim("error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences")
     }
   }
 
@@ -41,7 +41,7 @@ struct ClaimRules: Sendable {
   }
 
   private static func failure(_ reason: String) -> AuthenticationError {
-    .claim("error validating claims: go-jose/go-jose/jwt: validation failed, \(reason)")
+    .claim("error validating claims: \(reason)")
   }
 }
 

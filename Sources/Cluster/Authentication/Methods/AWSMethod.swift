@@ -24,14 +24,14 @@ package struct AWSMethod: Sendable {
     allowedHeaders = reader.strings("AllowedSTSHeaderValues").map { $0.lowercased() }
     try reader.finish()
 
-    if boundNames.isEmpty { throw .setting("BoundIAMPrincipalARNs is required and must have at least 1 entry") }
+    if boundNames.isEmpty { throw .setting("BoundIAMPrincipalARNs is empty: list the roles and users that may log in") }
     for name in boundNames {
       if name.hasSuffix("*"), name != "*", !asksForDetails {
-        throw .setting("Must set EnableIAMEntityDetails=true to use wildcards in BoundIAMPrincipalARNs")
+        throw .setting("wildcards in BoundIAMPrincipalARNs need the caller's path: set EnableIAMEntityDetails")
       }
       guard Self.isPrincipal(name) else { throw .setting("Invalid principal ARN: \(name.goQuoted)") }
     }
-    if !tags.isEmpty, !asksForDetails { throw .setting("Must set EnableIAMEntityDetails=true to use IAMUserTags") }
+    if !tags.isEmpty, !asksForDetails { throw .setting("IAMEntityTags needs the caller's tags: set EnableIAMEntityDetails") }
     var seen: Set<String> = []
     for tag in tags where !seen.insert(tag.lowercased()).inserted {
       throw .setting("duplicate tag in IAMEntityTags: \(tag)")

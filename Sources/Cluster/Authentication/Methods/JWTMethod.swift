@@ -34,7 +34,7 @@ package struct JWTMethod: Sendable {
 
     guard [!keys.isEmpty, !keysURL.isEmpty, !discoveryURL.isEmpty].count(where: { $0 }) == 1 else {
       throw .setting(
-        "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type \"jwt\"")
+        "a jwt auth method needs a single source of keys: set JWTValidationPubKeys, JWKSURL or OIDCDiscoveryURL")
     }
     if !keys.isEmpty {
       source = .keys(KeySet(try Self.keys(keys)))
@@ -55,8 +55,7 @@ package struct JWTMethod: Sendable {
     for (index, text) in texts.enumerated() {
       guard let key = VerificationKey(pem: text) else {
         throw .setting(
-          "error parsing public key JWTValidationPubKeys[\(index)]: data does not contain any valid RSA, ECDSA, or "
-            + "ED25519 public keys")
+          "error parsing public key JWTValidationPubKeys[\(index)]: expected an RSA, ECDSA or Ed25519 key in PEM format")
       }
       keys.append(key)
     }
@@ -66,7 +65,7 @@ package struct JWTMethod: Sendable {
   static func trust(_ authority: String, _ name: String) throws(AuthenticationError) -> OutboundRequest.Trust {
     if authority.isEmpty { return .system }
     guard AuthorityText.isValid(authority) else {
-      throw .setting("error checking \(name): could not parse CA PEM value successfully")
+      throw .setting("error checking \(name): it holds no CA certificate in PEM format")
     }
     return .authorities(authority)
   }
@@ -92,7 +91,7 @@ package struct JWTMethod: Sendable {
       case .keys(let keys):
         let token = try SignedToken(bearerToken, doing: "error parsing token")
         guard isAllowed(token), keys.verifies(token) else {
-          throw .signature(doing: "no known key successfully validated the token signature")
+          throw .signature(doing: "the token's signature matches none of JWTValidationPubKeys")
         }
         return .done(try identity(token, now: now))
       case .keySet(let url, let trust):
@@ -137,7 +136,7 @@ extension OIDCProvider {
     guard token.claims.issuer == issuer else {
       return .failed(
         .claim(
-          "oidc: id token issued by a different provider, expected \(issuer.goQuoted) "
+          "oidc: the token names another issuer: expected \(issuer.goQuoted) "
             + "got \((token.claims.issuer ?? "").goQuoted)"))
     }
     let fitting = allowed.isEmpty ? [.rs256] : allowed

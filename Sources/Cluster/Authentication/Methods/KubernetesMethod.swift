@@ -20,7 +20,7 @@ package struct KubernetesMethod: Sendable {
     if authority.isEmpty { throw .setting("Config.CACert is required") }
     guard AuthorityText.isValid(authority) else {
       throw .setting(
-        "error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates")
+        "CACert holds no certificate in PEM format: set it to the CA of the Kubernetes API")
     }
     if reviewer.isEmpty { throw .setting("Config.ServiceAccountJWT is required") }
     _ = try SignedToken(reviewer, doing: "Config.ServiceAccountJWT is not a valid JWT")
@@ -110,7 +110,7 @@ package struct KubernetesMethod: Sendable {
   private static func document(_ response: OutboundResponse) throws(AuthenticationError) -> Dynamic {
     let document = try? Dynamic(json: response.body)
     guard response.isSuccess else { throw .provider(document?["message"]?.string ?? response.statusText) }
-    guard let document else { throw .provider("the answer of the Kubernetes API is not JSON") }
+    guard let document else { throw .provider("the response of the Kubernetes API is not JSON") }
     return document
   }
 }

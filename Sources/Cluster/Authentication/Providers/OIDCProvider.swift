@@ -33,7 +33,7 @@ package struct OIDCProvider: Sendable, Equatable {
     issuer = text("issuer")
     guard issuer == url else {
       throw .provider(
-        "oidc: issuer did not match the issuer returned by provider, "
+        "oidc: the discovery document names another issuer than OIDCDiscoveryURL: "
           + "expected \(Redaction.hidden(inURLs: url).goQuoted) got \(issuer.goQuoted)")
     }
     authorizationEndpoint = text("authorization_endpoint")

@@ -29,7 +29,7 @@ extension XMLElement {
   /// - Throws: `.tooLarge`; `.provider` for invalid XML.
   init(xml: [UInt8]) throws(AuthenticationError) {
     guard xml.count <= Self.sizeLimit else { throw .tooLarge(what: "answer", limit: Self.sizeLimit) }
-    guard String(validating: xml, as: UTF8.self) != nil else { throw .provider("answer is not UTF-8") }
+    guard String(validating: xml, as: UTF8.self) != nil else { throw .provider("the response is not UTF-8") }
     var reader = XMLReader(xml)
     self = try reader.document()
   }
@@ -46,7 +46,7 @@ private struct XMLReader {
     _ = take("\u{FEFF}")
   }
 
-  private static let malformed = AuthenticationError.provider("answer is not XML")
+  private static let malformed = AuthenticationError.provider("the response is not XML")
 
   mutating func document() throws(AuthenticationError) -> XMLElement {
     while !rest.isEmpty {

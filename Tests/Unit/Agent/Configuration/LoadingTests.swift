@@ -68,16 +68,16 @@ import Testing
     #expect(loaded.configuration.logging.level == "debug")
     #expect(
       loaded.warnings == [
-        "skipping file dir/c.conf, extension must be .hcl or .json, or config format must be set"
+        "skipping file dir/c.conf, which ends in neither .hcl nor .json: to load it, rename it or pass -config-format"
       ])
   }
 
   @Test(
     arguments: [
-      ("noext", nil, "file noext has unknown extension; must be .hcl or .json, or config format must be set"),
+      ("noext", nil, "file noext ends in neither .hcl nor .json: rename it, or pass -config-format"),
       ("noext", "hcl", nil),
       ("noext", "json", "failed to parse noext: invalid character 'd' looking for beginning of value"),
-      ("noext", "yaml", "-config-format must be either 'hcl' or 'json"),
+      ("noext", "yaml", "unknown -config-format: choose hcl or json"),
       ("absent.hcl", nil, "config: Open failed on absent.hcl. open absent.hcl: no such file or directory"),
       ("broken.hcl", nil, "failed to parse broken.hcl: At 1:16: literal not terminated"),
       ("broken.json", nil, "failed to parse broken.json: unexpected end of JSON input"),

@@ -35,7 +35,7 @@ import Testing
       """, complete: true)
     #expect(
       loaded.warnings == [
-        "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.",
+        "'ui' is deprecated: rename it to 'ui_config.enabled'",
         "bootstrap_expect > 0: expecting 3 servers",
       ])
     #expect(loaded.configuration.ui.enabled && loaded.configuration.acl.defaultPolicy == "deny")

@@ -7,25 +7,25 @@ import Testing
   @Test(arguments: [
     (
       "datacenter = \"Upper Case!\"",
-      "datacenter can only contain lowercase alphanumeric, - or _ characters. received: \"upper case!\""
+      "datacenter allows only lower-case letters, digits, - and _, but is \"upper case!\""
     ),
     (
       "bootstrap = true bootstrap_expect = 3 server = true",
-      "'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive"
+      "bootstrap and bootstrap_expect are both set: remove bootstrap, unless this is the only server"
     ),
     ("bootstrap_expect = 3", "'bootstrap_expect > 0' requires 'server = true'"),
-    ("bootstrap_expect = -1 server = true", "bootstrap_expect cannot be -1. Must be greater than or equal to zero"),
+    ("bootstrap_expect = -1 server = true", "bootstrap_expect cannot be -1: choose 0 or more"),
     ("bind_addr = \"not-an-ip\"", "bind_addr cannot be empty"),
     ("bind_addr = \"{{ GetNothing }}\"", "bind_addr cannot be empty"),
     ("bind_addr = \"{{ GetInterfaceIP \\\"lo\\\" }}\"", "bind_addr cannot be empty"),
     (
       "bind_addr = \"127.0.0.1 127.0.0.2\"",
-      "bind_addr cannot contain multiple addresses. Use 'addresses.{dns,http,https}' instead."
+      "bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr"
     ),
     ("bind_addr = \"unix:///tmp/x.sock\"", "bind_addr cannot be a unix socket"),
-    ("addresses { dns = \"unix:///tmp/x.sock\" }", "DNS address cannot be a unix socket"),
-    ("advertise_addr = \"0.0.0.0\"", "Advertise address cannot be 0.0.0.0, :: or [::]"),
-    ("advertise_addr = \"[::]\"", "Advertise address cannot be 0.0.0.0, :: or [::]"),
+    ("addresses { dns = \"unix:///tmp/x.sock\" }", "DNS is not served on Unix sockets: set addresses.dns to an IP address"),
+    ("advertise_addr = \"0.0.0.0\"", "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"),
+    ("advertise_addr = \"[::]\"", "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"),
     (
       "advertise_addr_wan = \"198.51.100.1 198.51.100.2\"",
       "1 error occurred:\n\t* advertise_addr_wan: multiple addresses found: 198.51.100.1 198.51.100.2\n\n"
@@ -55,33 +55,33 @@ import Testing
     ("encrypt = \"c2hvcnQ=\"", "encrypt has invalid key: key size must be 16, 24 or 32 bytes"),
     (
       "dns_config { a_record_limit = -1 }",
-      "dns_config.a_record_limit cannot be -1. Must be greater than or equal to zero"
+      "dns_config.a_record_limit cannot be -1: choose 0 or more"
     ),
-    ("performance { raft_multiplier = 20 }", "performance.raft_multiplier cannot be 20. Must be between 1 and 10"),
+    ("performance { raft_multiplier = 20 }", "performance.raft_multiplier cannot be 20: choose a value from 1 to 10"),
     (
       "autopilot { max_trailing_logs = -1 }",
-      "autopilot.max_trailing_logs cannot be -1. Must be greater than or equal to zero"
+      "autopilot.max_trailing_logs cannot be -1: choose 0 or more"
     ),
     (
       "check_output_max_size = 0",
-      "check_output_max_size must be positive, to discard check output use the discard_check_output flag"
+      "check_output_max_size is below 1 byte: raise it, or set discard_check_output to keep no output"
     ),
     ("primary_gateways = [\"a\"]", "'primary_gateways' requires 'server = true'"),
     (
       "server = true primary_gateways = [\"a\"]",
-      "'primary_gateways' should only be configured in a secondary datacenter"
+      "primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter"
     ),
-    ("segment = \"x\"", "Network segments are not supported in this version of Consul"),
-    ("segments { name = \"a\" port = 1 }", "Network segments are not supported in this version of Consul"),
-    ("raft_protocol = 2", "raft_protocol version 2 is not supported by this version of Consul"),
+    ("segment = \"x\"", "network segments are not supported: remove segment and segments"),
+    ("segments { name = \"a\" port = 1 }", "network segments are not supported: remove segment and segments"),
+    ("raft_protocol = 2", "raft_protocol version 2 is not supported: remove the option, or set it to 3"),
     (
       "ui = true ui_dir = \"/tmp\"",
-      "Both the ui_config.enabled and ui_config.dir (or -ui and -ui-dir) were specified, please provide only one.\nIf trying to use your own web UI resources, use ui_config.dir or the -ui-dir flag.\nThe web UI is included in the binary so use ui_config.enabled or the -ui flag to enable it"
+      "two web UIs are selected: keep ui_config.enabled (-ui) for the built-in one, or ui_config.dir (-ui-dir) for your own"
     ),
-    ("ui_config { content_path = \"/v1/\" }", "ui-content-path cannot have 'v[0-9]'. received: \"/v1/\""),
+    ("ui_config { content_path = \"/v1/\" }", "ui_config.content_path could collide with the API: remove the version segment from \"/v1/\""),
     (
       "tls { defaults { tls_min_version = \"tls12\" } }",
-      "1 error occurred:\n\t* tls.defaults.tls_min_version: invalid TLS version: no matching TLS version found for tls12, please specify one of [TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3]\n\n"
+      "1 error occurred:\n\t* tls.defaults.tls_min_version: unknown TLS version tls12: choose from [TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3]\n\n"
     ),
     (
       "tls { defaults { tls_cipher_suites = \"BOGUS\" } }",
@@ -89,18 +89,18 @@ import Testing
     ),
     (
       "tls { defaults { tls_min_version = \"TLSv1_3\" tls_cipher_suites = \"TLS_RSA_WITH_AES_128_CBC_SHA\" } }",
-      "1 error occurred:\n\t* tls.defaults.tls_cipher_suites: TLS 1.3 cipher suites are not configurable\n\n"
+      "1 error occurred:\n\t* tls.defaults.tls_cipher_suites: TLS 1.3 has fixed cipher suites: remove this option, or lower tls_min_version\n\n"
     ),
     (
       "tls { https { verify_server_hostname = true } }",
-      "verify_server_hostname is only valid in the tls.defaults and tls.internal_rpc stanzas"
+      "verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults"
     ),
     (
       "ports { grpc = 8502 } tls { defaults { ca_file = \"/x\" } }",
-      "the `ports.grpc` listener no longer supports TLS. Use `ports.grpc_tls` instead. This message is appearing because GRPC is configured to use TLS, but `ports.grpc_tls` is not defined"
+      "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`"
     ),
     (
-      "connect { ca_config { leaf_cert_ttl = \"5m\" bogus = 1 } }", "leaf cert TTL must be greater or equal than 1h0m0s"
+      "connect { ca_config { leaf_cert_ttl = \"5m\" bogus = 1 } }", "leaf_cert_ttl is too short: the minimum is 1h0m0s"
     ),
     (
       "config_entries { bootstrap { kind = \"proxy-defaults\" name = \"other\" } }",
@@ -124,7 +124,7 @@ import Testing
       "1 error occurred:\n\t* check[c].interval: time: invalid duration \"often\"\n\n"
     ),
     ("watches = [{ type = \"keys\" handler = \"x\" }]", "watches[0]: Unsupported watch type: keys"),
-    ("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max can't be set to a duration less than 6 hours"),
+    ("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max is too short: choose 6h or more"),
     (
       "serf_lan_allowed_cidrs = [\"10.0.0.0\"]",
       "1 error occurred:\n\t* serf_lan_allowed_cidrs: invalid cidr: 10.0.0.0\n\n"
@@ -151,63 +151,63 @@ import Testing
       (
         "server = true bootstrap_expect = 1",
         [
-          "BootstrapExpect is set to 1; this is the same as Bootstrap mode.",
-          "bootstrap = true: do not enable unless necessary",
+          "bootstrap_expect = 1 implies bootstrap = true",
+          "bootstrap = true: this server elects itself, so no other server of the datacenter may set it",
         ]
       ),
       ("server = true bootstrap_expect = 3", ["bootstrap_expect > 0: expecting 3 servers"]),
       (
         "server = true bootstrap_expect = 2",
         [
-          "bootstrap_expect = 2: A cluster with 2 servers will provide no failure tolerance. See https://developer.hashicorp.com/docs/internals/consensus.html#deployment-table",
+          "bootstrap_expect = 2: losing either server loses the quorum. Run three servers to survive one failure",
           "bootstrap_expect > 0: expecting 2 servers",
         ]
       ),
       (
         "node_name = \"bad name\"",
         [
-          "Node name \"bad name\" will not be discoverable via DNS due to invalid characters. Valid characters include all alpha-numerics and dashes."
+          "Node name \"bad name\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
         ]
       ),
       (
         "enable_script_checks = true",
         [
-          "using enable-script-checks without ACLs and without allow_write_http_from is DANGEROUS, use enable-local-script-checks instead, see https://www.hashicorp.com/blog/protecting-consul-from-rce-risk-in-specific-configurations/"
+          "enable_script_checks lets anyone who can reach the HTTP API run commands on this host. Switch to enable_local_script_checks, enable ACLs, or set http_config.allow_write_http_from"
         ]
       ),
       ("enable_script_checks = true acl { enabled = true }", []),
-      ("ui = true", ["The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead."]),
+      ("ui = true", ["'ui' is deprecated: rename it to 'ui_config.enabled'"]),
       (
         "tls_min_version = \"tls12\"",
         [
           "'tls_min_version' value 'tls12' is deprecated, please specify 'TLSv1_2' instead",
-          "The 'tls_min_version' field is deprecated. Use the 'tls.defaults.tls_min_version' field instead.",
+          "'tls_min_version' is deprecated: rename it to 'tls.defaults.tls_min_version'",
         ]
       ),
       (
         "acl_master_token = \"x\" acl_agent_token = \"y\" acl_datacenter = \"dc1\"",
         [
-          "The 'acl_agent_token' field is deprecated. Use the 'acl.tokens.agent' field instead.",
-          "The 'acl_master_token' field is deprecated. Use the 'acl.tokens.initial_management' field instead.",
-          "The 'acl_datacenter' field is deprecated. Use the 'primary_datacenter' field instead.",
+          "'acl_agent_token' is deprecated: rename it to 'acl.tokens.agent'",
+          "'acl_master_token' is deprecated: rename it to 'acl.tokens.initial_management'",
+          "'acl_datacenter' is deprecated: rename it to 'primary_datacenter'",
         ]
       ),
       (
         "non_voting_server = true",
         [
-          "\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect"
+          "\"read_replica (or the deprecated non_voting_server)\" is not supported and has no effect: remove it"
         ]
       ),
       (
         "partition = \"p\" audit { enabled = true }",
         [
-          "\"partition\" is a Consul Enterprise configuration and will have no effect",
-          "\"audit\" is a Consul Enterprise configuration and will have no effect",
+          "\"partition\" is not supported and has no effect: remove it",
+          "\"audit\" is not supported and has no effect: remove it",
         ]
       ),
       (
         "telemetry { prefix_filter = [\"\", \"x\"] }",
-        ["Cannot have empty filter rule in prefix_filter", "Filter rule must begin with either '+' or '-': \"x\""]
+        ["telemetry.prefix_filter: skipping an empty rule", "telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"x\""]
       ),
     ] as [(String, [String])])
   func riskySettingsCauseWarnings(text: String, warnings: [String]) throws {
@@ -215,9 +215,9 @@ import Testing
   }
 
   @Test(arguments: [
-    ("log_level = \"chatty\"", "Invalid log level: chatty. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]"),
-    ("node_id = \"xyz\"", "failed to setup node ID: specified NodeID is invalid: uuid string is wrong length"),
-    ("auto_encrypt { tls = true } server = true", "auto_encrypt.tls can only be used on a client."),
+    ("log_level = \"chatty\"", "Invalid log level: chatty. Choose trace, debug, info, warn or error"),
+    ("node_id = \"xyz\"", "node_id is not a UUID: uuid string is wrong length"),
+    ("auto_encrypt { tls = true } server = true", "auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead"),
     ("tls { defaults { verify_incoming = true } }", "VerifyIncoming set but no CA certificates were provided"),
     (
       "tls { internal_rpc { verify_server_hostname = true } }",
@@ -225,7 +225,7 @@ import Testing
     ),
     (
       "tls { defaults { ca_file = \"/x\" verify_incoming = true } }",
-      "VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled"
+      "verify_incoming is set, but the agent has no certificate: set cert_file and key_file, or enable auto_encrypt or auto_config"
     ),
   ])
   func someValidConfigurationsAreRejectedAtStart(text: String, message: String) throws {

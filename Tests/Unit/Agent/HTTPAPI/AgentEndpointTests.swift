@@ -29,7 +29,7 @@ import Testing
     #expect(try client.call("GET /v1/agent/service/w1").body == "unknown service ID: w1")
     #expect(
       try client.call("PUT /v1/agent/service/deregister/w1").body
-        == "Unknown service ID \"w1\". Ensure that the service ID is passed, not the service name.")
+        == "Unknown service ID \"w1\". GET /v1/agent/services lists this agent's IDs, which may differ from the names.")
   }
 
   @Test func waitingForAnotherContent() throws {
@@ -62,11 +62,11 @@ import Testing
     ),
     (
       "/v1/agent/check/update/absent", "{\"Status\":\"passing\"}", 404,
-      "Unknown check ID \"absent\". Ensure that the check ID is passed, not the check name."
+      "Unknown check ID \"absent\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     ),
     ("/v1/agent/check/update/absent", "{\"Status\":\"bogus\"}", 400, "Invalid check status: 'bogus'"),
     (
-      "/v1/agent/check/pass/", "", 404, "Unknown check ID \"\". Ensure that the check ID is passed, not the check name."
+      "/v1/agent/check/pass/", "", 404, "Unknown check ID \"\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     ),
     ("/v1/agent/service/maintenance/?enable=true", "", 400, "Missing service ID"),
     ("/v1/agent/service/maintenance/web", "", 400, "Missing value for enable"),

@@ -35,7 +35,7 @@ import Testing
     #expect(text("mem", "maintenance") == "Invalid check status: 'maintenance'")
     #expect(
       text("absent", "passing")
-        == "Unknown check ID \"absent\". Ensure that the check ID is passed, not the check name.")
+        == "Unknown check ID \"absent\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names.")
     #expect(text("al", "passing") == "CheckID \"al\" does not have associated TTL")
     await #expect(throws: LocalAgentError.noSuchService(id: "absent")) {
       try await test.registerCheck(#"{"Name": "x", "TTL": "1m", "ServiceID": "absent"}"#)
@@ -81,7 +81,7 @@ import Testing
     try await test.wait { agent.setNodeMaintenance(true, reason: "", token: "", on: TestAgent.loop, $0) }
     #expect(
       agent.check("_node_maintenance")?.notes
-        == "Maintenance mode is enabled for this node, but no reason was provided. This is a default message.")
+        == "This node was put into maintenance mode without a reason.")
     #expect(agent.health(serviceID: "web")?.status == .maintenance)
     try await test.wait { agent.setNodeMaintenance(false, reason: "", token: "", on: TestAgent.loop, $0) }
     try await test.wait { agent.setNodeMaintenance(false, reason: "", token: "", on: TestAgent.loop, $0) }

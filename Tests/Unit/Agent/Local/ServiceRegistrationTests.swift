@@ -86,14 +86,14 @@ import Testing
       (#"{"ID": "only"}"#, "Missing service name"),
       (#"{"Name": "x", "Address": "0.0.0.0"}"#, "Invalid service address"),
       (#"{"Name": "x", "Address": "[::]"}"#, "Invalid service address"),
-      (#"{"Name": "x", "Weights": {"Passing": 0, "Warning": 1}}"#, "Invalid Weights: Passing must be greater than 0"),
+      (#"{"Name": "x", "Weights": {"Passing": 0, "Warning": 1}}"#, "Invalid Weights: set Passing to 1 or more"),
       (
         #"{"Name": "x", "Weights": {"Passing": 1, "Warning": -1}}"#,
-        "Invalid Weights: Warning must be greater or equal than 0"
+        "Invalid Weights: set Warning to 0 or more"
       ),
       (
         #"{"Name": "x", "Weights": {"Passing": 70000, "Warning": 1}}"#,
-        "Invalid Weights: DNS Weight must be between 0 and 65535"
+        "Invalid Weights: SRV records carry no weight above 65535"
       ),
       (
         #"{"Name": "x", "Meta": {"a.b": "v"}}"#,

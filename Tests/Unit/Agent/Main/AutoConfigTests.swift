@@ -76,7 +76,7 @@ import Testing
     try startServer()
     // With an invalid token it keeps waiting and logs the reason. A valid one in the same file is accepted.
     let waiting = try startClient(try introduction(audience: "others"))
-    _ = try await folder.until { waiting.output.contains("aud claim does not match any bound audience") ? true : nil }
+    _ = try await folder.until { waiting.output.contains("the token was issued for another audience: compare its aud claim with BoundAudiences") ? true : nil }
     let file = "\(folder.path)/c1/auto-config.json"
     #expect(!FileManager.default.fileExists(atPath: file))
     try folder.write("intro", try introduction())

@@ -41,7 +41,7 @@ import Testing
     (#"{"type":"key","args":["x"]}"#, "Must specify a single key to watch"),
     (#"{"type":"key","key":"a","prefix":"b","args":["x"]}"#, "Invalid parameters: [prefix]"),
     (#"{"type":"agent_service","args":["x"]}"#, "Must specify a single service_id to watch"),
-    (#"{"type":"nodes"}"#, "Must define a watch handler"),
+    (#"{"type":"nodes"}"#, "the watch has no handler: set args, or handler_type = http"),
     (#"{"type":"nodes","handler_type":"http","http_handler_config":{}}"#, "Invalid value of path"),
     (
       #"{"type":"nodes","handler_type":"http","http_handler_config":{"path":"http://h/","timeout":5}}"#,

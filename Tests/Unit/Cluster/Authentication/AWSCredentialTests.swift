@@ -219,11 +219,11 @@ import Testing
     var bare = Self.machine
     bare.answers.removeAll { $0.url.hasSuffix("credentials/") }
     bare.answer(.get, Self.metadata + "iam/security-credentials/", "", status: 404)
-    #expect(failure([:], bare) == "this machine of AWS has no role")
+    #expect(failure([:], bare) == "this EC2 instance has no IAM role")
   }
 
   @Test func `The error for missing credentials lists the searched sources`() {
-    let nothing = "no credentials of AWS: neither in the environment nor in the profile \"default\""
+    let nothing = "no AWS credentials in the environment or in the profile \"default\""
     #expect(failure(["AWS_EC2_METADATA_DISABLED": "true"], Self.machine) == nothing)
     #expect(
       failure([:])

@@ -155,7 +155,7 @@ import Testing
   }
 
   @Test(arguments: [
-    (settings(), "BoundIAMPrincipalARNs is required and must have at least 1 entry"),
+    (settings(), "BoundIAMPrincipalARNs is empty: list the roles and users that may log in"),
     (settings(("BoundIAMPrincipalARNs", ["junk"])), "Invalid principal ARN: \"junk\""),
     (
       settings(("BoundIAMPrincipalARNs", ["*"]), ("EnableIAMEntityDetails", true)),
@@ -163,11 +163,11 @@ import Testing
     ),
     (
       settings(("BoundIAMPrincipalARNs", ["arn:aws:iam::123456789012:role/*"])),
-      "Must set EnableIAMEntityDetails=true to use wildcards in BoundIAMPrincipalARNs"
+      "wildcards in BoundIAMPrincipalARNs need the caller's path: set EnableIAMEntityDetails"
     ),
     (
       settings(("BoundIAMPrincipalARNs", ["arn:aws:iam::123456789012:role/a"]), ("IAMEntityTags", ["t"])),
-      "Must set EnableIAMEntityDetails=true to use IAMUserTags"
+      "IAMEntityTags needs the caller's tags: set EnableIAMEntityDetails"
     ),
   ])
   func `Settings that break a rule say which`(_ settings: DynamicMap, _ expected: String) throws {

@@ -55,11 +55,11 @@ import Testing
 
   @Test(
     arguments: [
-      (["aud": "other"], "RS256", "error validating claims: aud claim does not match any bound audience"),
+      (["aud": "other"], "RS256", "error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences"),
       (["iss": "other"], "RS256", "invalid issuer claim (iss)"), (["exp": 1000], "RS256", "token is expired (exp)"),
-      ([:], "none", "no known key successfully validated the token signature"),
-      ([:], "HS256", "no known key successfully validated the token signature"),
-      ([:], "ES256", "no known key successfully validated the token signature"),
+      ([:], "none", "the token's signature matches none of JWTValidationPubKeys"),
+      ([:], "HS256", "the token's signature matches none of JWTValidationPubKeys"),
+      ([:], "ES256", "the token's signature matches none of JWTValidationPubKeys"),
     ] as [(Dynamic, String, String)])
   func `A token that is not believed introduces nobody`(
     _ claims: Dynamic, _ algorithm: String, _ reason: String

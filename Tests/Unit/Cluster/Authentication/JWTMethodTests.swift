@@ -59,9 +59,9 @@ import Testing
   @Test(
     arguments: [
       ("iss", .string("bad"), "invalid issuer claim (iss)"), ("iss", .null, "invalid issuer claim (iss)"),
-      ("aud", "wrong", "aud claim does not match any bound audience"),
-      ("aud", ["x", "y"], "aud claim does not match any bound audience"),
-      ("aud", .null, "aud claim does not match any bound audience"),
+      ("aud", "wrong", "the token was issued for another audience: compare its aud claim with BoundAudiences"),
+      ("aud", ["x", "y"], "the token was issued for another audience: compare its aud claim with BoundAudiences"),
+      ("aud", .null, "the token was issued for another audience: compare its aud claim with BoundAudiences"),
       ("exp", .int(-600), "token is expired (exp)"), ("nbf", .int(1000), "token not valid yet (nbf)"),
       ("iat", .int(1000), "token not valid yet (nbf)"),
       ("user", ["a"], "error converting claim 'user' to string from unknown type []interface {}"),
@@ -172,7 +172,7 @@ import Testing
     #expect(try text(own) == "accepted")
     #expect(
       try text(DynamicObject())
-        == "error validating signature: oidc: id token issued by a different provider, expected \"http://idp\" got \"issuer\""
+        == "error validating signature: oidc: the token names another issuer: expected \"http://idp\" got \"issuer\""
     )
     // Only RS256 unless configured otherwise, whatever the provider supports.
     #expect(try text(own, algorithm: "ES256").contains("unsupported algorithm, expected [\"RS256\"] got \"ES256\""))

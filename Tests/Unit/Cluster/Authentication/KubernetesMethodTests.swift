@@ -71,7 +71,7 @@ import X509
       "lookup failed: unexpected username format"
     ),
     (401, #"{"kind":"Status","message":"Unauthorized"}"#, "Unauthorized"), (500, "oops", "500"),
-    (200, "oops", "the answer of the Kubernetes API is not JSON"),
+    (200, "oops", "the response of the Kubernetes API is not JSON"),
   ])
   func `What the API server refuses is refused`(_ status: Int, _ answer: String, _ expected: String) throws {
     var script = Script()

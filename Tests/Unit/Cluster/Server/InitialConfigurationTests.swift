@@ -140,10 +140,10 @@ import TransportSecurity
     #expect(try await refusal(try Self.request(good, csrFor: nil)) == "")
     let unbelieved = "Permission denied: Failed JWT authorization: "
     for (jwt, reason) in [
-      (try introduction(algorithm: "none"), "no known key successfully validated the token signature"),
-      (try introduction(["aud": "other"]), "aud claim does not match any bound audience"),
+      (try introduction(algorithm: "none"), "the token's signature matches none of JWTValidationPubKeys"),
+      (try introduction(["aud": "other"]), "the token was issued for another audience: compare its aud claim with BoundAudiences"),
       (try introduction(["exp": 1_600_000_000, "iat": 1_500_000_000]), "token is expired (exp)"),
-      (good + "AAAA", "no known key successfully validated the token signature"), ("", "missing jwt"),
+      (good + "AAAA", "the token's signature matches none of JWTValidationPubKeys"), ("", "missing jwt"),
     ] {
       let text = try await refusal(try Self.request(jwt))
       #expect(text.contains(unbelieved) && text.hasSuffix(reason), "\(text)")

@@ -10,13 +10,13 @@ struct AgentPort {
   private static let address = Flag.string(
     "grpc-addr",
     "Address of the agent's gRPC port: host:port, or a URL with http://, https:// or unix://. Can also be set with "
-      + "CONSUL_GRPC_ADDR; by default the agent says which port it is.")
+      + "CONSUL_GRPC_ADDR; by default the agent is asked for its port.")
   private static let authorityFile = Flag.string(
     "grpc-ca-file",
     "PEM file with the CA certificates that Envoy trusts for the agent. Can also be set with CONSUL_GRPC_CACERT; "
       + "defaults to -ca-file.")
   private static let authorityDirectory = Flag.string(
-    "grpc-ca-path", "Directory with such files. Can also be set with CONSUL_GRPC_CAPATH; defaults to -ca-path.")
+    "grpc-ca-path", "Directory of PEM files with CA certificates, instead of -grpc-ca-file. Can also be set with CONSUL_GRPC_CAPATH; defaults to -ca-path.")
 
   private static let usualPort = 8502
 
@@ -65,7 +65,7 @@ struct AgentPort {
     do {
       description = try await client.agent.describe()
     } catch {
-      console.err("The agent does not tell its gRPC port, so it is taken to be \(usualPort): \(describe(error))")
+      console.err("Cannot ask the agent for its gRPC port, assuming \(usualPort): \(describe(error))")
     }
     let ports = description["xDS"]?["Ports"]
     func port(_ name: String) -> Int { ports?[name]?.int.flatMap { Int(exactly: $0) } ?? 0 }

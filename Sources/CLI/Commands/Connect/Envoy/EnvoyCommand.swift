@@ -8,25 +8,24 @@ enum EnvoyCommand {
   static let nodeName = Flag.string(
     "node-name", "Node of a proxy that is registered in the catalog instead of at the agent; needs -proxy-id.")
   private static let bootstrap = Flag.bool(
-    "bootstrap", "Print Envoy's first configuration instead of starting Envoy. It contains the token.")
+    "bootstrap", "Print Envoy's bootstrap configuration instead of starting Envoy. It contains the token.")
   private static let admin = Flag.string(
     "admin-bind", default: "localhost:19000",
-    "Address and port of Envoy's admin interface. Whoever reaches it controls the proxy and can read its keys.")
+    "Address and port of Envoy's admin interface. Anyone who can reach it controls the proxy and can read its keys.")
   private static let adminLog = Flag.string(
     "admin-access-log-path", default: noLog, "Deprecated: use accessLogs in proxy-defaults.")
   private static let binary = Flag.string("envoy-binary", "Path of Envoy; by default the envoy in PATH.")
   // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
-    "Release of Envoy that -bootstrap writes for. Envoy 1.40 needs 1.35 or later here, if the agent's gRPC port has TLS and "
-      + "no CA is given. Otherwise Envoy is asked itself.")
+    "Envoy version for which -bootstrap generates the configuration; without -bootstrap it is detected. For Envoy 1.40, pass 1.35 or later if the agent's gRPC port uses TLS and no CA is given.")
   private static let anyVersion = Flag.bool(
     "ignore-envoy-compatibility",
     "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
   private static let noCentralConfiguration = Flag.bool(
     "no-central-config", "Do not ask the agent for options of the proxy, such as those in proxy-defaults.")
   private static let withoutOldTags = Flag.bool(
-    "omit-deprecated-tags", "Leave out the names that tags of metrics had before Consul 1.9 (consul.service …).")
+    "omit-deprecated-tags", "Omit the metric tag names from before Consul 1.9 (consul.service …).")
   private static let readyAddress = Flag.string("envoy-ready-bind-address", "Address on which Envoy answers /ready.")
   private static let readyPort = Flag<Int>.int("envoy-ready-bind-port", "Port on which Envoy answers /ready.")
   private static let logging = Flag.bool("enable-config-gen-logging", "Report where the configuration comes from.")
@@ -41,7 +40,7 @@ enum EnvoyCommand {
             $ consul connect envoy -sidecar-for web
             $ consul connect envoy -gateway mesh -register -address 10.0.0.7:8443 -- -l debug
 
-        With -bootstrap, only the configuration is printed that Envoy starts with:
+        With -bootstrap, the command only prints Envoy's bootstrap configuration:
 
             $ consul connect envoy -sidecar-for web -bootstrap > web.json
             $ envoy -c web.json
@@ -62,7 +61,7 @@ enum EnvoyCommand {
         return 0
       }
       if let reason = await configuration.agent.unreachable() {
-        invocation.console.err("There was an error dialing the xDS address: \(reason)")
+        invocation.console.err("Warning: the agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check ports.grpc and -grpc-addr: \(reason)")
       }
       let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
       if !invocation[anyVersion] {
@@ -94,7 +93,7 @@ enum EnvoyCommand {
       known = found
     }
     if !invocation[noCentralConfiguration] {
-      let answer = try await explaining("failed fetch proxy config from local agent") { [it] in
+      let answer = try await explaining("Error reading the proxy's registration from the agent") { [it] in
         try await client.mesh.registration(of: it.proxyID, onNode: it.node)
       }
       (known, it.datacenter) = (answer.service, answer.datacenter)
@@ -104,7 +103,7 @@ enum EnvoyCommand {
     }
     it.service = it.proxyID
     if let known {
-      if known.kind.isEmpty { throw CommandFailure("service is not a Connect proxy or gateway") }
+      if known.kind.isEmpty { throw CommandFailure("This service is neither a sidecar nor a gateway: for an application, pass its id as -sidecar-for") }
       let name = known.proxy.value.destinationServiceName
       it.service = name.isEmpty ? known.service : name
     }
@@ -128,14 +127,13 @@ enum EnvoyCommand {
     it.token = try connection.resolvedToken() ?? ""
     it.omitsOldTags = invocation[withoutOldTags]
     guard let place = HostPort(invocation[admin]) else {
-      throw CommandFailure("Invalid Consul HTTP address: address \(invocation[admin]): missing port in address")
+      throw CommandFailure("Invalid -admin-bind: address \(invocation[admin]): missing port in address")
     }
     it.admin = HostPort(try HostName.resolve(place.host), place.port)
     if invocation.values.has(adminLog) {
       it.adminLog = invocation[adminLog]
       invocation.console.err(
-        "-admin-access-log-path is deprecated and will be removed in a future version of Consul. Configure access logging "
-          + "with proxy-defaults.accessLogs.")
+        "-admin-access-log-path is deprecated: set AccessLogs in the proxy-defaults config entry instead")
     }
     if invocation[readyPort] > 0, !invocation[readyAddress].isEmpty {
       it.readiness = HostPort(invocation[readyAddress], invocation[readyPort])

@@ -15,7 +15,7 @@ struct EnvoyProgram {
     let folders = (environment["PATH"] ?? "").split(separator: ":")
     let candidates = given.isEmpty ? folders.map { "\($0)/envoy" } : [given]
     guard let path = given.isEmpty ? candidates.first(where: { access($0, X_OK) == 0 }) : given else {
-      throw CommandFailure("Couldn't find envoy binary: exec: \"envoy\": executable file not found in $PATH")
+      throw CommandFailure("Envoy is not in PATH: install it, or pass its path as -envoy-binary")
     }
     let output: String
     do {
@@ -26,11 +26,11 @@ struct EnvoyProgram {
     } catch {
       let isMissing = (error as? SubprocessError)?.code == .executableNotFound
       let reason = isMissing ? "fork/exec \(path): no such file or directory" : "\(error)"
-      throw CommandFailure("Couldn't get envoy version for compatibility check: \(reason)")
+      throw CommandFailure("Cannot determine Envoy's version: \(reason)")
     }
     guard let version = EnvoyVersion(output: output) else {
       throw CommandFailure(
-        "Couldn't get envoy version for compatibility check: \(path) --version said \(output.goQuoted)")
+        "Cannot determine Envoy's version: \(path) --version said \(output.goQuoted)")
     }
     return EnvoyProgram(path: path, version: version)
   }
@@ -78,7 +78,7 @@ struct EnvoyProgram {
     var rest = Array(configuration.json.utf8)[...]
     while !rest.isEmpty {
       let written = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      guard written > 0 else { throw CommandFailure("Couldn't pass the configuration on: \(lastError)") }
+      guard written > 0 else { throw CommandFailure("Cannot pass the configuration to Envoy: \(lastError)") }
       rest = rest.dropFirst(written)
     }
     lseek(descriptor, 0, SEEK_SET)

@@ -48,11 +48,11 @@ extension PrometheusEndpoint {
   private static let pathFlag = Flag.string(
     "prometheus-scrape-path", default: "/metrics", "Path of the metrics at envoy_prometheus_bind_addr.")
   private static let authorityFile = Flag.string(
-    "prometheus-ca-file", "PEM file with the CA certificates for clients of the metrics' port that present one.")
-  private static let authorityDirectory = Flag.string("prometheus-ca-path", "Directory with such files.")
+    "prometheus-ca-file", "PEM file with the CA certificates that verify client certificates on the metrics port.")
+  private static let authorityDirectory = Flag.string("prometheus-ca-path", "Directory of PEM files with CA certificates, instead of -prometheus-ca-file.")
   private static let certificateFlag = Flag.string(
-    "prometheus-cert-file", "PEM file with the certificate for the metrics' port.")
-  private static let keyFlag = Flag.string("prometheus-key-file", "PEM file with its private key.")
+    "prometheus-cert-file", "PEM file with the certificate for the metrics port.")
+  private static let keyFlag = Flag.string("prometheus-key-file", "PEM file with the private key of -prometheus-cert-file.")
 
   static let flags = [
     backendPortFlag.any, pathFlag.any, authorityFile.any, authorityDirectory.any, certificateFlag.any, keyFlag.any,
@@ -64,8 +64,7 @@ extension PrometheusEndpoint {
     let parts = [file + folder, invocation[Self.certificateFlag], invocation[Self.keyFlag]]
     guard parts.allSatisfy(\.isEmpty) || !parts.contains(where: \.isEmpty) else {
       throw CommandFailure(
-        "Must provide a CA (-prometheus-ca-file or -prometheus-ca-path) as well as -prometheus-cert-file and "
-          + "-prometheus-key-file to enable TLS for prometheus metrics")
+        "The TLS flags for metrics are incomplete: pass -prometheus-cert-file, -prometheus-key-file, and -prometheus-ca-file or -prometheus-ca-path")
     }
     if parts[0].isEmpty { return }
     authorities = try AuthorityFiles.read(file: file, directory: folder)

@@ -4,7 +4,7 @@ import Model
 /// A sidecar that flags describe, instead of a registration.
 struct DescribedProxy: Sendable {
   private static let listen = Flag.string(
-    "listen", "Address and port on which to take connections from the mesh; needs -service-addr.")
+    "listen", "Address and port on which to accept connections from the mesh; needs -service-addr.")
   private static let local = Flag.string("service-addr", "Address and port of the service behind the proxy.")
   private static let suffix = Flag.string(
     "register-id", "Suffix of the id for -register, where a service has several proxies at the agent.")
@@ -24,7 +24,7 @@ struct DescribedProxy: Sendable {
   init(_ invocation: Invocation) throws(CommandFailure) {
     let name = invocation[GatewayRegistration.service]
     if name.isEmpty {
-      throw CommandFailure("-service or -proxy-id must be specified so that proxy can configure itself.")
+      throw CommandFailure("No proxy selected: pass -sidecar-for, -proxy-id or -gateway, or describe one with -service")
     }
     let (own, behind) = (try invocation.place(Self.listen), try invocation.place(Self.local))
     (listens, registers) = (own != nil, invocation[GatewayRegistration.register])
@@ -43,7 +43,7 @@ struct DescribedProxy: Sendable {
 
   private static func upstream(_ text: String) throws(FlagValueError) -> Upstream {
     guard let colon = text.firstIndex(of: ":") else {
-      throw .message("Upstream value should be name:addr in \(text.goQuoted)")
+      throw .message("\(text.goQuoted) has no port: write it as name:port or name:address:port")
     }
     let (name, rest) = (text[..<colon], String(text[colon...].dropFirst()))
     guard let place = HostPort(rest.contains(":") ? rest : ":" + rest), (1...65535).contains(place.port) else {

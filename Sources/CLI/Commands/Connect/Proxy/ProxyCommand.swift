@@ -8,19 +8,19 @@ import ProconsulTelemetry
 /// `consul connect proxy`: runs the built-in proxy with the configuration that the agent has for it.
 enum ProxyCommand {
   private static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
-  private static let json = Flag.bool("log-json", "Log lines of JSON.")
+  private static let json = Flag.bool("log-json", "Log JSON, one record per line.")
   private static let admin = Flag.string("admin-bind", "Address and port on which /ready and /metrics are answered.")
   private static let concurrency = Flag<Int>.int(
     "concurrency", default: 1, "Number of threads that handle connections.")
   private static let drain = Flag.duration(
-    "drain-time", default: .seconds(30), "How long connections may go on when the proxy stops or a listener is removed."
+    "drain-time", default: .seconds(30), "How long open connections may continue when the proxy stops or a listener is removed."
   )
   private static let handover = Flag.string(
     "handover-socket",
     "Path of a Unix socket. A proxy that is started with the same path takes over the listeners of this one.")
   private static let managed = Flag.bool(
     "managed",
-    "Set by the agent: end when the proxy is deregistered and, without -handover-socket, when the agent ends.")
+    "Set by the agent: exit when the proxy is deregistered and, without -handover-socket, when the agent stops.")
   private static let reserved = Flag.strings(
     "reserved", "Set by the agent: a port, Unix socket or folder in which the proxy must not listen. May be repeated.")
   private static let profile = Flag.string("pprof-addr", "Has no effect.")
@@ -34,11 +34,11 @@ enum ProxyCommand {
             $ consul connect proxy -sidecar-for web
             $ consul connect proxy -gateway mesh -register -address 10.0.0.7:8443
 
-        Without a registration, flags say what it does. This calls db as web, from local port 5432:
+        Without a registration, flags configure it. This calls db as web, from local port 5432:
 
             $ consul connect proxy -service web -upstream db:5432
 
-        The token needs service:write for the service that the proxy stands for.
+        The token needs service:write for the service that the proxy represents.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + DescribedProxy.flags + [
@@ -46,10 +46,10 @@ enum ProxyCommand {
         profile.any,
       ]
     ) { invocation in
-      guard invocation.arguments.isEmpty else { throw CommandFailure("==> Should have no non-flag arguments.") }
+      guard invocation.arguments.isEmpty else { throw CommandFailure("==> This command takes only flags: remove the other arguments") }
       guard let threshold = LogLevel(invocation[level]) else {
         throw CommandFailure(
-          "==> Invalid log level: \(invocation[level]). Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]")
+          "==> Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
       }
       if !invocation[managed], !invocation[json] { invocation.console.out("==> Consul Connect proxy starting...") }
       let parent = getppid()

@@ -5,13 +5,13 @@ import ProconsulProxySpec
 
 /// `consul connect tap`: what passes the built-in sidecars of a service, as it happens.
 enum TapCommand {
-  private static let json = Flag.bool("json", "Print lines of JSON.")
+  private static let json = Flag.bool("json", "Print JSON, one request per line.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul connect tap [options] SERVICE",
       about: """
-        Shows the requests to and from a service as they end, with status and time, until it is interrupted. It connects
+        Shows the requests to and from a service as they finish, with status and time, until it is interrupted. It connects
         to all sidecars of the service that run the built-in proxy, and needs service:write for the service.
 
             $ consul connect tap web

@@ -6,9 +6,9 @@ import Model
 enum RedirectTrafficCommand {
   private static let proxyUser = Flag.string("proxy-uid", "User that the proxy runs as. Its traffic is not redirected.")
   private static let inboundPort = Flag<Int>.int(
-    "proxy-inbound-port", "Port of the proxy for connections from others; by default that of -proxy-id.")
+    "proxy-inbound-port", "Port of the proxy for inbound connections; by default that of -proxy-id.")
   private static let outboundPort = Flag<Int>.int(
-    "proxy-outbound-port", default: 15001, "Port of the proxy for connections of programs on this host.")
+    "proxy-outbound-port", default: 15001, "Port of the proxy for outbound connections from this host.")
   private static let inboundPorts = Flag.strings(
     "exclude-inbound-port", "Port of this host that others reach without the proxy. May be given several times.")
   private static let outboundPorts = Flag.strings(
@@ -29,7 +29,7 @@ enum RedirectTrafficCommand {
       usage: "Usage: consul connect redirect-traffic [options]",
       about: """
         Redirects all TCP connections from and to this host to its proxy, for services in transparent proxy mode. The rules
-        replace those of an earlier run. Needs nftables and the right to administer the network.
+        replace those of an earlier run. Needs nftables and the capability CAP_NET_ADMIN.
 
             $ consul connect redirect-traffic -proxy-uid 1234 -proxy-id web-sidecar-proxy
             $ consul connect redirect-traffic -remove
@@ -65,7 +65,7 @@ enum RedirectTrafficCommand {
     let proxy = invocation[ProxyChoice.proxyID]
     if invocation[proxyUser].isEmpty { throw CommandFailure("-proxy-uid is required") }
     if proxy.isEmpty, invocation[inboundPort] == 0 {
-      throw CommandFailure("either -proxy-id or -proxy-inbound-port are required")
+      throw CommandFailure("The proxy's port is unknown: pass -proxy-id or -proxy-inbound-port")
     }
     if proxy.isEmpty, !invocation[EnvoyCommand.nodeName].isEmpty {
       throw CommandFailure("-node-name requires -proxy-id")
@@ -89,8 +89,8 @@ enum RedirectTrafficCommand {
     }
     if !proxy.isEmpty {
       let client = try invocation.client()
-      try await explaining("Failed to create configuration to apply traffic redirection rules") {
-        let found = try await explaining("failed to fetch proxy service from Consul Agent") {
+      try await explaining("Error preparing the redirection rules") {
+        let found = try await explaining("cannot read the proxy's registration from the agent") {
           try await client.mesh.registration(of: proxy, onNode: invocation[EnvoyCommand.nodeName])
         }
         let isLocal = invocation[EnvoyCommand.nodeName].isEmpty && found.service.proxy.value.expose.checks

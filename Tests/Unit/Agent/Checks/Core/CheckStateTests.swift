@@ -130,8 +130,8 @@ import Testing
         "Service \"x\" is activating (auto-restart)"
       ),
       ("LoadState=not-found\nActiveState=inactive\nSubState=dead", .critical, "Service \"x\" does not exist"),
-      ("", .warning, "systemd says nothing about service \"x\""),
-      ("=\n\n==\nActiveState", .warning, "systemd says nothing about service \"x\""),
+      ("", .warning, "systemd reports no state for service \"x\""),
+      ("=\n\n==\nActiveState", .warning, "systemd reports no state for service \"x\""),
     ])
   func unitState(text: String, status: CheckStatus, output: String) {
     #expect(UnitState(text).result(service: "x") == ProbeResult(status: status, output: output))
