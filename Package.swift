@@ -473,7 +473,7 @@ let unitTests: [Target] = [
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [
       "Basics", "ConsulClient", "Model", "ProconsulAgent", "ProconsulAuthentication", "ProconsulCLI",
-      "ProconsulCertificates", "ProconsulSnapshotArchive",
+      "ProconsulCertificates", "ProconsulSnapshotArchive", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",

@@ -1,4 +1,4 @@
-// CommandLineInterface: the commands of the `consul` binary.
+// ProconsulCLI: the commands of the `consul` binary.
 //
 // It owns the command tree, flags, help, output formats, exit codes, and terminal handling (standard streams, interrupts, child
 // processes). Commands that read or change a cluster use the HTTP API through `ConsulClient`; only `agent` and `validate` use
@@ -52,7 +52,11 @@ package enum CommandLineInterface {
       return 0
     case .help(let text, let code):
       // Requested help goes to standard output, help shown because of an error to standard error.
-      code == 0 ? console.out(text) : console.err(text)
+      if code == 0 {
+        console.out(text)
+      } else {
+        console.err(text)
+      }
       return code
     case .command(let command, let words):
       return await command.perform(words, environment: environment, console: console)

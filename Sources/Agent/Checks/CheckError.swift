@@ -13,7 +13,8 @@ package enum CheckError: Error, Equatable, Sendable, CustomStringConvertible {
     switch self {
     case .invalid(let reason): reason
     case .scriptsDisabled(.api):
-      "Scripts are disabled for checks registered over HTTP. Define the check in a configuration file with enable_local_script_checks, or set enable_script_checks"
+      "Scripts are disabled for checks registered over HTTP. Define the check in a configuration file with "
+        + "enable_local_script_checks, or set enable_script_checks"
     case .scriptsDisabled(.configurationFile):
       "Scripts are disabled, so this check cannot run. Set enable_local_script_checks to allow those in configuration files"
     case .osServicesUnsupported: "not implemented: OS service checks need systemd, which does not run on this host"

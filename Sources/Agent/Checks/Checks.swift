@@ -4,7 +4,7 @@ import Model
 ///
 /// The runners of health checks: they probe a target at an interval, count down a TTL or follow the health of another service,
 /// and report every result to an observer. `Core` holds their logic (thresholds, schedule, output) as values without I/O,
-/// `Network` the shared connections, `Drivers` one runner per kind. This room owns the timers and sockets of running checks and
+/// `Network` the shared connections, `Drivers` one runner per kind. This module owns the timers and sockets of running checks and
 /// nothing else: it must not know where checks are registered, stored or synchronised, nor who may register them.
 
 /// A runner, created by `makeCheck`. It does nothing before `start`.

@@ -1,4 +1,4 @@
-// # AgentConfiguration Turns configuration sources into the settings of an agent:
+// ProconsulAgentConfiguration turns configuration sources into the settings of an agent:
 //
 //     files, directories, -hcl ──HCL──▶ tree ──SettingDecoder──▶ SettingValues ┐
 //     -dev, flags ─────────────────────────────────────────────▶ SettingValues ┼ merge ─▶ RuntimeBuilder ─▶ Validation
@@ -9,5 +9,5 @@
 // `ConfigurationLoader` is the entry point for agents and `consul validate`; `ConfigurationChanges` lists what a reload
 // changes.
 //
-// The room owns the options and their validation, not their use: no sockets, no timers, no logging. It accesses the host (name,
+// The module owns the options and their validation, not their use: no sockets, no timers, no logging. It accesses the host (name,
 // interfaces, files) only through `HostEnvironment`.

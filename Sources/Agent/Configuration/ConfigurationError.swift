@@ -1,6 +1,6 @@
 import ProconsulHCL
 
-/// Why a configuration cannot be used. The messages are those of Consul.
+/// Why a configuration cannot be used.
 package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvertible {
   /// A source is not valid HCL or JSON.
   case syntax(source: String, HCLError)

@@ -3,13 +3,13 @@ import NIOCore
 import ProconsulKernel
 import ProconsulSubjects
 
-// What config entries add to the agent's proxies and gateways (`enable_central_service_config`).
+// The central configuration that config entries add to the agent's proxies and gateways (`enable_central_service_config`).
 
 extension LocalAgent {
-  /// Asks what to add to a proxy or gateway that is about to be registered, so that nobody sees it without that.
+  /// Fetches the central configuration of a proxy or gateway before it is registered, so that it never appears without it.
   ///
-  /// - Parameter completion: runs on `loop`; receives nil when there is nothing to ask, and when the servers do not answer
-  ///   in time.
+  /// - Parameter completion: runs on `loop`; receives nil if there is nothing to fetch, or if the servers do not respond in
+  ///   time.
   func configuration(
     of service: NodeService, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (ServiceConfiguration?) -> Void
@@ -35,8 +35,7 @@ extension LocalAgent {
     }
   }
 
-  /// Begins to follow the configuration of those of `services` that are new, and no longer follows that of those that are
-  /// gone.
+  /// Starts watching the central configuration of added `services`, and stops watching that of removed ones.
   func followConfigurations(of services: Set<String>, _ core: inout Core) -> [@Sendable () -> Void] {
     guard settings.mergesConfiguration, !core.isStopped else { return [] }
     var notices: [@Sendable () -> Void] = []
@@ -64,7 +63,7 @@ extension LocalAgent {
     }
   }
 
-  /// Merges an answer into the service and persists it for the next start.
+  /// Merges a response into the service and persists it for the next start.
   private func configure(_ id: String, _ query: ServiceConfigurationGet, _ configuration: ServiceConfiguration) {
     guard core.withLock({ $0.state.followedConfiguration(of: id, query) }) != configuration else { return }
     perform(on: loop) { [logger] result in
@@ -85,12 +84,12 @@ extension LocalAgent {
 }
 
 extension LocalState {
-  /// What config entries say of a service, if they were asked this.
+  /// The central configuration of a service, if it was fetched with this request.
   func followedConfiguration(of id: String, _ query: ServiceConfigurationGet) -> ServiceConfiguration? {
     service(id).flatMap { $0.configurationQuery == query ? $0.configuration : nil }
   }
 
-  /// Merges a service anew.
+  /// Merges the central configuration into a service again.
   mutating func configure(service id: String, with configuration: ServiceConfiguration) {
     let revision = nextRevision()
     withService(id) { entry in

@@ -75,7 +75,8 @@ extension CheckType {
   func exposed(at address: String, port: Int) -> CheckType {
     var copy = self
     let authority = AddressFamily(of: address) == .ipv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
-    let (http, grpc) = (options.http, options.grpc)
+    let http = options.http
+    let grpc = options.grpc
     if let start = http.firstRange(of: "://")?.upperBound {
       let end = http[start...].firstIndex { "/?#".contains($0) } ?? http.endIndex
       copy.proxyHTTP = http[..<start] + authority + http[end...]

@@ -152,7 +152,8 @@ private struct LoadPlan {
   mutating func addStored(_ store: RegistrationStore) throws(LocalAgentError) {
     let (services, checks): ([PersistedService], [PersistedCheck])
     do throws(FileError) {
-      (services, checks) = (try store.loadServices(), try store.loadChecks())
+      services = try store.loadServices()
+      checks = try store.loadChecks()
     } catch {
       throw .definition(what: "stored registrations", reason: error.description)
     }
@@ -189,7 +190,8 @@ private struct LoadPlan {
     }
   }
 
-  /// Critical, whatever the last status was. Only a managed proxy, which runs on while the agent restarts, starts as defined.
+  /// Starts as critical, whatever the last status was. Only a managed proxy, which keeps running while the agent restarts,
+  /// starts with the status in its definition.
   private func statusUntilFirstResult(of record: PersistedCheck) -> CheckStatus {
     guard let sidecar = preview.service(record.check.serviceID)?.service,
       case let parentID = sidecar.proxy.value.destinationServiceID,

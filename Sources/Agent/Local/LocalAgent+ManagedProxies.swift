@@ -1,7 +1,7 @@
 import Model
 
 extension LocalAgent {
-  /// The sidecars that the agent is to run, by their ids, with their tokens.
+  /// The sidecars that the agent must run, by id, with their tokens.
   package var managedSidecars: [String: String] {
     core.withLock { core in
       core.managed.compactMap { core.state.service(SidecarRegistration.sidecarID(of: $0)) }
@@ -9,7 +9,7 @@ extension LocalAgent {
     }
   }
 
-  /// - Parameter changed: runs on any thread when `managedSidecars` may have others. It must not block.
+  /// - Parameter changed: runs on any thread when `managedSidecars` may have changed. It must not block.
   package func observeManagedSidecars(_ changed: @escaping @Sendable () -> Void) {
     core.withLock { $0.managedObserver = changed }
   }

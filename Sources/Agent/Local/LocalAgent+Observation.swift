@@ -1,11 +1,11 @@
 import Model
 import ProconsulKernel
 
-/// A service of this agent as a proxy of the mesh has to see it.
+/// A local service as the control plane needs it to configure a proxy.
 package struct ObservedRegistration: Sendable, Equatable {
-  /// With what config entries add. The paths at which a proxy exposes checks are among `proxy.expose.paths`.
+  /// Merged with its central configuration. `proxy.expose.paths` includes the paths of exposed checks.
   package var service: NodeService
-  /// With which the agent acts for the service in the datacenter.
+  /// The ACL token that the agent uses on behalf of the service.
   package var token: String
 }
 
@@ -30,8 +30,8 @@ final class RegistrationObserver: PendingQuery {
 }
 
 extension LocalAgent {
-  /// Follows a service of this agent: tells what it is at once, before this call returns, and again after every change; nil
-  /// while there is no such service. It goes on until it is cancelled, or as long as the agent.
+  /// Watches a local service. Reports its registration before this call returns and after every change; nil while the
+  /// service does not exist. Continues until it is cancelled or the agent stops.
   ///
   /// - Parameter changed: runs on any thread, never twice at a time. It must not block.
   package func observe(
@@ -50,7 +50,7 @@ extension LocalAgent {
 }
 
 extension LocalAgent.Core {
-  /// Notifications for those who follow one of `services`, or a proxy that exposes checks of one.
+  /// Notifications for the observers of `services`, and of the proxies that expose their checks.
   mutating func observerNotices(_ services: Set<String>) -> [@Sendable () -> Void] {
     guard !observers.isEmpty else { return [] }
     let concerned = services.reduce(into: services) { $0.formUnion(state.index.exposingProxies[$1]) }
@@ -95,7 +95,7 @@ extension LocalCheck {
     path.listenerPort = check.exposedPort
     path.parsedFromCheck = true
     if definition.http.isEmpty {
-      // The method of the health protocol that all gRPC servers share.
+      // The method of the standard gRPC health checking protocol.
       path.path = "/grpc.health.v1.Health/Check"
       path.protocol = "http2"
       path.localPathPort = Target("http://" + definition.grpc).port
@@ -109,7 +109,7 @@ extension LocalCheck {
   }
 }
 
-/// The parts of a check's address that a proxy has to know.
+/// The parts of a check's address that a proxy needs.
 private struct Target {
   var port: Int
   var path: String

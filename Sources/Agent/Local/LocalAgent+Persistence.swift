@@ -61,14 +61,14 @@ extension LocalAgent {
     }
   }
 
-  /// Persists what config entries say of a service, for starts without servers.
+  /// Persists the central configuration of a service, so that the agent can start without servers.
   func keep(_ configuration: ServiceConfiguration, ofService id: String) throws(LocalAgentError) {
     try onDisk { (disk) throws(FileError) in
       try disk.store.save(PersistedConfiguration(serviceID: id, configuration: configuration))
     }
   }
 
-  /// What config entries last said of the agent's proxies and gateways, by their ids. Deletes what belongs to none of
+  /// The persisted central configuration of proxies and gateways, by service id. Deletes what belongs to none of
   /// `services`.
   func storedConfigurations(of services: [ServiceAddition]) -> [String: ServiceConfiguration] {
     guard settings.mergesConfiguration, let disk else { return [:] }

@@ -16,7 +16,7 @@ import Synchronization
 ///      Persistence)      check results ┘      └─ Sync ──▶ catalog, through `Backend`
 ///
 /// `State`, `Registration` and `SyncSchedule` are values without I/O; this class and its drivers connect them to timers, check
-/// runners, files and servers. This room does not know HTTP requests, the permissions of tokens, or the caller.
+/// runners, files and servers. This module does not know HTTP requests, the permissions of tokens, or the caller.
 ///
 /// Reads and check results take one short lock and never switch threads. Registrations change one at a time; with a data
 /// directory they wait for the disk on their own queue.
@@ -26,15 +26,15 @@ package final class LocalAgent: Sendable {
     var runners: [String: any RunningCheck] = [:]
     var tokens: AgentTokens
     /// Alias checks by the service that they follow, "" for the node.
-    var aliases: [String: [AliasFollower]] = [:]
+    var aliases: [String: [AliasWatch]] = [:]
     var waiters: [String: [HashWaiter]] = [:]
-    /// Who follows the registration of a service, by its id.
+    /// Observers of a service's registration, by service id.
     var observers: [String: [RegistrationObserver]] = [:]
-    /// The ids of services whose proxies the agent runs, and who hears when there are others.
+    /// The ids of services with managed proxies, and the callback for changes to that set.
     var managed: Set<String> = []
     var managedObserver: (@Sendable () -> Void)?
     var lastNotice: UInt64 = 0
-    /// What follows the configuration of proxies and gateways, by their ids.
+    /// The blocking queries for the central configuration of proxies and gateways, by service id.
     var configurations: [String: FollowedQuery<ServiceConfigurationGet>] = [:]
     /// The single timer for delayed outputs and for services to reap.
     var deadline: (at: UInt64, task: Scheduled<Void>)?
@@ -170,7 +170,7 @@ package final class LocalAgent: Sendable {
 
   static var now: UInt64 { NIODeadline.now().uptimeNanoseconds }
 
-  /// Changes the state and notifies its followers: alias checks, waiting clients, the catalog and the deadline timer.
+  /// Changes the state and notifies its observers: alias checks, waiting clients, the catalog and the deadline timer.
   @discardableResult
   func change<R: Sendable>(_ body: (inout Core) throws(LocalAgentError) -> R) throws(LocalAgentError) -> R {
     var notices: [@Sendable () -> Void] = []

@@ -62,11 +62,13 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
     case .checkStatusInvalid: "Bad check status"
     case .updateStatusInvalid(let status): "Invalid check status: '\(status)'"
     case .managedProxyRefused:
-      "Managed proxies cannot be registered over the API. Define the service in a configuration file, or set connect.proxy.allow_managed_api_registration"
+      "Managed proxies cannot be registered over the API. Define the service in a configuration file, or "
+        + "set connect.proxy.allow_managed_api_registration"
     case .serviceIDMissing: "Missing service ID"
     case .unknownService(let id):
       "Unknown service ID \"\(id)\". GET /v1/agent/services lists this agent's IDs, which may differ from the names."
-    case .unknownCheck(let id): "Unknown check ID \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
+    case .unknownCheck(let id):
+      "Unknown check ID \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     case .noSuchService(let id): "ServiceID \"\(id)\" does not exist"
     case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
     case .scriptsDisabled(let text), .checkUnsupported(let text): text

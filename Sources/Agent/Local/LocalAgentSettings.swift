@@ -21,7 +21,7 @@ package struct LocalAgentSettings: Sendable {
   package var exposedPorts = 21500...21755
   /// Whether API calls may request a managed proxy (`connect.proxy.allow_managed_api_registration`).
   package var allowsManagedProxiesOverAPI = false
-  /// Whether proxies and gateways get what config entries say of them (`enable_central_service_config`).
+  /// Whether config entries are merged into proxies and gateways (`enable_central_service_config`).
   package var mergesConfiguration = true
   package var tokens = AgentTokens()
   /// How long an API call that changes registrations waits for the servers before it is answered anyway.

@@ -11,12 +11,12 @@ struct DebugCapture: Sendable {
 
   func fetch(_ name: String, _ path: String, _ parameters: KeyValuePairs<String, String?> = [:]) async throws {
     try await attempt(name) {
-      let answer = try await client.perform(APIRequest("GET", path, QueryOptions(), parameters))
-      files.set("\(name).json", DebugCommand.pretty(try answer.json()))
+      let response = try await client.perform(APIRequest("GET", path, QueryOptions(), parameters))
+      files.set("\(name).json", DebugCommand.pretty(try response.json()))
     }
   }
 
-  /// Captures what changes, until the time is over or the user interrupts.
+  /// Captures metrics, logs and diagnoses until the duration has passed or the user interrupts.
   func follow(_ targets: [String], for duration: GoDuration, every interval: GoDuration) async throws {
     let captures: [String: @Sendable () async throws -> Void] = [
       "metrics": { try await stream("metrics.json", APIRequest("GET", "/v1/agent/metrics/stream")) },

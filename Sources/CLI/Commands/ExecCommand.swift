@@ -51,10 +51,15 @@ enum ExecCommand {
     var job = RemoteJob()
     job.wait = invocation[wait]
     switch invocation.arguments {
-    case []: throw CommandFailure("Missing command: pass the program to run, or - with a script on standard input", showsHelp: true)
+    case []:
+      throw CommandFailure(
+        "Missing command: pass the program to run, or - with a script on standard input", showsHelp: true)
     case ["-"]:
       job.script = try invocation.console.readInput()
-      guard !job.script.isEmpty else { throw CommandFailure("Missing command: pass the program to run, or - with a script on standard input", showsHelp: true) }
+      guard !job.script.isEmpty else {
+        throw CommandFailure(
+          "Missing command: pass the program to run, or - with a script on standard input", showsHelp: true)
+      }
     case let words where invocation[shell]: job.command = words.joined(separator: " ")
     case let words: job.arguments = words
     }

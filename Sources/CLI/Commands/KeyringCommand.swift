@@ -40,10 +40,13 @@ enum KeyringCommand {
     let client = try invocation.client()
     if changes.isEmpty { return try await show(client, invocation) }
     let (title, method, key) =
-      !invocation[install].isEmpty
-      ? ("Installing new", "POST", invocation[install])
-      : !invocation[use].isEmpty
-        ? ("Changing primary", "PUT", invocation[use]) : ("Removing", "DELETE", invocation[remove])
+      if !invocation[install].isEmpty {
+        ("Installing new", "POST", invocation[install])
+      } else if !invocation[use].isEmpty {
+        ("Changing primary", "PUT", invocation[use])
+      } else {
+        ("Removing", "DELETE", invocation[remove])
+      }
     invocation.console.out("==> \(title) gossip encryption key...")
     try await explaining("error") {
       try await client.operator.changeKeyring(method, key: key, relayFactor: invocation[relayFactor])

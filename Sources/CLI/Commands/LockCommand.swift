@@ -47,8 +47,8 @@ enum LockCommand {
       throw CommandFailure("Expected a key prefix and the program to run under the lock")
     }
     guard invocation[limit] > 0 else { throw CommandFailure("-n must be 1 or more") }
-    let patience = invocation.values.has(attempt) ? invocation[attempt] : invocation[timeout]
-    guard patience.nanoseconds >= 0 else { throw CommandFailure("-timeout must not be negative") }
+    let maximumWait = invocation.values.has(attempt) ? invocation[attempt] : invocation[timeout]
+    guard maximumWait.nanoseconds >= 0 else { throw CommandFailure("-timeout must not be negative") }
     guard invocation[monitorRetry] >= 0 else { throw CommandFailure("-monitor-retry must not be negative") }
 
     let prefix = invocation.arguments[0].split(separator: "/").joined(separator: "/")
@@ -60,7 +60,7 @@ enum LockCommand {
     var settings = ExclusionSettings()
     settings.sessionName =
       invocation[name].isEmpty ? "Consul lock for '\(words.joined(separator: " "))' at '\(prefix)'" : invocation[name]
-    settings.patience = patience.nanoseconds > 0 ? patience.duration : nil
+    settings.patience = maximumWait.nanoseconds > 0 ? maximumWait.duration : nil
     settings.monitorRetries = invocation[monitorRetry]
     settings.monitorRetryPause = .seconds(1)
     let exclusion: any Exclusion =
@@ -105,7 +105,7 @@ private struct LockedRun {
     }
     tell("Starting handler")
     let (outcome, wasLost) = await runChild()
-    if let complaint = outcome.complaint { console.err("Error running handler: \(complaint)") }
+    if let errorMessage = outcome.errorMessage { console.err("Error running handler: \(errorMessage)") }
     tell(wasLost ? "Child terminated" : "Child terminated, releasing lock")
     // The lock must be released even if this command was interrupted, hence a separate task.
     try await Task { try await releaseLock(wasLost: wasLost) }.value

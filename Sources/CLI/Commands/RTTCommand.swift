@@ -71,9 +71,11 @@ enum RTTCommand {
   private static func servers(
     _ first: String, _ second: String, _ client: ConsulClient
   ) async throws -> (Coordinate?, Coordinate?) {
-    let (a, b) = (try parts(first), try parts(second))
+    let a = try parts(first)
+    let b = try parts(second)
     let areas = try await explaining("Error getting coordinates") { try await client.coordinates.datacenters() }
-    let (found, others) = (Self.find(a, in: areas), Self.find(b, in: areas))
+    let found = Self.find(a, in: areas)
+    let others = Self.find(b, in: areas)
     for one in found {
       if let other = others.first(where: { $0.area == one.area }) { return (one.coordinate, other.coordinate) }
     }

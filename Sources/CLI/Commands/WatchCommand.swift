@@ -102,7 +102,7 @@ enum WatchCommand {
           words: invocation.arguments, shell: shell, environment: ["CONSUL_INDEX": String(update.index)])
         let outcome = await handler.run(input: .bytes(update.json + [UInt8(ascii: "\n")]))
         try Task.checkCancellation()
-        if let complaint = outcome.complaint { throw CommandFailure("Error executing handler: \(complaint)") }
+        if let errorMessage = outcome.errorMessage { throw CommandFailure("Error executing handler: \(errorMessage)") }
       })
   }
 

@@ -20,7 +20,7 @@ struct ChildProcess: Sendable {
     case failed(String)
 
     /// The error message, unless it succeeded.
-    var complaint: String? {
+    var errorMessage: String? {
       switch self {
       case .exited(0): nil
       case .exited(let code): "exit status \(code)"

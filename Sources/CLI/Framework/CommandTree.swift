@@ -44,7 +44,9 @@ struct CommandTree: Sendable {
       }
       switch entry.node {
       case .command(let make): return .command(make(), words: Array(rest))
-      case .group(let found): (group, entries) = (found, found.entries)
+      case .group(let found):
+        group = found
+        entries = found.entries
       }
     }
   }

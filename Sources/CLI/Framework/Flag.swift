@@ -139,10 +139,18 @@ func parseInteger<Number: FixedWidthInteger>(_ text: String) throws(FlagValueErr
   if digits.first == "0" && digits.count > 1 {
     let body = digits.dropFirst()
     switch body.first {
-    case "x", "X": (radix, digits) = (16, body.dropFirst())
-    case "b", "B": (radix, digits) = (2, body.dropFirst())
-    case "o", "O": (radix, digits) = (8, body.dropFirst())
-    default: (radix, digits) = (8, body)
+    case "x", "X":
+      radix = 16
+      digits = body.dropFirst()
+    case "b", "B":
+      radix = 2
+      digits = body.dropFirst()
+    case "o", "O":
+      radix = 8
+      digits = body.dropFirst()
+    default:
+      radix = 8
+      digits = body
     }
   }
   if digits.first != "_" && digits.last != "_" { digits.removeAll { $0 == "_" } }

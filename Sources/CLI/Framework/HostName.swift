@@ -1,8 +1,8 @@
 import Glibc
 
-/// Names of hosts.
+/// Resolves host names.
 enum HostName {
-  /// The address of a host, IPv4 if it has one. Addresses stay as they are; an empty name is this host.
+  /// The address of a host, preferably IPv4. IP addresses are returned unchanged; an empty name means localhost.
   static func resolve(_ name: String) throws(CommandFailure) -> String {
     var hints = addrinfo()
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)

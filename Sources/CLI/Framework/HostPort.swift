@@ -9,7 +9,7 @@ struct HostPort: Equatable, Sendable {
     self.port = port
   }
 
-  /// - Parameter defaultPort: for a text without a port; nil if it must have one.
+  /// - Parameter defaultPort: used if the string has no port; nil to require one.
   init?(_ text: String, defaultPort: Int? = nil) {
     var host = Substring(text)
     var port = defaultPort

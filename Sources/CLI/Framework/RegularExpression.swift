@@ -4,7 +4,7 @@ struct RegularExpression {
   private let regex: Regex<AnyRegexOutput>
 
   /// - Throws: `CommandFailure` whose text starts with `prefix`.
-  init(_ pattern: String, complaint prefix: String) throws(CommandFailure) {
+  init(_ pattern: String, errorPrefix prefix: String) throws(CommandFailure) {
     do {
       regex = try Regex(pattern)
     } catch {

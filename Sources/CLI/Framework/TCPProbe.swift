@@ -4,7 +4,7 @@ import Glibc
 /// Whether a TCP port accepts connections.
 enum TCPProbe {
   /// Opens a connection and closes it.
-  /// - Returns: why that failed, in the words of Consul; nil if it did not.
+  /// - Returns: why the connection failed; nil on success.
   static func connect(to place: HostPort, timeout: Duration) async -> String? {
     // Connecting blocks, so it has a thread of its own.
     await withCheckedContinuation { continuation in

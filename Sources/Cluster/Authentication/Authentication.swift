@@ -4,14 +4,14 @@ import Model
 ///
 /// Logins with external identities: verification of signed tokens (JWT, RFC 7519), the types of auth methods with their
 /// settings, and binding rules. Pure: a request to an identity provider is returned as a value (`Progress.ask`), and the
-/// response is passed in; so are time and randomness. This room does not know sockets, the state of the cluster, or how ACL
+/// response is passed in; so are time and randomness. This module does not know sockets, the state of the cluster, or how ACL
 /// tokens are created.
 
-/// Why an auth method, a binding rule or a login was rejected, with Consul's text if it has one.
+/// Why an auth method, a binding rule or a login was rejected.
 package enum AuthenticationError: Error, Equatable, CustomStringConvertible {
   /// An unknown type of auth method.
   case unknownType
-  /// Unknown settings, or values of the wrong type; one text each.
+  /// Unknown settings, or values of the wrong type; one message each.
   case undecodable([String])
   /// An invalid setting.
   case setting(String)

@@ -9,9 +9,9 @@ struct ChildProcessTests {
       ("exit 0", nil), ("exit 7", "exit status 7"), ("kill -9 $$", "signal: killed"),
       ("kill -15 $$", "signal: terminated"),
     ] as [(String, String?)])
-  func outcomes(script: String, complaint: String?) async {
+  func outcomes(script: String, errorMessage: String?) async {
     let child = ChildProcess(words: [script], shell: "/bin/sh")
-    #expect(await child.run(input: .none).complaint == complaint)
+    #expect(await child.run(input: .none).errorMessage == errorMessage)
   }
 
   @Test("Words are joined for a shell, and kept apart without one")
@@ -31,7 +31,7 @@ struct ChildProcessTests {
   @Test("A missing program is reported")
   func missing() async {
     #expect(
-      await ChildProcess(words: ["no-such-program"], shell: nil).run(input: .none).complaint
+      await ChildProcess(words: ["no-such-program"], shell: nil).run(input: .none).errorMessage
         == #"exec: "no-such-program": executable file not found in $PATH"#)
   }
 

@@ -80,7 +80,8 @@ final class TLSCommandTests {
   @Test("Invalid flags are rejected before a file is written")
   func refusals() async throws {
     _ = await makeAuthority()
-    #expect(await makeCertificate().err == "Say whom the certificate is for: pass exactly one of -server, -client and -cli\n")
+    #expect(
+      await makeCertificate().err == "Say whom the certificate is for: pass exactly one of -server, -client and -cli\n")
     #expect(await makeCertificate("-client", "-node=n1").err == "-node requires -server\n")
     #expect(await makeCertificate("-server", "-ca=").err == "-ca is empty: pass the file with the CA certificate\n")
     #expect(

@@ -36,7 +36,8 @@ enum AddressResolver {
   private static func bindAddress(_ reader: inout SettingReader) throws(ConfigurationError) -> IPAddress {
     let words = reader.words("bind_addr")
     guard words.count <= 1 else {
-      throw .invalid("bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr")
+      throw .invalid(
+        "bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr")
     }
     guard let word = words.first else { throw .invalid("bind_addr cannot be empty") }
     guard !word.hasPrefix("unix://") else { throw .invalid("bind_addr cannot be a unix socket") }
@@ -69,7 +70,8 @@ enum AddressResolver {
       throw .invalid("No \(kind) address found: name the one that other agents should use with -bind or -advertise")
     }
     guard candidates.count == 1 else {
-      throw .invalid("Multiple \(kind) addresses found: choose the one that other agents should use with -bind or -advertise")
+      throw .invalid(
+        "Multiple \(kind) addresses found: choose the one that other agents should use with -bind or -advertise")
     }
     return first
   }

@@ -4,7 +4,8 @@ import Model
 extension AddressTemplate {
   func attribute(_ interface: NetworkInterface, _ arguments: [String]) throws(Failure) -> String {
     guard arguments.count == 1 else { throw .arguments(function: "attr", "needs the name of an attribute") }
-    let (address, network) = (interface.address, interface.network)
+    let address = interface.address
+    let network = interface.network
     switch arguments[0].lowercased() {
     case "name": return interface.name
     case "flags": return interface.flags.joined(separator: "|")

@@ -156,7 +156,8 @@ extension AddressTemplate {
       let name = key.drop { $0 == "+" || $0 == "-" }
       let text = try sortKey(String(name))
       result = result.enumerated().sorted { a, b in
-        let (first, second) = (text(a.element.element), text(b.element.element))
+        let first = text(a.element.element)
+        let second = text(b.element.element)
         if first != second { return (first < second) != descending }
         return a.offset < b.offset
       }.map(\.element)

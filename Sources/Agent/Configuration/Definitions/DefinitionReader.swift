@@ -1,7 +1,7 @@
 import Model
 
-/// Checks service and check blocks of configuration files against the description of their records: every unknown key and
-/// every wrong type is reported, under the names that the file uses.
+/// Validates the service and check blocks of configuration files against the schemas of their records. Reports every
+/// unknown key and wrong type, under the names used in the file.
 struct DefinitionReader {
   private(set) var unknown: [String] = []
   private(set) var mismatches: [String] = []
@@ -32,8 +32,8 @@ struct DefinitionReader {
     }
   }
 
-  /// Those of a check inside a service. The service and the token of a check that stands on its own may be named there, too:
-  /// it belongs to its service and is registered with the service's token in any case.
+  /// The keys of a check inside a service. The service and token keys of a standalone check are accepted but ignored: the
+  /// check always belongs to the enclosing service and uses its token.
   private static let checkFields =
     CheckType.schema.fields + CheckDefinition.schema.fields.filter { ["ServiceID", "Token"].contains($0.name) }
 
@@ -55,7 +55,7 @@ struct DefinitionReader {
     (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte) ? byte | 0x20 : byte
   }
 
-  /// `connect { … }` of a service, with the managed proxies that the record does not know.
+  /// A service's `connect { … }` block, including managed proxies, which the record has no field for.
   private mutating func connect(_ value: Dynamic, _ path: String) {
     guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
     for (key, value) in block {
@@ -132,7 +132,7 @@ struct DefinitionReader {
   private mutating func scalar(_ value: Dynamic, _ field: Field, _ path: String) {
     var value = value
     if let elements = value.array, elements.count == 1 { value = elements[0] }
-    // Durations of configuration files are texts; a bare number would be nanoseconds, which nobody means.
+    // Durations in configuration files are strings. A bare number would mean nanoseconds, which is never intended.
     let isDuration = field.options.contains(.durationText)
     switch (isDuration ? .string : field.shape, value) {
     case (.string, .string), (.bool, .bool), (.double, .double), (.double, .int): return

@@ -1,8 +1,8 @@
 import Model
 
-/// A service of a configuration file.
+/// A service defined in a configuration file.
 extension ServiceDefinition {
-  /// The id under which the agent knows the service: the name, unless the file says otherwise.
+  /// The id of the service on the agent; defaults to its name.
   package var effectiveID: String { id.isEmpty ? name : id }
 
   /// All checks of the service, `check` before `checks`.
@@ -27,7 +27,7 @@ extension ServiceDefinition {
 }
 
 extension Dynamic {
-  /// The elements of a list; one value stands for a list of one.
+  /// The elements of a list; a single value counts as a list of one.
   var elements: [Dynamic] {
     switch self {
     case .array(let elements): elements

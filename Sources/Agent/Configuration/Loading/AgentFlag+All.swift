@@ -9,7 +9,8 @@ extension AgentFlag {
       "Address at which other datacenters reach this agent. Defaults to the -advertise address."),
     AgentFlag(
       "allow-write-http-from", .strings, "http_config.allow_write_http_from",
-      "Network, in CIDR notation, whose clients may send write requests to the HTTP API; by default all may. May be given several times."),
+      "Network, in CIDR notation, whose clients may send write requests to the HTTP API; by default all may. May be given several times."
+    ),
     AgentFlag(
       "alt-domain", .string, "alt_domain",
       "Second DNS domain that serves the same records as -domain."),
@@ -24,7 +25,8 @@ extension AgentFlag {
       "Let this server elect itself leader. Use it on at most one server of a datacenter; -bootstrap-expect is safer."),
     AgentFlag(
       "bootstrap-expect", .int, "bootstrap_expect",
-      "Number of servers that must have joined before a new cluster elects its first leader. Give all servers the same number."),
+      "Number of servers that must have joined before a new cluster elects its first leader. Give all servers the same number."
+    ),
     AgentFlag(
       "check_output_max_size", .int, "check_output_max_size",
       "Bytes of output to keep from each run of a health check. Defaults to 4096."),
@@ -53,7 +55,8 @@ extension AgentFlag {
     ),
     AgentFlag(
       "dev", .bool, target: .development,
-      "Run a single server that keeps all state in memory, with the web UI and the service mesh enabled. Not for production."),
+      "Run a single server that keeps all state in memory, with the web UI and the service mesh enabled. Not for production."
+    ),
     AgentFlag(
       "disable-host-node-id", .bool, "disable_host_node_id",
       "Pick a new node id at random, which is the default. With =false it is derived from the machine's id."
@@ -72,7 +75,8 @@ extension AgentFlag {
       "Allow health checks that run programs, but only those defined in configuration files."),
     AgentFlag(
       "enable-script-checks", .bool, "enable_script_checks",
-      "Allow health checks that run programs, including those registered over HTTP. Without ACLs, any API client can then run commands on this host; prefer -enable-local-script-checks."),
+      "Allow health checks that run programs, including those registered over HTTP. Without ACLs, any API client can then run commands on this host; prefer -enable-local-script-checks."
+    ),
     AgentFlag(
       "encrypt", .string, "encrypt",
       "Key that encrypts gossip, from \"consul keygen\". Ignored once the data directory holds a keyring."),
@@ -163,10 +167,12 @@ extension AgentFlag {
       "Pause after a failed attempt of -retry-join-wan. Defaults to 30s."),
     AgentFlag(
       "retry-join", .strings, "retry_join",
-      "Member of the cluster to join on start, by address or host name. The agent keeps trying until one responds. May be given several times."),
+      "Member of the cluster to join on start, by address or host name. The agent keeps trying until one responds. May be given several times."
+    ),
     AgentFlag(
       "retry-join-wan", .strings, "retry_join_wan",
-      "Server of another datacenter to join on start. The agent keeps trying until one responds. May be given several times."),
+      "Server of another datacenter to join on start. The agent keeps trying until one responds. May be given several times."
+    ),
     AgentFlag(
       "retry-max", .int, "retry_max",
       "Exit with an error after this many failed attempts of -retry-join. By default there is no limit."),

@@ -34,7 +34,8 @@ struct ConfigurationFiles {
       let file = path.hasSuffix("/") ? path + name : "\(path)/\(name)"
       guard host.kind(file) == .file else { continue }
       guard let format = format ?? ConfigurationFormat(path: file) else {
-        warnings.append("skipping file \(file), which ends in neither .hcl nor .json: to load it, rename it or pass -config-format")
+        warnings.append(
+          "skipping file \(file), which ends in neither .hcl nor .json: to load it, rename it or pass -config-format")
         continue
       }
       sources.append(ConfigurationSource(name: file, format: format, bytes: try host.read(file)))

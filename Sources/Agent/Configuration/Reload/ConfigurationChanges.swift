@@ -42,9 +42,11 @@ extension RuntimeConfiguration {
       acl.tokens = new.acl.tokens
       acl.tokens.initialManagement = initialManagement
     case .tls:
-      let (name, isAutomatic) = (tls.serverName, tls.grpc.useAutomaticCertificate)
+      let name = tls.serverName
+      let isAutomatic = tls.grpc.useAutomaticCertificate
       tls = new.tls
-      (tls.serverName, tls.grpc.useAutomaticCertificate) = (name, isAutomatic)
+      tls.serverName = name
+      tls.grpc.useAutomaticCertificate = isAutomatic
     case .logging: logging.level = new.logging.level
     case .telemetry: telemetry.take(new.telemetry)
     case .dns:
@@ -74,7 +76,9 @@ extension RuntimeConfiguration {
       raft.snapshotInterval = new.raft.snapshotInterval
       raft.trailingLogs = new.raft.trailingLogs
     case .configEntries: configEntriesToBootstrap = new.configEntriesToBootstrap
-    case .definitions: (services, checks) = (new.services, new.checks)
+    case .definitions:
+      services = new.services
+      checks = new.checks
     case .watches: watches = new.watches
     }
   }

@@ -140,7 +140,7 @@ extension RuntimeConfiguration {
     ]
   }
 
-  /// Hides the secrets in a value whose members the table of options does not know.
+  /// Redacts the secrets in a value whose members are not in the option table.
   private static func redacted(_ value: Dynamic) -> Dynamic {
     switch value {
     case .array(let elements): .array(elements.map(redacted))

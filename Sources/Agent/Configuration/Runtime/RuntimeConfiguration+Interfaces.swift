@@ -149,7 +149,7 @@ extension RuntimeConfiguration {
     package struct Overload: Sendable, Equatable {
       package var enabled: Bool
       package var maxDelay: GoDuration
-      /// 0: by the size of the memory.
+      /// 0: derived from the amount of memory.
       package var maxWatches: Int
       package var maxProxies: Int
 

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 
-// What follows from the options for the service mesh.
+// Values derived from the service mesh options.
 extension RuntimeConfiguration {
   /// The config entries that a leader writes if they are missing.
   package func initialConfigEntries() throws(ConfigurationError) -> [ConfigEntry] {

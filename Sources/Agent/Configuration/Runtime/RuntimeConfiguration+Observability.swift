@@ -100,7 +100,9 @@ extension RuntimeConfiguration {
         case nil: warnings.append("telemetry.prefix_filter: skipping an empty rule")
         case "+": allowed.append(String(rule.dropFirst()))
         case "-": blocked.append(String(rule.dropFirst()))
-        default: warnings.append("telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"\(rule)\"")
+        default:
+          warnings.append(
+            "telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"\(rule)\"")
         }
       }
       return (allowed, blocked)

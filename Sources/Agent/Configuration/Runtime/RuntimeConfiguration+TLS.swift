@@ -41,7 +41,8 @@ extension RuntimeConfiguration {
     init(_ reader: inout SettingReader) throws(ConfigurationError) {
       let misplaced = ["tls.grpc", "tls.https"].first { reader.values["\($0).verify_server_hostname"] != nil }
       guard misplaced == nil else {
-        throw .invalid("verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults")
+        throw .invalid(
+          "verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults")
       }
       var defaults = Interface()
       Self.fill(&defaults, &reader, "tls.defaults")

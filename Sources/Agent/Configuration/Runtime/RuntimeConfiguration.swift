@@ -127,7 +127,8 @@ extension RuntimeConfiguration {
     }
 
     private static func range(_ reader: inout SettingReader, _ first: String, _ last: String) -> ClosedRange<Int>? {
-      let (low, high) = (reader.port(first), reader.port(last))
+      let low = reader.port(first)
+      let high = reader.port(last)
       guard low > 0, high > 0 else { return nil }
       guard low <= high else {
         reader.problem("\(first): invalid value: \(low). Must be less than or equal to \(last) (\(high))")

@@ -2,7 +2,7 @@
 enum EnterpriseSettings {
   /// The name in the warning and the paths that trigger it, in the order of the warnings.
   private static let names: [(shown: String, paths: [String])] = [
-    ("read_replica (or the deprecated non_voting_server)", ["read_replica"]),
+    ("read_replica", ["read_replica"]),
     ("acl.msp_disable_bootstrap", ["acl.msp_disable_bootstrap"]),
     ("acl.tokens.managed_service_provider", ["acl.tokens.managed_service_provider"]),
     ("autopilot.redundancy_zone_tag", ["autopilot.redundancy_zone_tag"]),

@@ -37,7 +37,8 @@ enum Base64 {
         output += [
           UInt8(truncatingIfNeeded: bits >> 16), UInt8(truncatingIfNeeded: bits >> 8), UInt8(truncatingIfNeeded: bits),
         ]
-        (bits, count) = (0, 0)
+        bits = 0
+        count = 0
       }
     }
     // An incomplete group is reported at its start.

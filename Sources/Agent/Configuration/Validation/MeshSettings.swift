@@ -12,7 +12,9 @@ enum CertificateAuthoritySettings {
     guard leaf >= .hours(1) else {
       throw .invalid("leaf_cert_ttl is too short: the minimum is \(GoDuration.hours(1))")
     }
-    guard leaf <= .hours(8760) else { throw .invalid("leaf_cert_ttl is too long: the maximum is \(GoDuration.hours(8760))") }
+    guard leaf <= .hours(8760) else {
+      throw .invalid("leaf_cert_ttl is too long: the maximum is \(GoDuration.hours(8760))")
+    }
     guard intermediate >= leaf.scaled(by: 3) else {
       throw .invalid("intermediate_cert_ttl must cover three times leaf_cert_ttl: raise it to \(leaf.scaled(by: 3))")
     }
@@ -45,7 +47,9 @@ enum CertificateAuthoritySettings {
         throw .invalid("unsupported private_key_bits for an EC key: choose 224, 256, 384 or 521")
       }
     case "rsa":
-      guard [0, 2048, 4096].contains(bits) else { throw .invalid("unsupported private_key_bits for an RSA key: choose 2048 or 4096") }
+      guard [0, 2048, 4096].contains(bits) else {
+        throw .invalid("unsupported private_key_bits for an RSA key: choose 2048 or 4096")
+      }
     default: throw .invalid("unknown private_key_type: choose ec or rsa")
     }
   }
@@ -65,7 +69,9 @@ enum WatchSettings {
     switch handlerType {
     case "http":
       let configuration = watch["http_handler_config"]?.singleObject
-      guard configuration?["path"]?.string?.isEmpty == false else { return "the HTTP handler has no URL: set http_handler_config.path" }
+      guard configuration?["path"]?.string?.isEmpty == false else {
+        return "the HTTP handler has no URL: set http_handler_config.path"
+      }
     case "script", "":
       let hasHandler = watch["handler"]?.string?.isEmpty == false
       let hasArguments = watch["args"]?.array?.isEmpty == false

@@ -21,7 +21,9 @@ extension RuntimeConfiguration {
     if !["allow", "deny", "extend-cache", "async-cache"].contains(acl.downPolicy) {
       return .invalid("acl.down_policy must be allow, deny, extend-cache or async-cache, not \"\(acl.downPolicy)\"")
     }
-    if autoEncrypt.tls, isServer { return .invalid("auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead") }
+    if autoEncrypt.tls, isServer {
+      return .invalid("auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead")
+    }
     return tlsProblem
   }
 
@@ -37,7 +39,8 @@ extension RuntimeConfiguration {
       }
       if !interface.hasCertificate, !automatic {
         return .invalid(
-          "verify_incoming is set, but the agent has no certificate: set cert_file and key_file, or enable auto_encrypt or auto_config")
+          "verify_incoming is set, but the agent has no certificate: set cert_file and key_file, or enable "
+            + "auto_encrypt or auto_config")
       }
     }
     return nil

@@ -17,13 +17,15 @@ extension Validation {
       }
       guard !configuration.nodeName.contains("/") else {
         throw .invalid(
-          "node_name contains a slash, which connect.enable_mesh_gateway_wan_federation does not allow: rename the node")
+          "node_name contains a slash, which connect.enable_mesh_gateway_wan_federation does not allow: rename the node"
+        )
       }
     }
     if !configuration.join.primaryGateways.isEmpty {
       guard isServer else { throw .invalid("'primary_gateways' requires 'server = true'") }
       guard configuration.primaryDatacenter != configuration.datacenter else {
-        throw .invalid("primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter")
+        throw .invalid(
+          "primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter")
       }
     }
     try checkBootstrap(configuration, &warnings)
@@ -36,7 +38,9 @@ extension Validation {
     _ configuration: RuntimeConfiguration, _ warnings: inout [String]
   ) throws(ConfigurationError) {
     let expected = configuration.bootstrapExpect
-    if expected > 0, configuration.isDevelopment { throw .invalid("-dev runs a single server: remove bootstrap_expect") }
+    if expected > 0, configuration.isDevelopment {
+      throw .invalid("-dev runs a single server: remove bootstrap_expect")
+    }
     if expected > 0, configuration.bootstrap {
       throw .invalid("bootstrap and bootstrap_expect are both set: remove bootstrap, unless this is the only server")
     }
@@ -47,7 +51,8 @@ extension Validation {
         "bootstrap_expect = 2: losing either server loses the quorum. Run three servers to survive one failure")
     } else if expected > 2, expected.isMultiple(of: 2) {
       warnings.append(
-        "bootstrap_expect = \(expected): these servers survive no more failures than \(expected - 1) would. Run an odd number")
+        "bootstrap_expect = \(expected): these servers survive no more failures than \(expected - 1) would. Run an odd number"
+      )
     }
     if configuration.bootstrap || expected == 1 {
       warnings.append("bootstrap = true: this server elects itself, so no other server of the datacenter may set it")
@@ -77,7 +82,8 @@ extension Validation {
     let checks = configuration.checkSettings
     if checks.enableRemoteScripts, !configuration.acl.enabled, configuration.http.allowWriteFrom.isEmpty {
       warnings.append(
-        "enable_script_checks lets anyone who can reach the HTTP API run commands on this host. Switch to enable_local_script_checks, enable ACLs, or set http_config.allow_write_http_from")
+        "enable_script_checks lets anyone who can reach the HTTP API run commands on this host. Switch to "
+          + "enable_local_script_checks, enable ACLs, or set http_config.allow_write_http_from")
     }
   }
 
@@ -95,7 +101,8 @@ extension Validation {
       let hasToken = !automatic.introToken.isEmpty || !automatic.introTokenFile.isEmpty
       guard hasToken else {
         throw .invalid(
-          "auto_config has no intro token to present: set auto_config.intro_token, auto_config.intro_token_file or CONSUL_INTRO_TOKEN")
+          "auto_config has no intro token to present: set auto_config.intro_token, "
+            + "auto_config.intro_token_file or CONSUL_INTRO_TOKEN")
       }
       guard !automatic.serverAddresses.isEmpty else {
         throw .invalid("auto_config has no server to ask: set auto_config.server_addresses")
@@ -114,7 +121,8 @@ extension Validation {
     ]
     guard sources.filter({ $0 }).count == 1 else {
       throw .invalid(
-        "auto_config.authorization.static needs a single source of keys: set jwt_validation_pub_keys, jwks_url or oidc_discovery_url")
+        "auto_config.authorization.static needs a single source of keys: set jwt_validation_pub_keys, jwks_url or oidc_discovery_url"
+      )
     }
   }
 

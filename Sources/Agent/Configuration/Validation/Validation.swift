@@ -26,7 +26,8 @@ enum Validation {
     }
     guard configuration.raft.protocolVersion == 3 else {
       throw .invalid(
-        "raft_protocol version \(configuration.raft.protocolVersion) is not supported: remove the option, or set it to 3")
+        "raft_protocol version \(configuration.raft.protocolVersion) is not supported: remove the option, or set it to 3"
+      )
     }
     let notNegative: [(String, Int)] = [
       ("autopilot.max_trailing_logs", configuration.autopilot.maxTrailingLogs),
@@ -66,11 +67,13 @@ enum Validation {
       part.count > 1 && part.hasPrefix("v") && part.dropFirst().allSatisfy(\.isNumber)
     }
     guard !ui.contentPath.split(separator: "/").contains(where: isVersion) else {
-      throw .invalid("ui_config.content_path could collide with the API: remove the version segment from \"\(written)\"")
+      throw .invalid(
+        "ui_config.content_path could collide with the API: remove the version segment from \"\(written)\"")
     }
     if ui.enabled, !ui.directory.isEmpty {
       throw .invalid(
-        "two web UIs are selected: keep ui_config.enabled (-ui) for the built-in one, or ui_config.dir (-ui-dir) for your own")
+        "two web UIs are selected: keep ui_config.enabled (-ui) for the built-in one, or ui_config.dir (-ui-dir) for your own"
+      )
     }
     let options = ui.metricsProviderOptionsJSON
     if !options.isEmpty, (try? HCL.parseJSON(Array(options.utf8))) == nil || !options.contains("{") {
@@ -120,7 +123,8 @@ enum Validation {
   private static func nodeNameWarning(_ name: String) -> String? {
     let valid = name.utf8.allSatisfy { isNameByte($0, upperCase: true) && $0 != UInt8(ascii: "_") }
     if !valid {
-      return "Node name \"\(name)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
+      return
+        "Node name \"\(name)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
     }
     guard name.utf8.count > 63 else { return nil }
     return "Node name \"\(name)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes."
@@ -142,9 +146,12 @@ enum Validation {
       throw .invalid("other agents cannot connect to a wildcard address: set advertise_addr to an address of this host")
     }
     guard !addresses.advertiseWAN.isUnspecified else {
-      throw .invalid("other datacenters cannot connect to a wildcard address: set advertise_addr_wan to an address of this host")
+      throw .invalid(
+        "other datacenters cannot connect to a wildcard address: set advertise_addr_wan to an address of this host")
     }
-    for case .unix in addresses.dns { throw .invalid("DNS is not served on Unix sockets: set addresses.dns to an IP address") }
+    for case .unix in addresses.dns {
+      throw .invalid("DNS is not served on Unix sockets: set addresses.dns to an IP address")
+    }
     for recursor in configuration.dns.recursors where recursor.hasPrefix("unix://") {
       throw .invalid("recursors must be network addresses, not Unix sockets: \(recursor)")
     }

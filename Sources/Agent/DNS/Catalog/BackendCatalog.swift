@@ -58,7 +58,7 @@ package struct BackendCatalog: DNSCatalog {
     }
   }
 
-  /// The answer for lookups that nothing here can answer.
+  /// The result for lookups that this catalog cannot serve.
   private static func absent(_ lookup: CatalogLookup) -> CatalogAnswer {
     switch lookup {
     case .virtualAddress: .virtualAddress(nil)

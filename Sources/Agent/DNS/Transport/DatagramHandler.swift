@@ -15,7 +15,7 @@ final class DatagramHandler: ChannelInboundHandler {
   /// The destination of a response and, for a socket bound to a wildcard address, its source.
   private struct Route {
     let client: SocketAddress
-    let source: AnswerSource?
+    let source: ResponseSource?
   }
 
   init(_ engine: QueryEngine, allocator: ByteBufferAllocator) {
@@ -27,7 +27,7 @@ final class DatagramHandler: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let envelope = unwrapInboundIn(data)
     let sender = envelope.remoteAddress
-    let route = Route(client: sender, source: envelope.metadata?.packetInfo.map(AnswerSource.init))
+    let route = Route(client: sender, source: envelope.metadata?.packetInfo.map(ResponseSource.init))
     let outcome = envelope.data.withUnsafeReadableBytes { bytes in
       engine.handle(bytes, over: .datagram, from: sender.dnsAddress) {
         let channel = context.channel

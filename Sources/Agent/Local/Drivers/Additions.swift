@@ -10,7 +10,7 @@ struct CheckAddition: Sendable {
   var token: String
   var origin: CheckOrigin
   var runner: (any RunningCheck)?
-  /// When it became critical, in monotonic nanoseconds, if it was before.
+  /// If the check was already critical: since when, in monotonic nanoseconds.
   var criticalSince: UInt64?
 }
 
@@ -21,7 +21,7 @@ struct ServiceAddition: Sendable {
   var origin: CheckOrigin
   var managedProxy: ManagedProxy?
   var checks: [CheckAddition]
-  /// What config entries say of it, as far as that is known.
+  /// The service's central configuration, if it is known yet.
   var configuration: ServiceConfiguration?
 }
 

@@ -2,7 +2,7 @@ import NIOCore
 import ProconsulKernel
 import Synchronization
 
-/// Repeats a question as a blocking query, so that whoever asks learns of every change.
+/// Repeats a blocking query, and reports every change of its result.
 final class FollowedQuery<Query: ReadQuery>: PendingQuery {
   private struct Progress {
     var index: UInt64 = 0
@@ -19,9 +19,9 @@ final class FollowedQuery<Query: ReadQuery>: PendingQuery {
   private let progress = Mutex(Progress())
 
   /// - Parameters:
-  ///   - token: asked before every query.
-  ///   - take: receives each answer on `loop`, the next one after it has called its second argument: with false to get an
-  ///     answer again later.
+  ///   - token: read before every query.
+  ///   - take: receives each response on `loop`. The next query starts once it has called its second argument; false
+  ///     repeats the query after a delay.
   init(
     _ query: Query, backend: any Backend, on loop: any EventLoop, token: @escaping @Sendable () -> String,
     take: @escaping @Sendable (Answer<Query.Reply>, _ done: @escaping @Sendable (Bool) -> Void) -> Void
@@ -33,7 +33,7 @@ final class FollowedQuery<Query: ReadQuery>: PendingQuery {
     self.take = take
   }
 
-  /// Never asks in the same turn of the event loop: answers from memory would recurse.
+  /// Never queries in the same turn of the event loop: responses from memory would recurse.
   func start() { loop.execute { self.ask() } }
 
   func cancel() {
@@ -49,7 +49,7 @@ final class FollowedQuery<Query: ReadQuery>: PendingQuery {
     let (index, failures, isCancelled) = progress.withLock { ($0.index, $0.failures, $0.isCancelled) }
     if isCancelled { return }
     var options = QueryOptions(token: token())
-    // The first answer is the leader's if possible: another server could still be behind what the asker has seen.
+    // Read from the leader first if possible: another server could still be behind what the caller has seen.
     options.consistency = index == 0 && failures == 0 ? .leaseBased : .stale
     options.minIndex = index
     options.maxTime = BlockingTime.maximumWait
@@ -66,7 +66,7 @@ final class FollowedQuery<Query: ReadQuery>: PendingQuery {
 
   private func proceed(after index: UInt64) {
     progress.withLock { progress in
-      // An index that went back means that the servers lost their state.
+      // An index that went backwards means that the servers lost their state.
       progress.index = index < progress.index ? 0 : index
       progress.failures = 0
     }
@@ -79,7 +79,7 @@ final class FollowedQuery<Query: ReadQuery>: PendingQuery {
       progress.failures = min(progress.failures + 1, 10)
       return progress.failures
     }
-    // From one second up to a minute.
+    // Back off from one second up to a minute.
     loop.scheduleTask(in: .seconds(min(1 << Int64(failures - 1), 60))) { self.ask() }
   }
 }

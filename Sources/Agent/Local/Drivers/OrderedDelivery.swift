@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Tells one listener the latest value, in order. Of several changes in a row, only the last is delivered, and the same value is
-/// never delivered twice in a row.
+/// Delivers the latest value to one listener, in order. Consecutive changes are coalesced, and the same value is never
+/// delivered twice in a row.
 final class OrderedDelivery<Value: Sendable & Equatable>: Sendable {
   private struct State {
     var changed: (@Sendable (Value) -> Void)?

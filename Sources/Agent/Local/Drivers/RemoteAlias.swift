@@ -4,7 +4,7 @@ import ProconsulChecks
 import ProconsulKernel
 import ProconsulSubjects
 
-extension AliasFollower {
+extension AliasWatch {
   /// Feeds an alias check that follows another node, with blocking queries for its checks.
   func followServers(_ backend: any Backend, on loop: any EventLoop, token: @escaping @Sendable () -> String) {
     let node = target.node
@@ -15,7 +15,7 @@ extension AliasFollower {
       backend.query(CatalogNodeServices(node: node), options, on: loop) { [self] result in
         guard case .success(let found) = result else { return done(false) }
         let exists = found.value?.services.contains { $0.value.id == target.serviceID } ?? false
-        // They come one after the other.
+        // Responses arrive one at a time.
         offer(AliasView(checks: checks.value.map(\.value), serviceExists: exists), version: 0)
         done(true)
       }

@@ -1,6 +1,6 @@
 import Model
 
-/// Why an event was not sent. Texts are Consul's.
+/// Why an event was not sent.
 package enum UserEventError: Error, Equatable, CustomStringConvertible {
   case tagWithoutService
   /// `filter` is `node`, `service` or `tag`.
@@ -17,7 +17,7 @@ package enum UserEventError: Error, Equatable, CustomStringConvertible {
   }
 }
 
-/// What the filters of events look at: an agent's node and services.
+/// The node and services of an agent, which event filters are matched against.
 struct UserEventAudience: Sendable {
   var node = ""
   var services: [(name: String, tags: [String])] = []
@@ -48,7 +48,7 @@ struct UserEventFilter {
 
   /// Whether the event is for an agent: its node matches, and one of its services with one of that service's tags.
   func accepts(_ audience: UserEventAudience) -> Bool {
-    // Every agent does this for every event. One that takes more is for nobody.
+    // Every agent evaluates this for every event, so the work is capped. An event that exceeds the cap matches no agent.
     var budget = WorkBudget(steps: 1_000_000 + 2000 * audience.services.count)
     if let node, !node.matches(audience.node, &budget) { return false }
     guard let service else { return true }

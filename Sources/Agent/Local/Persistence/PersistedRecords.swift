@@ -36,7 +36,7 @@ struct PersistedCheck: Record {
   }
 }
 
-/// What config entries say of a proxy or gateway in the data directory.
+/// The central configuration of a proxy or gateway in the data directory.
 struct PersistedConfiguration: Record {
   var serviceID = ""
   var configuration = ServiceConfiguration()

@@ -24,7 +24,7 @@ struct RegistrationStore: Sendable {
   enum Kind: String, Sendable {
     case services, checks
     case states = "checks/state"
-    /// What config entries say of proxies and gateways, registered in files or through the API.
+    /// The central configuration of proxies and gateways, whether registered in files or through the API.
     case configurations = "services/configs"
 
     /// The id in the file; nil if the file is invalid.

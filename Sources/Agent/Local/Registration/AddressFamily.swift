@@ -4,7 +4,7 @@ import Glibc
 enum AddressFamily: String {
   case ipv4, ipv6
 
-  /// Nil for anything that is no IP address, such as a host name.
+  /// Nil for anything other than an IP address, such as a host name.
   init?(of text: String) {
     var address = in6_addr()
     if inet_pton(AF_INET, text, &address) == 1 {

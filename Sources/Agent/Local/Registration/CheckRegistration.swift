@@ -1,7 +1,7 @@
 import Model
 import ProconsulChecks
 
-/// A check that was asked for, ready to be added: the row that the catalog will show and what the agent does for it.
+/// A validated check registration: its catalog entry and the definition that the agent runs.
 package struct CheckRegistration: Sendable, Equatable {
   package var check: HealthCheck
   package var definition: CheckType
@@ -14,9 +14,9 @@ package struct CheckRegistration: Sendable, Equatable {
     self.token = token
   }
 
-  /// Checks the definition of a check that stands on its own, for the node or for a service named by id.
+  /// Validates the definition of a standalone check, for the node or for a service named by id.
   ///
-  /// - Parameter origin: API calls state the kind of check in the row, definitions in files do not.
+  /// - Parameter origin: the entry records the check's type for API calls, but not for definitions in files.
   /// - Throws: `checkNameMissing`, `checkStatusInvalid`, `checkInvalid`.
   package init(_ definition: CheckDefinition, origin: CheckOrigin, node: String) throws(LocalAgentError) {
     let type = definition.type
@@ -33,7 +33,7 @@ package struct CheckRegistration: Sendable, Equatable {
     check.timeout = type.timeout.description
   }
 
-  /// A check that is described inside a service definition.
+  /// A check that is defined inside a service definition.
   ///
   /// - Parameters:
   ///   - position: which of the service's checks this is, counted from 1.
@@ -56,7 +56,7 @@ package struct CheckRegistration: Sendable, Equatable {
 }
 
 extension HealthCheck {
-  /// The fields that checks of services and of nodes fill in the same way. A check is critical until something says better.
+  /// The fields that service and node checks share. A check starts as critical unless its definition sets a status.
   fileprivate init(_ type: CheckType, id: String, name: String, node: String) {
     self.init()
     self.node = node

@@ -2,13 +2,16 @@ import Basics
 import Model
 
 extension ManagedProxy {
-  /// The sidecar that it is to everybody else; nil where it is not the built-in proxy.
+  /// The equivalent sidecar definition; nil unless this is the built-in proxy.
   var sidecar: ServiceDefinition? {
     guard command.isEmpty else { return nil }
-    var (definition, proxy) = (ServiceDefinition(), ConnectProxyConfig())
-    (proxy.config, proxy.upstreams) = (config, upstreams)
+    var definition = ServiceDefinition()
+    var proxy = ConnectProxyConfig()
+    proxy.config = config
+    proxy.upstreams = upstreams
     if let local = config["local_service_address"]?.string.flatMap({ WebAddress("tcp://\($0)") }) {
-      (proxy.localServiceAddress, proxy.localServicePort) = (local.host, local.port)
+      proxy.localServiceAddress = local.host
+      proxy.localServicePort = local.port
     }
     if let address = config["bind_address"]?.string, IPAddress(address)?.isUnspecified == false {
       definition.address = address
@@ -18,7 +21,7 @@ extension ManagedProxy {
     return definition
   }
 
-  /// The same proxy with all its upstreams in one place: files could write them beside the settings or among them.
+  /// The same proxy with all its upstreams in one list: files may define them next to its config or inside it.
   ///
   /// - Throws: `serviceInvalid` for an upstream that cannot be read.
   init(gathering proxy: ManagedProxy) throws(LocalAgentError) {

@@ -1,6 +1,6 @@
 import Model
 
-/// Names that the catalog takes but DNS cannot carry: worth a line in the log, not a refusal.
+/// Names that are valid in the catalog but not in DNS. They are logged, not rejected.
 enum NameWarnings {
   /// The longest label of a DNS name (RFC 1035 section 2.3.4).
   static let labelLengthMaximum = 63
@@ -9,14 +9,17 @@ enum NameWarnings {
     var warnings: [String] = []
     if !isLabel(service.service) {
       warnings.append(
-        "Service name \"\(service.service)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens.")
+        "Service name \"\(service.service)\" is not a valid DNS label, so DNS lookups may miss it. Use only "
+          + "letters, digits and hyphens.")
     } else if service.service.utf8.count > labelLengthMaximum {
       warnings.append(
-        "Service name \"\(service.service)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes.")
+        "Service name \"\(service.service)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes."
+      )
     }
     for tag in service.tags where !isLabel(tag) {
       warnings.append(
-        "Service tag \"\(tag)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens.")
+        "Service tag \"\(tag)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
+      )
     }
     for tag in service.tags where isLabel(tag) && tag.utf8.count > labelLengthMaximum {
       warnings.append(

@@ -1,19 +1,18 @@
 import Model
 
-/// A service that was asked for, ready to be added: the row that the catalog will show, its checks, and the sidecar that
-/// comes with it.
+/// A validated service registration: its catalog entry, its checks and its sidecar.
 package struct ServiceRegistration: Sendable, Equatable {
   package var service: NodeService
   package var checks: [CheckRegistration]
-  /// With which the agent registers the service in the catalog; "" for the agent's own.
+  /// The ACL token for registering the service in the catalog; "" for the agent's own.
   package var token: String
   package var sidecar: SidecarRegistration?
-  /// The proxy that the agent is to run itself for the service.
+  /// The managed proxy that the agent runs for the service.
   package var managedProxy: ManagedProxy?
-  /// Names that DNS cannot carry, in words for the log.
+  /// Log messages about names that are not valid in DNS.
   package var warnings: [String]
 
-  /// Checks a definition and fills in what it leaves out.
+  /// Validates a definition and fills in defaults.
   ///
   /// - Throws: the cases of `LocalAgentError` about services, `checkInvalid`.
   package init(_ definition: ServiceDefinition, node: String) throws(LocalAgentError) {
@@ -56,7 +55,7 @@ package struct ServiceRegistration: Sendable, Equatable {
     return nil
   }
 
-  /// The single check first, if it says anything, then the list.
+  /// The single check first, unless it is empty, then the list.
   static func checkTypes(of definition: ServiceDefinition) throws(LocalAgentError) -> [CheckType] {
     let types = (definition.check.isEmptyValue ? [] : [definition.check.value]) + definition.checks
     if let problem = PartLimits.problem("service \(definition.name.goQuoted)", "checks", types.count) {
@@ -85,7 +84,7 @@ extension NodeService {
     take(from: definition)
     service = definition.name
     if id.isEmpty { id = definition.name }
-    // No metadata at all and none given are the same to the catalog.
+    // The catalog does not distinguish missing metadata from empty metadata.
     if meta.isEmpty { meta = StringMap() }
     weights = weights ?? Weights()
     if let connect = definition.connect { self.connect = connect }
@@ -96,7 +95,7 @@ extension NodeService {
     completeTaggedAddresses()
   }
 
-  /// An address that is an IP address is also the one of its family, in the LAN and in the WAN, unless others are given.
+  /// An IP address is also the default LAN and WAN tagged address of its family.
   mutating func completeTaggedAddresses() {
     guard let family = AddressFamily(of: address) else { return }
     for network in ["lan", "wan"] {
@@ -105,12 +104,12 @@ extension NodeService {
     }
   }
 
-  /// A service in the mesh has an address of its own there, which the servers assign.
+  /// A mesh service has a virtual IP, which the servers assign.
   var isReachedThroughMesh: Bool { connect.value.native || kind == ServiceKind.connectProxy }
 }
 
 extension ConnectProxyConfig {
-  /// Upstreams name a service unless they say otherwise, and reach other datacenters in the same way as their proxy.
+  /// An upstream defaults to the destination type `service`, and to the mesh gateway mode of its proxy.
   mutating func completeUpstreams() {
     for index in upstreams.indices {
       if upstreams[index].destinationType.isEmpty { upstreams[index].destinationType = "service" }

@@ -1,9 +1,9 @@
 import Model
 
-/// The proxy that a service asks for with `connect { sidecar_service { … } }`, with all that the user left out.
+/// The proxy that a service requests with `connect { sidecar_service { … } }`, with defaults filled in.
 package struct SidecarRegistration: Sendable, Equatable {
   package var service: NodeService
-  /// What the user described; empty for the usual checks, which need the port.
+  /// The checks that the user defined; empty for the default checks, which need the port.
   private var checkTypes: [CheckType]
   package var token: String
   /// The service that the sidecar belongs to.
@@ -13,7 +13,7 @@ package struct SidecarRegistration: Sendable, Equatable {
   private var isManaged: Bool
 
   /// - Returns: nil when `parent` asks for no sidecar.
-  /// - Throws: `sidecarInvalid`, and what is wrong with the sidecar's checks.
+  /// - Throws: `sidecarInvalid`, or the error of an invalid check.
   init?(for parent: NodeService, managed: ManagedProxy?, token: String, node: String) throws(LocalAgentError) {
     guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
     isManaged = managed != nil
@@ -55,7 +55,7 @@ package struct SidecarRegistration: Sendable, Equatable {
     return proxy
   }
 
-  /// The port of a proxy may still be missing: the agent finds one when it adds the sidecar.
+  /// The port may still be missing: the agent assigns one when it adds the sidecar.
   private static func check(_ sidecar: NodeService) throws(LocalAgentError) {
     var complete = sidecar
     if complete.kind == ServiceKind.connectProxy, complete.port == 0 { complete.port = 1 }
@@ -70,7 +70,7 @@ package struct SidecarRegistration: Sendable, Equatable {
 
   var needsPort: Bool { service.port == 0 && service.socketPath.isEmpty }
 
-  /// Where the proxy listens; the addresses that the agent derives follow it.
+  /// The proxy's port; derived tagged addresses change with it.
   mutating func listen(on port: Int) {
     for name in Array(service.taggedAddresses.keys) where service.taggedAddresses[name]?.port == service.port {
       if service.taggedAddresses[name]?.address == service.address { service.taggedAddresses[name]?.port = port }
@@ -78,7 +78,7 @@ package struct SidecarRegistration: Sendable, Equatable {
     service.port = port
   }
 
-  /// The checks that the user described, or else: whether the proxy listens, and how the service is.
+  /// The checks that the user defined, or else a TCP check of the proxy and an alias check of its service.
   var checks: [CheckRegistration] {
     ServiceRegistration.registrations(
       of: checkTypes.isEmpty ? usualChecks : checkTypes, service: service, token: token, node: node)
@@ -94,7 +94,7 @@ package struct SidecarRegistration: Sendable, Equatable {
     listening.name = "Connect Sidecar Listening"
     listening.tcp = AddressFamily(of: address) == .ipv6 ? "[\(address)]:\(service.port)" : "\(address):\(service.port)"
     listening.interval = .seconds(isManaged ? 1 : 10)
-    // A managed proxy is still running when the agent comes back, and must not lose its callers until the first result.
+    // A managed proxy keeps running while the agent restarts, and must not lose its downstreams before the first result.
     if isManaged { listening.status = CheckStatus.passing.rawValue }
     return [listening, alias]
   }

@@ -5,7 +5,7 @@ import Model
 package struct AgentService: Record {
   private var service = NodeService()
   private var weights = AgentWeights()
-  /// Only for a single service, which clients can wait on by this.
+  /// Set only when a single service is read; clients pass it to blocking queries.
   private var contentHash = ""
   private var proxy: AgentProxy?
   private var connect: AgentConnect?
@@ -53,10 +53,10 @@ private struct AgentWeights: Record {
   static let schema = Schema<AgentWeights>("api.AgentWeights") { $0.embed(\.weights) }
 }
 
-/// How a service of this agent takes part in the mesh.
+/// The mesh settings of a local service.
 private struct AgentConnect: Record {
   var native = false
-  /// Never there: the sidecar is a service of its own by now.
+  /// Always absent: the sidecar has become a service of its own.
   var sidecarService: Boxed<ServiceDefinition>?
 
   static let schema = Schema<AgentConnect>("api.AgentServiceConnect") {
@@ -65,7 +65,7 @@ private struct AgentConnect: Record {
   }
 }
 
-/// A proxy of this agent: as in the catalog, but without what is empty.
+/// A local proxy: as in the catalog, but without empty fields.
 private struct AgentProxy: Record {
   var proxy = ConnectProxyConfig()
   var upstreams: [AgentUpstream] = []
@@ -97,7 +97,7 @@ private struct AgentProxy: Record {
   }
 }
 
-/// An upstream of a proxy of this agent. Whether only config entries name it is not shown.
+/// An upstream of a local proxy. Does not show whether it comes from config entries only.
 private struct AgentUpstream: Record {
   var upstream = Upstream()
 
@@ -106,7 +106,7 @@ private struct AgentUpstream: Record {
   init(_ upstream: Upstream) {
     self.upstream = upstream
     self.upstream.centrallyConfigured = false
-    // Config entries leave out what the catalog shows as null.
+    // Config entries omit what the catalog shows as null.
     for name in ["limits", "passive_health_check"] {
       guard let members = upstream.config[name]?.object, members.contains(where: { $0.value == .null }) else {
         continue

@@ -5,7 +5,7 @@ import Model
 /// It covers the service as the API shows it, without its datacenter and locality. Types and fields have the names of Consul's
 /// client library.
 enum ContentHash {
-  /// What is hashed is the service as the API shows it, without its datacenter and place.
+  /// Hashes the service as the API shows it, without its datacenter and locality.
   static func of(_ service: NodeService) -> String {
     StructureHash(AgentService(service), except: ["Datacenter", "Locality"]).text
   }

@@ -4,7 +4,7 @@ import ProconsulSubjects
 
 /// A service of this agent.
 struct LocalService: Sendable, Equatable {
-  /// With what config entries add.
+  /// Merged with its central configuration.
   var service: NodeService
   /// "" for the agent's own.
   var token: String
@@ -12,11 +12,11 @@ struct LocalService: Sendable, Equatable {
   var managedProxy: ManagedProxy?
   /// The tags of the definition. With `enable_tag_override`, `service` has the tags of the catalog.
   var definedTags: [String]
-  /// The proxy of the definition: `service` has it with `configuration`.
+  /// The proxy as defined; `service` has it merged with `configuration`.
   var definedProxy: Boxed<ConnectProxyConfig>
-  /// What to ask for `configuration`; nil for services that have none.
+  /// The request for `configuration`; nil for services that have none.
   var configurationQuery: ServiceConfigurationGet?
-  /// What config entries say of the service; nil until that is known.
+  /// The service's central configuration; nil until it has been fetched.
   var configuration: ServiceConfiguration?
   /// The definition has new or changed tags that are not synced to the catalog yet.
   var hasNewTags = false

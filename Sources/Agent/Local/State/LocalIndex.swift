@@ -21,12 +21,14 @@ struct LocalIndex: Sendable {
 
   mutating func replace(service id: String, _ old: LocalService?, with new: LocalService?) {
     unsettledServices.set(id, isMember: new?.sync.isSettled == false)
-    let (before, after) = (old.present, new.present)
+    let before = old.present
+    let after = new.present
     if (before == nil) != (after == nil) {
       servicesByFoldedID.move(id, from: before.map { _ in id.folded }, to: after.map { _ in id.folded })
     }
     servicesByPort.move(id, from: before?.service.port, to: after?.service.port)
-    let (exposedBefore, exposedAfter) = (before?.exposedService, after?.exposedService)
+    let exposedBefore = before?.exposedService
+    let exposedAfter = after?.exposedService
     guard exposedBefore != exposedAfter else { return }
     exposingProxies.move(id, from: exposedBefore, to: exposedAfter)
     exposureCandidates.formUnion([exposedBefore, exposedAfter].compactMap { $0 })
@@ -35,11 +37,13 @@ struct LocalIndex: Sendable {
   mutating func replace(check id: String, _ old: LocalCheck?, with new: LocalCheck?) {
     unsettledChecks.set(id, isMember: new?.sync.isSettled == false)
     checks.move(id, from: old?.check.serviceID, to: new?.check.serviceID)
-    let (before, after) = (old.present, new.present)
+    let before = old.present
+    let after = new.present
     if (before == nil) != (after == nil) {
       checksByFoldedID.move(id, from: before.map { _ in id.folded }, to: after.map { _ in id.folded })
     }
-    let (portBefore, portAfter) = (before?.exposedPort, after?.exposedPort)
+    let portBefore = before?.exposedPort
+    let portAfter = after?.exposedPort
     checksByExposedPort.move(id, from: portBefore, to: portAfter)
     if let after, portAfter == nil, !exposingProxies[after.check.serviceID].isEmpty,
       portBefore != nil || before?.check.serviceID != after.check.serviceID || before?.definition != after.definition

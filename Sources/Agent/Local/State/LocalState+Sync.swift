@@ -115,7 +115,8 @@ extension LocalState {
   }
 
   private func ids(of subjects: [SyncSubject]) -> (services: Set<String>, checks: Set<String>) {
-    var (services, checks): (Set<String>, Set<String>) = ([], [])
+    var services: Set<String> = []
+    var checks: Set<String> = []
     for subject in subjects {
       switch subject {
       case .service(let id):
@@ -308,7 +309,8 @@ extension HealthCheck {
     var other = row
     if outputWaits { own.output = other.output }
     if let service, row.serviceName == service.service, row.serviceTags == service.tags {
-      (own.serviceName, own.serviceTags) = (row.serviceName, row.serviceTags)
+      own.serviceName = row.serviceName
+      own.serviceTags = row.serviceTags
     }
     for path in [\HealthCheck.createIndex, \HealthCheck.modifyIndex] {
       own[keyPath: path] = 0

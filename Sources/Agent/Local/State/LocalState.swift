@@ -110,7 +110,7 @@ struct LocalState: Sendable {
 
   /// Adds or replaces a service. Registering a service again unchanged causes no write.
   ///
-  /// - Parameter configuration: what config entries say of it, unless that is followed already.
+  /// - Parameter configuration: its central configuration, unless that is already being watched.
   mutating func put(
     _ service: NodeService, token: String, origin: CheckOrigin, managedProxy: ManagedProxy? = nil,
     configuration: ServiceConfiguration? = nil

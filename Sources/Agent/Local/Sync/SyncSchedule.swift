@@ -25,7 +25,7 @@ struct SyncSchedule: Sendable {
     case started
     /// A leader was elected.
     case serversAvailable
-    /// The definitions were loaded again: an operator expects the catalog to follow, whatever it denied before.
+    /// The definitions were reloaded: the operator expects a sync, even of writes that were denied before.
     case reloaded
     case changed
     /// ACLs have blocked a read or a write.
@@ -164,7 +164,9 @@ struct SyncSchedule: Sendable {
     if wantsComparison {
       let periodic = comparisonIsPeriodic
       activity = .comparing
-      (wantsComparison, comparisonIsPeriodic, wantsSending) = (false, false, false)
+      wantsComparison = false
+      comparisonIsPeriodic = false
+      wantsSending = false
       wasDenied = false
       isRetryOfDenial = false
       due = nil

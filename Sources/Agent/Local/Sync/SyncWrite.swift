@@ -15,7 +15,7 @@ struct SyncWrite: Sendable, Equatable {
   /// The token of `fallback`; nil for the same.
   var fallbackToken: String?
   var revisions: [String: UInt64]
-  /// The service whose code for its proxy `fallback` leaves out, if any.
+  /// The service whose Envoy extensions and JSON options `fallback` omits, if any.
   var serviceWithoutCode: String?
 }
 
@@ -45,8 +45,8 @@ extension LocalState {
       request.checks = checkIDs.compactMap { check($0)?.check }
       var write = SyncWrite(
         request: .register(request), token: tokens.token(entry.token, entry.origin), revisions: revisions)
-      // Files and earlier releases bring code without `mesh:write`. The proxy gets it from this agent; its callers only need
-      // to find the instance.
+      // Configuration files and earlier releases may register these without `mesh:write`. The proxy gets them from this
+      // agent; its downstreams only need to find the instance.
       if !entry.service.proxyCode.isEmpty {
         request.service = request.service?.withoutProxyCode
         write.fallback = .register(request)

@@ -106,7 +106,8 @@ extension AutoEncryption.Names {
   /// The names in an agent's certificate.
   init(_ configuration: RuntimeConfiguration) {
     self.init(datacenter: configuration.datacenter, node: configuration.nodeName)
-    let (encrypt, config) = (configuration.autoEncrypt, configuration.autoConfig)
+    let encrypt = configuration.autoEncrypt
+    let config = configuration.autoConfig
     dnsNames = config.enabled ? config.dnsSANs : encrypt.dnsSANs
     addresses = (config.enabled ? config.ipSANs : encrypt.ipSANs).map(\.description)
   }

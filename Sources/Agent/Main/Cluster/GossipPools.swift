@@ -171,7 +171,8 @@ final class GossipPools: Sendable {
   func join(_ address: String, wan isWAN: Bool) async throws(AgentError) {
     guard let pool = isWAN ? wan : lan else {
       throw .configuration(
-        configuration.isServer ? "WAN gossip is not enabled" : "only servers take part in the WAN pool: send this request to a server")
+        configuration.isServer
+          ? "WAN gossip is not enabled" : "only servers take part in the WAN pool: send this request to a server")
     }
     let result = await pool.join([address], ignoresOldEvents: true)
     guard result.joinedCount == 0 else { return }

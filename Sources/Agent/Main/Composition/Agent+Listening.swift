@@ -9,7 +9,7 @@ import ProconsulHTTPServer
 // Reports sockets that cannot be opened in the same way for all listeners.
 
 extension Agent {
-  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  /// - Throws: `AgentError.listen` for an address that cannot be bound.
   func listen(_ http: HTTPServer, _ listeners: [HTTPListener]) async throws -> HTTPServer.Listening {
     do {
       return try await http.start(listeners)
@@ -25,7 +25,7 @@ extension Agent {
     }
   }
 
-  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  /// - Throws: `AgentError.listen` for an address that cannot be bound.
   func startDNS() async throws {
     do {
       try await dns?.start()

@@ -30,7 +30,7 @@ struct ClusterConnections: Sendable {
   private let encryption: AutoEncryption?
   /// The configuration from the servers; nil without `auto_config`.
   private let automatic: AutoConfiguration?
-  /// What a server has from the authority of the mesh; nil without one.
+  /// The server's certificates from the Connect CA; nil without one.
   private let serverCredentials: ServerCredentials?
 
   private struct ListenPlace: Sendable {
@@ -220,7 +220,7 @@ struct ClusterConnections: Sendable {
     new.bootstrapIfReady()
   }
 
-  /// Switches to another server periodically, and as soon as one is of no use.
+  /// Switches to another server periodically, and as soon as the current one fails.
   func balance(on loop: any EventLoop) {
     backend.startMonitoring(on: loop)
     backend.startRebalancing(on: loop) { [members] in members.members().count }

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// An agent's event loops. They are apart so that no number of clients makes the agent look dead to the cluster.
+/// An agent's event loops. They are separate, so that client load cannot make the agent look dead to the cluster.
 struct EventLoops: Sendable {
   /// HTTP, DNS, proxies and checks.
   let clients = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
@@ -14,7 +14,7 @@ struct EventLoops: Sendable {
 
   private var groups: [MultiThreadedEventLoopGroup] { [serverPort, cluster, clients].compactMap(\.self) }
 
-  /// Returns once every loop has had a turn.
+  /// Returns once every loop has run a task.
   func turn() async {
     for loop in groups.flatMap({ $0.makeIterator() }) { try? await loop.submit {}.get() }
   }

@@ -3,7 +3,7 @@ import ProconsulKernel
 import ProconsulTelemetry
 
 extension Overload {
-  /// Nil if it is switched off.
+  /// Nil if overload protection is disabled.
   static func make(_ settings: RuntimeConfiguration.Limits.Overload) -> Overload? {
     guard settings.enabled else { return nil }
     let limits = Limits(
@@ -11,7 +11,7 @@ extension Overload {
     return Overload(limits, logger: LogOutput.logger("agent"))
   }
 
-  /// Bytes of the machine, or of the agent's control group if that has less (cgroups(7)).
+  /// The machine's memory in bytes, or the limit of the agent's control group if that is lower (cgroups(7)).
   private static var memory: Int {
     let group =
       ProcFile.text("/proc/self/cgroup").split(separator: "\n").first { $0.hasPrefix("0::") }?.dropFirst(3) ?? ""

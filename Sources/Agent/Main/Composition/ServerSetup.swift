@@ -148,7 +148,7 @@ extension RequestLimits {
 }
 
 extension AccessControlSettings {
-  /// Nil when access control is off.
+  /// Nil when ACLs are disabled.
   init?(_ configuration: RuntimeConfiguration, dataDirectory: String?) {
     let acl = configuration.acl
     guard acl.enabled else { return nil }
@@ -166,7 +166,8 @@ extension AccessControlSettings {
 extension PrimaryDatacenter {
   /// Nil in the primary datacenter itself.
   init?(_ configuration: RuntimeConfiguration) {
-    let (name, acl) = (configuration.primaryDatacenter, configuration.acl)
+    let name = configuration.primaryDatacenter
+    let acl = configuration.acl
     if name.isEmpty || name == configuration.datacenter { return nil }
     self.init(name)
     replicatesTokens = acl.enableTokenReplication
@@ -177,7 +178,7 @@ extension PrimaryDatacenter {
 }
 
 extension RemoteTokenResolver.Settings {
-  /// Nil when access control is off.
+  /// Nil when ACLs are disabled.
   init?(_ configuration: RuntimeConfiguration) {
     let acl = configuration.acl
     guard acl.enabled else { return nil }

@@ -63,7 +63,8 @@ extension RuntimeConfiguration {
       case .ip(let ip, let port): return HTTPListener(.tcp(host: ip.description, port: port), tls: tls)
       case .unix(let path):
         var listener = HTTPListener(.unix(path: path, mode: permissions.mode), tls: tls)
-        (listener.user, listener.group) = (permissions.user, permissions.group)
+        listener.user = permissions.user
+        listener.group = permissions.group
         return listener
       }
     }

@@ -126,7 +126,8 @@ struct MachineDescription {
     let block = UInt64(disk.f_frsize)
     let total = UInt64(disk.f_blocks) &* block
     let used = total &- UInt64(disk.f_bfree) &* block
-    let (files, free) = (UInt64(disk.f_files), UInt64(disk.f_ffree))
+    let files = UInt64(disk.f_files)
+    let free = UInt64(disk.f_ffree)
     let usedShare = total > 0 ? Double(used) / Double(total) * 100 : 0
     let filesShare = files > 0 ? Double(files &- free) / Double(files) * 100 : 0
     let members: [Member] = [

@@ -19,39 +19,40 @@ extension Agent {
       let others = servers.filter {
         $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
       }
-      var patients = await withTaskGroup { group in
+      var reports = await withTaskGroup { group in
         for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
         return await group.reduce(into: []) { $0.append($1) }
       }
       let own = try await NIOThreadPool.singleton.runIfActive { [self] in
         Vitals(server, security, dataDirectory: configuration.dataDirectory, members)
       }
-      patients.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
+      reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
-        patients: patients.sorted { $0.name < $1.name }, members: members.members(), now: own.time, proxies: proxies
+        reports: reports.sorted { $0.name < $1.name }, members: members.members(), now: own.time, proxies: proxies
       ).diagnosis
     }
   }
 
-  private func examine(_ server: ServerMember, token: String, on loop: any EventLoop) async -> Examination.Patient {
-    var patient = Examination.Patient(name: server.name, address: server.rpcAddress)
+  private func examine(_ server: ServerMember, token: String, on loop: any EventLoop) async -> Examination.ServerReport
+  {
+    var agent = Examination.ServerReport(name: server.name, address: server.rpcAddress)
     do {
       let asked = WallClock.now()
       let vitals = try await cluster.backend.vitals(of: server.rpcAddress, token: token, on: loop)
-      // A correct clock was read between question and answer.
-      patient.clockOffset = vitals.time.since(min(max(vitals.time, asked), WallClock.now())).inSeconds
-      patient.vitals = vitals
+      // A correct clock shows a time between the request and the response.
+      agent.clockOffset = vitals.time.since(min(max(vitals.time, asked), WallClock.now())).inSeconds
+      agent.vitals = vitals
     } catch RPCError.connecting(let reason) {
-      patient.error = reason
+      agent.error = reason
     } catch {
-      patient.error = "\(error)"
+      agent.error = "\(error)"
     }
-    return patient
+    return agent
   }
 }
 
 extension Vitals {
-  /// Those of this process. Asks the file system, so it must not run on an event loop.
+  /// The statistics of this process. Accesses the file system, so it must not run on an event loop.
   init(_ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable) {
     self.init()
     if let status = server?.raft.currentStatus {
@@ -59,7 +60,8 @@ extension Vitals {
       leader = status.leader.map { members.server(id: $0.id)?.rpcAddress ?? $0.address } ?? ""
       voters = status.latestConfiguration.servers.filter { $0.suffrage == .voter }
         .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
-      (lastIndex, isIncomplete) = (status.lastLogIndex, status.isIncomplete)
+      lastIndex = status.lastLogIndex
+      isIncomplete = status.isIncomplete
       lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
     }
     if let stall = server?.raft.longStall {
@@ -68,18 +70,22 @@ extension Vitals {
     }
     lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
     if let (root, signing) = server?.authorityExpiry {
-      (rootExpiry, signingExpiry) = (Timestamp(unixSeconds: root), Timestamp(unixSeconds: signing))
+      rootExpiry = Timestamp(unixSeconds: root)
+      signingExpiry = Timestamp(unixSeconds: signing)
     }
     if let expiry = security.certificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
     var disk = statvfs()
     if statvfs(dataDirectory, &disk) == 0 {
-      (diskBytes, diskBytesFree) = (UInt64(disk.f_blocks &* disk.f_frsize), UInt64(disk.f_bavail &* disk.f_frsize))
+      diskBytes = UInt64(disk.f_blocks &* disk.f_frsize)
+      diskBytesFree = UInt64(disk.f_bavail &* disk.f_frsize)
     }
     let process = ProcessStatus.read()
-    (descriptors, descriptorLimit) = (process.openDescriptors, Int(exactly: process.descriptorLimit) ?? .max)
+    descriptors = process.openDescriptors
+    descriptorLimit = Int(exactly: process.descriptorLimit) ?? .max
     let registry = MetricsRegistry.shared
     let writes = registry.recent("raft.wal.write")
-    (diskWriteMean, diskWriteMax) = (writes.sum / Double(max(writes.count, 1)), writes.maximum)
+    diskWriteMean = writes.sum / Double(max(writes.count, 1))
+    diskWriteMax = writes.maximum
     refusedRequests = registry.recent("overload.refused").count
     slowRequests = registry.recent("api.http.slow").count
     droppedAuditEvents = registry.recent("audit.dropped").count

@@ -2,20 +2,20 @@ import Model
 import ProconsulRaft
 import ProconsulServer
 
-// Whether there is a leader, why not, and how many failures the servers can take.
+// Whether there is a leader, why not, and how many failures the servers can tolerate.
 
 extension Examination {
   /// Entries that a follower may trail; servers are not asked at the same instant.
   private static let trailingMax: UInt64 = 10_000
 
-  /// Seconds for which a follower may not have kept up with the leader.
+  /// Seconds for which a follower may lag behind the leader.
   private static let silenceMax = 3.0
 
-  private var servers: [Patient] { patients.filter { !$0.address.isEmpty } }
-  private var answering: [Patient] { servers.filter { $0.vitals != nil } }
-  private var leaders: [Patient] { servers.filter { $0.vitals?.leader == $0.address } }
+  private var servers: [ServerReport] { reports.filter { !$0.address.isEmpty } }
+  private var answering: [ServerReport] { servers.filter { $0.vitals != nil } }
+  private var leaders: [ServerReport] { servers.filter { $0.vitals?.leader == $0.address } }
 
-  /// As the leader knows them, or else the server with the longest log.
+  /// The voters according to the leader, or else to the server with the longest log.
   private var voters: [String] {
     (leaders.first?.vitals ?? servers.compactMap(\.vitals).max { $0.lastIndex < $1.lastIndex })?.voters ?? []
   }
@@ -107,7 +107,7 @@ extension Examination {
     let spare = max(ableVoters.count - (voters.count / 2 + 1), 0)
     let text = "\(ableVoters.count) of \(voters.count) voters answer; \(spare) may fail without an outage."
     if ableVoters.count == voters.count {
-      // A single server is a choice; two are what is left of three, and fail twice as often as one.
+      // A single server is deliberate. Two are usually what is left of three, and lose quorum twice as often as one.
       guard voters.count == 2 else { return [Finding("quorum", .passing, text)] }
       return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, stop neither of these.")]
     }
@@ -120,7 +120,7 @@ extension Examination {
 
   private var followers: [Finding] {
     let lead = leaders.first?.vitals
-    return measured.filter { !$0.patient.address.isEmpty }.compactMap { server, vitals in
+    return measured.filter { !$0.agent.address.isEmpty }.compactMap { server, vitals in
       if vitals.isIncomplete {
         return Finding(
           "servers", .warning, "\(server.name) has lost its log and does not vote.",

@@ -5,9 +5,9 @@ import ProconsulSubjects
 // Disks, clocks, certificates, descriptors and load. docs/operating/monitoring.md lists the thresholds.
 
 extension Examination {
-  /// Those that told their vitals.
-  var measured: [(patient: Patient, vitals: Vitals)] {
-    patients.compactMap { patient in patient.vitals.flatMap { $0.time.isUnset ? nil : (patient, $0) } }
+  /// The agents that reported their statistics.
+  var measured: [(agent: ServerReport, vitals: Vitals)] {
+    reports.compactMap { agent in agent.vitals.flatMap { $0.time.isUnset ? nil : (agent, $0) } }
   }
 
   private func grade(_ value: Double, warning: Double, critical: Double) -> Diagnosis.Status? {
@@ -18,18 +18,18 @@ extension Examination {
 
   var disks: [Finding] {
     var problems: [Finding] = []
-    for (patient, vitals) in measured {
+    for (agent, vitals) in measured {
       if vitals.stalledWork == RaftStall.Work.disk.rawValue {
         problems.append(
           Finding(
             "disk", .critical,
-            "The disk of \(patient.name) hangs: a write to its log has not returned for \(rounded(vitals.stalledFor)) s.",
+            "The disk of \(agent.name) hangs: a write to its log has not returned for \(rounded(vitals.stalledFor)) s.",
             remedy: "Check the device or network file system of its data_dir, and the kernel's log."))
       } else if let status = grade(max(vitals.diskWriteMean, vitals.diskWriteMax / 20), warning: 50, critical: 500) {
         problems.append(
           Finding(
             "disk", status,
-            "\(patient.name) takes \(rounded(vitals.diskWriteMean)) ms to sync its log, at worst \(rounded(vitals.diskWriteMax)) ms.",
+            "\(agent.name) takes \(rounded(vitals.diskWriteMean)) ms to sync its log, at worst \(rounded(vitals.diskWriteMax)) ms.",
             remedy: "Every write waits for this. Move data_dir to a faster disk that nothing else keeps busy."))
       }
       let megabytes = vitals.diskBytesFree >> 20
@@ -37,7 +37,7 @@ extension Examination {
         problems.append(
           Finding(
             "disk", megabytes < 128 ? .critical : .warning,
-            "\(patient.name) has \(megabytes) MiB left for its data directory.",
+            "\(agent.name) has \(megabytes) MiB left for its data directory.",
             remedy: "Free space or grow the disk; a full one refuses writes. Delete nothing under raft/."))
       }
     }
@@ -49,11 +49,11 @@ extension Examination {
   }
 
   var clocks: [Finding] {
-    let problems = measured.compactMap { patient, _ in
-      grade(abs(patient.clockOffset), warning: 2, critical: 60).map { status in
+    let problems = measured.compactMap { agent, _ in
+      grade(abs(agent.clockOffset), warning: 2, critical: 60).map { status in
         Finding(
           "clocks", status,
-          "The clock of \(patient.name) is \(rounded(abs(patient.clockOffset))) s \(patient.clockOffset > 0 ? "ahead of" : "behind") this agent's.",
+          "The clock of \(agent.name) is \(rounded(abs(agent.clockOffset))) s \(agent.clockOffset > 0 ? "ahead of" : "behind") this agent's.",
           remedy: "Run NTP on all machines. From a minute on, new certificates are refused as not yet valid.")
       }
     }
@@ -83,23 +83,23 @@ extension Examination {
     return report("certificates", problems.compactMap(\.self), otherwise: "None expires within 30 days.")
   }
 
-  /// Without a leader there can be none yet, which another finding explains.
+  /// Without a leader the root may not exist yet, which another finding explains.
   private var missingMeshRoot: Finding? {
     guard let leader = measured.first(where: { !$0.address.isEmpty && $1.leader == $0.address }),
       leader.vitals.lacksMeshRoot
     else { return nil }
     return Finding(
       "certificates", .critical, "The service mesh has no root certificate, so no proxy gets a certificate.",
-      remedy: "The log of \(leader.patient.name) says why. Check connect.ca_provider and connect.ca_config, and in a "
+      remedy: "The log of \(leader.agent.name) says why. Check connect.ca_provider and connect.ca_config, and in a "
         + "secondary datacenter the WAN and acl.tokens.replication.")
   }
 
   var descriptors: [Finding] {
-    let problems = measured.compactMap { patient, vitals in
+    let problems = measured.compactMap { agent, vitals in
       grade(Double(vitals.descriptors) / Double(max(vitals.descriptorLimit, 1)), warning: 0.75, critical: 0.9).map {
         Finding(
           "descriptors", $0,
-          "\(patient.name) uses \(vitals.descriptors) of \(vitals.descriptorLimit) file descriptors.",
+          "\(agent.name) uses \(vitals.descriptors) of \(vitals.descriptorLimit) file descriptors.",
           remedy:
             "Raise LimitNOFILE, or lower limits.http_max_conns_per_client. Near the limit, new clients have to wait.")
       }
@@ -109,24 +109,24 @@ extension Examination {
 
   var load: [Finding] {
     var problems: [Finding] = []
-    for (patient, vitals) in measured {
+    for (agent, vitals) in measured {
       if vitals.refusedRequests > 0 || vitals.slowRequests >= 10 {
         problems.append(
           Finding(
             "load", .warning,
-            "\(patient.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
+            "\(agent.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
             remedy: "Run `consul operator requests` there to see who sends them."))
       }
       if vitals.droppedLogLines > 0 {
         problems.append(
           Finding(
-            "log", .warning, "\(patient.name) dropped \(vitals.droppedLogLines) log lines in the last minute.",
+            "log", .warning, "\(agent.name) dropped \(vitals.droppedLogLines) log lines in the last minute.",
             remedy: "Nothing reads its standard output, or the disk of log_file or syslog does not keep up."))
       }
       if vitals.droppedAuditEvents > 0 {
         problems.append(
           Finding(
-            "audit", .critical, "\(patient.name) dropped \(vitals.droppedAuditEvents) audit events in the last minute.",
+            "audit", .critical, "\(agent.name) dropped \(vitals.droppedAuditEvents) audit events in the last minute.",
             remedy: "The disk of the audit log is full or too slow; the agent's log says which."))
       }
     }

@@ -1,7 +1,7 @@
 import Model
 
 extension Examination {
-  /// Whether the proxies of the examining agent enforce what they should; nothing where it has none.
+  /// Whether the proxies of the examining agent enforce their configuration; no finding if it has none.
   var proxyFindings: [Finding] {
     if proxies.isEmpty { return [] }
     var findings: [Finding] = []

@@ -7,23 +7,23 @@ import ProconsulSubjects
 struct Examination {
   typealias Finding = Diagnosis.Finding
 
-  /// A server, or the examining agent.
-  struct Patient: Sendable {
+  /// The report of a server, or of the examining agent.
+  struct ServerReport: Sendable {
     var name: String
-    /// Of the server port; "" for a client agent.
+    /// The address of the server port; "" for a client agent.
     var address: String
-    /// Nil if it did not answer.
+    /// Nil if it did not respond.
     var vitals: Vitals?
     var error = ""
-    /// Seconds by which its clock is at least ahead of the examining agent's; negative if behind.
+    /// A lower bound, in seconds, on how far its clock is ahead of the examining agent's; negative if behind.
     var clockOffset = 0.0
   }
 
-  var patients: [Patient] = []
+  var reports: [ServerReport] = []
   /// The LAN pool.
   var members: [ClusterMember] = []
   var now = Timestamp()
-  /// Those of the examining agent.
+  /// The proxies connected to the examining agent.
   var proxies: [ConnectedProxy] = []
 
   var diagnosis: Diagnosis {

@@ -55,7 +55,7 @@ extension Agent {
 }
 
 extension Collector.Interface {
-  /// Collectors take protobuf wherever they take JSON.
+  /// Every collector that accepts JSON also accepts protobuf.
   fileprivate static func otlp(_ encoding: RuntimeConfiguration.Tracing.Encoding, path: String, service: String) -> Self
   {
     encoding == .grpc

@@ -8,7 +8,7 @@ import ProconsulGRPC
 import ProconsulTelemetry
 import Synchronization
 
-/// A server that takes spans or metrics. What it does not take is lost: metrics are cumulative, and spans are samples anyway.
+/// A receiver of spans or metrics. Failed exports are not retried: metrics are cumulative, and spans are samples anyway.
 final class Collector: Sendable {
   enum Interface {
     /// The path applies if the URL has none.
@@ -35,9 +35,10 @@ final class Collector: Sendable {
   /// - Parameter authorities: a PEM file.
   init?(_ url: String, _ interface: Interface, headers: [String: String], authorities: String) {
     guard let address = WebAddress(url) else { return nil }
-    (self.url, self.address, self.interface, self.headers) = (
-      url, address, interface, headers.map { ($0.lowercased(), $1) }
-    )
+    self.url = url
+    self.address = address
+    self.interface = interface
+    self.headers = headers.map { ($0.lowercased(), $1) }
     var tls = TLSConfiguration.makeClientConfiguration()
     tls.trustRoots = .file(authorities)
     self.tls = tls
@@ -46,7 +47,7 @@ final class Collector: Sendable {
 
   deinit { client.shutdown { _ in } }
 
-  /// Logs the first of a row of failures.
+  /// Logs only the first of consecutive failures.
   func send(_ message: [UInt8]) async {
     do {
       switch interface {

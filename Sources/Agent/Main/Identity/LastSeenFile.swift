@@ -32,7 +32,9 @@ struct LastSeenFile: Sendable {
     let (age, overflow) = now.subtractingReportingOverflow(seen)
     guard !overflow, age > ageMax.nanoseconds / 1_000_000_000 else { return }
     throw .configuration(
-      "refusing to rejoin cluster: this server last ran more than server_rejoin_age_max (\(ageMax)) ago, and its stale state could disrupt the others. Empty its data directory, or delete \(path) to start with the existing data")
+      "refusing to rejoin cluster: this server last ran more than server_rejoin_age_max (\(ageMax)) ago, "
+        + "and its stale state could disrupt the others. Empty its data directory, or delete \(path) to start "
+        + "with the existing data")
   }
 
   /// Saves the current time.

@@ -16,7 +16,8 @@ extension Agent {
   /// - Returns: The exit code of the process: 0 after a graceful leave, else 1.
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
-    var (loader, loaded) = (loader, try loader.load())
+    var loader = loader
+    var loaded = try loader.load()
     var configuration = loaded.configuration
     if let problem = configuration.startProblem { throw problem }
     let level = LogLevel(configuration.logging.level) ?? .info
@@ -25,7 +26,7 @@ extension Agent {
       json: configuration.logging.json)
     let sinks: [any AdjustableLogSink] = [console] + (try LogSetup.sinks(configuration.logging, level: level))
     for sink in sinks { LogOutput.shared.add(sink) }
-    // So that an error that ends the agent is the last line.
+    // Flush, so that a fatal error is the last line of the output.
     defer { LogOutput.flush() }
     // Before opening anything that clients can connect to.
     let descriptors = DescriptorBudget.shared.open(logger: LogOutput.logger("agent"))
@@ -67,8 +68,8 @@ extension Agent {
   /// Warns if the descriptor limit is too low for the connections allowed to a single client.
   func checkDescriptorLimit() {
     let connections = configuration.limits.httpMaxConnectionsPerClient
-    if let complaint = DescriptorLimit.current?.warning(connectionsPerClient: connections) {
-      logger.warning("\(complaint)")
+    if let errorMessage = DescriptorLimit.current?.warning(connectionsPerClient: connections) {
+      logger.warning("\(errorMessage)")
     }
   }
 
@@ -92,7 +93,7 @@ extension Agent {
   }
 
   /// Notifies the service manager once everything listens and the cluster is joined. Without join addresses the agent is ready
-  /// at once. From then on it feeds the watchdog, as long as every event loop turns.
+  /// at once. From then on it feeds the watchdog, as long as every event loop responds.
   private func notifyReady() async {
     func notify(_ state: String) {
       if let problem = ServiceManager.notify(state) {

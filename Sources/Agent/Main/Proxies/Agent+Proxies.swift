@@ -13,7 +13,7 @@ import ProconsulTelemetry
 extension Agent {
   /// Serves the configuration of proxies.
   ///
-  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  /// - Throws: `AgentError.listen` for an address that cannot be bound.
   func startProxies(_ configuration: RuntimeConfiguration, _ resolver: any AuthorizerResolver) async throws {
     var settings = ControlPlane.Settings(configuration)
     settings.overload = overload

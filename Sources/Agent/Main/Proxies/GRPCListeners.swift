@@ -9,7 +9,7 @@ import ProconsulRPC
 import ProconsulTelemetry
 import TransportSecurity
 
-/// The sockets on which the agent speaks gRPC with proxies, in clear (`ports.grpc`) and over TLS (`ports.grpc_tls`).
+/// The gRPC listeners for proxies: plaintext (`ports.grpc`) and TLS (`ports.grpc_tls`).
 struct GRPCListeners: Sendable {
   private static let handshakeTimeout = TimeAmount.seconds(5)
 
@@ -17,7 +17,7 @@ struct GRPCListeners: Sendable {
 
   /// Opens all sockets, or none.
   ///
-  /// - Throws: `AgentError.listen` for an address that cannot be had.
+  /// - Throws: `AgentError.listen` for an address that cannot be bound.
   init(
     _ server: GRPCServer, _ configuration: RuntimeConfiguration, _ security: TransportSecurity,
     on group: any EventLoopGroup
@@ -59,7 +59,7 @@ struct GRPCListeners: Sendable {
     self.channels = channels
   }
 
-  /// - Throws: beyond the limit, which ends the connection.
+  /// - Throws: if the client exceeds the limit, which closes the connection.
   private static func admit(_ channel: any Channel, _ limit: ConnectionLimit, _ rejections: RejectionLog) throws {
     guard let address = channel.remoteAddress?.ipAddress else { return }
     guard limit.acquire(address) else {
@@ -69,7 +69,7 @@ struct GRPCListeners: Sendable {
     channel.closeFuture.whenComplete { _ in limit.release(address) }
   }
 
-  /// - Throws: without a certificate, which ends the connection. Envoy tries again.
+  /// - Throws: if there is no certificate, which closes the connection. Envoy retries.
   private static func secure(
     _ channel: any Channel, _ security: TransportSecurity, _ rejections: RejectionLog
   ) throws {

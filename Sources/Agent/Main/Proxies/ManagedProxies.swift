@@ -7,7 +7,7 @@ import ProconsulLocalAgent
 import ProconsulTelemetry
 import Subprocess
 
-/// Runs a built-in proxy for each service with `connect { proxy { … } }`, as a process of its own, and starts it again when it ends.
+/// Runs a built-in proxy for each service with `connect { proxy { … } }` in its own process, and restarts it when it exits.
 ///
 /// With a data directory the proxies outlive the agent, so that a restart interrupts no traffic. The next agent starts new ones,
 /// which take the listeners over.
@@ -46,7 +46,7 @@ actor ManagedProxies {
     let wanted = local.managedSidecars
     for (id, proxy) in running where wanted[id] != proxy.token {
       running[id] = nil
-      // One with another token gets the time to take the listeners over.
+      // A proxy restarted with a new token needs time to take over the listeners.
       let grace = Duration.seconds(wanted[id] == nil || configuration.dataDirectory.isEmpty ? 0 : 10)
       Task {
         try? await Task.sleep(for: grace)
@@ -93,7 +93,7 @@ actor ManagedProxies {
     return places + (configuration.isServer ? [String(configuration.ports.server)] : [])
   }
 
-  /// - Returns: how it ended.
+  /// - Returns: how the process exited.
   private nonisolated func run(_ id: String, token: String, _ access: ClientConfiguration) async -> String {
     var words = ["connect", "proxy", "-proxy-id=\(id)", "-managed", "-log-level=\(configuration.logging.level)"]
     if configuration.logging.json { words.append("-log-json") }
@@ -109,7 +109,7 @@ actor ManagedProxies {
       case .unixSocket(let path): "unix://\(path)"
       case .host(let host, let port): (host.contains(":") ? "[\(host)]" : host) + ":\(port)"
       }
-    // Nothing of the agent's environment, which may hold a mightier token.
+    // Do not inherit the agent's environment, which may hold a more privileged token.
     let environment: [Subprocess.Environment.Key: String?] = [
       "CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_SSL": String(access.address.isSecure), "CONSUL_HTTP_TOKEN": token,
       "CONSUL_CACERT": access.tls.authorityFile, "CONSUL_CAPATH": access.tls.authorityDirectory,

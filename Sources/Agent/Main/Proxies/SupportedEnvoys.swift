@@ -7,7 +7,7 @@ package enum SupportedEnvoys {
   /// The oldest that Consul 1.21.4 supports. Every release from its series on is accepted, tested or not.
   package static let oldest = "1.31.8"
 
-  /// What an agent announces. Nomad takes the first for the tag of its image, and `consul connect envoy`, also that of earlier
-  /// releases, refuses a series before that of the last.
+  /// The versions that an agent announces. Nomad uses the first as its image tag. `consul connect envoy`, including that of
+  /// earlier releases, rejects any series older than the last.
   static let announced = tested + [oldest]
 }

@@ -56,7 +56,7 @@ final class RemoteExecutor: Sendable {
     }
   }
 
-  /// Ends all commands.
+  /// Terminates all commands.
   func stop() async {
     let tasks = running.withLock { running in
       defer { running.tasks = [:] }

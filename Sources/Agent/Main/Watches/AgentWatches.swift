@@ -85,8 +85,9 @@ final class AgentWatches: Sendable {
               metadata: ["watch": "\(name)", "error": "\(error)", "retry": "\(pause.components.seconds)s"])
           },
           onUpdate: { update in
-            if let complaint = await handler.call(update) {
-              logger.error("Failed to invoke watch handler", metadata: ["watch": "\(name)", "error": "\(complaint)"])
+            if let errorMessage = await handler.call(update) {
+              logger.error(
+                "Failed to invoke watch handler", metadata: ["watch": "\(name)", "error": "\(errorMessage)"])
             }
             try Task.checkCancellation()
           })

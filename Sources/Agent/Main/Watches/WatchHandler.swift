@@ -158,7 +158,7 @@ struct WatchRequest: Sendable, Equatable {
       settings.tlsConfiguration = tls
     }
     let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings)
-    let complaint: String?
+    let errorMessage: String?
     do {
       var request = HTTPClientRequest(url: url)
       request.method = .RAW(value: method)
@@ -167,11 +167,11 @@ struct WatchRequest: Sendable, Equatable {
       for header in headers { request.headers.replaceOrAdd(name: header.name, value: header.value) }
       request.body = .bytes(ByteBuffer(bytes: update.json))
       let response = try await client.execute(request, timeout: .nanoseconds(timeout.nanoseconds))
-      complaint = (200..<300).contains(response.status.code) ? nil : "HTTP status \(response.status.code)"
+      errorMessage = (200..<300).contains(response.status.code) ? nil : "HTTP status \(response.status.code)"
     } catch {
-      complaint = "\(Redaction.hidden(inURLs: url)): \(error)"
+      errorMessage = "\(Redaction.hidden(inURLs: url)): \(error)"
     }
     try? await client.shutdown()
-    return complaint
+    return errorMessage
   }
 }

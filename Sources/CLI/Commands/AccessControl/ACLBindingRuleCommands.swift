@@ -148,7 +148,9 @@ enum ACLBindingRuleCommands {
         if type.isEmpty { throw CommandFailure("Missing required '-bind-type' flag", showsHelp: true) }
         if invocation[bindName].isEmpty { throw CommandFailure("Missing required '-bind-name' flag", showsHelp: true) }
         var new = ACLBindingRule()
-        (new.id, new.authMethod, new.bindType) = (rule.id, rule.authMethod, type)
+        new.id = rule.id
+        new.authMethod = rule.authMethod
+        new.bindType = type
         rule = new
       }
       if let text = invocation[description] { rule.description = text }

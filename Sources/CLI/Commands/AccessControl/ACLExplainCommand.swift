@@ -26,31 +26,31 @@ extension ACLCommands {
       guard request.isEmpty ? (2...3).contains(words.count) : words.isEmpty else {
         throw CommandFailure("Must specify either -request, or a resource and an access", showsHelp: true)
       }
-      var question = DynamicObject()
+      var body = DynamicObject()
       if !invocation[explainAccessor].isEmpty {
-        question["AccessorID"] = .string(try await ACLLookup.accessor(invocation[explainAccessor], invocation))
+        body["AccessorID"] = .string(try await ACLLookup.accessor(invocation[explainAccessor], invocation))
       }
       if request.isEmpty {
-        question["Resource"] = .string(words[0])
-        question["Access"] = .string(words[1])
-        question["Segment"] = .string(words.count > 2 ? words[2] : "")
+        body["Resource"] = .string(words[0])
+        body["Access"] = .string(words[1])
+        body["Segment"] = .string(words.count > 2 ? words[2] : "")
       } else {
-        question["Request"] = .string(request)
+        body["Request"] = .string(request)
       }
       let client = try invocation.client()
-      let answer = try await explaining("Failed to explain") { [question] in
-        try await client.perform(APIRequest("POST", "/v1/acl/explain", body: Array(Dynamic.object(question).json.utf8)))
+      let response = try await explaining("Failed to explain") { [body] in
+        try await client.perform(APIRequest("POST", "/v1/acl/explain", body: Array(Dynamic.object(body).json.utf8)))
           .json()
       }
-      format.print(answer, text(answer), invocation.console)
-      return answer["Allow"]?.bool == true ? 0 : 2
+      format.print(response, text(response), invocation.console)
+      return response["Allow"]?.bool == true ? 0 : 2
     }
   }
 
-  private static func text(_ answer: Dynamic) -> String {
+  private static func text(_ response: Dynamic) -> String {
     func text(_ value: Dynamic, _ name: String) -> String { value[name]?.string ?? "" }
-    var lines = ["Token:     \(text(answer, "AccessorID"))"]
-    for check in answer["Checks"]?.array ?? [] {
+    var lines = ["Token:     \(text(response, "AccessorID"))"]
+    for check in response["Checks"]?.array ?? [] {
       let name = text(check, "Segment")
       lines += [
         "",
@@ -63,7 +63,7 @@ extension ACLCommands {
         let place = "line \(check["Line"]?.int ?? 0) of policy \(text(check, "PolicyName").goQuoted)"
         lines.append("Because:   \(rule), \(place)")
       } else {
-        lines.append("Because:   no rule matches; default_policy is \(text(answer, "DefaultPolicy"))")
+        lines.append("Because:   no rule matches; default_policy is \(text(response, "DefaultPolicy"))")
       }
       lines.append("To change: \(text(check, "Remedy"))")
     }

@@ -115,7 +115,8 @@ enum ACLPolicyCommands {
 
   /// The policy id, given directly or by name.
   private static func identify(_ invocation: Invocation) async throws -> String {
-    let (id, name) = (invocation[self.id], invocation[self.name])
+    let id = invocation[self.id]
+    let name = invocation[self.name]
     if id.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
     return try await explaining("Error determining policy ID") {
       if !id.isEmpty { return try await ACLLookup.policyID(id, invocation) }

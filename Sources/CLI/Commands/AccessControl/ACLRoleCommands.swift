@@ -62,7 +62,8 @@ enum ACLRoleCommands {
         role.templatedPolicies.isEmpty
       {
         throw CommandFailure(
-          "The role would grant nothing: add a policy (-policy-name, -policy-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
+          "The role would grant nothing: add a policy (-policy-name, -policy-id), an identity "
+            + "(-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
       }
       let client = try invocation.client()
       let made = try await explaining("Failed to create new role") { [role] in try await client.acl.create(role) }
@@ -76,7 +77,8 @@ enum ACLRoleCommands {
       usage: "Usage: consul acl role read [options] -id ROLE", about: "Shows a role by id or name.",
       clientFlags: ClientFlags.query, flags: output + [id.any, name.any]
     ) { invocation in
-      let (id, name) = (invocation[self.id], invocation[self.name])
+      let id = invocation[self.id]
+      let name = invocation[self.name]
       if id.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
       let client = try invocation.client()
       if !id.isEmpty {
@@ -157,7 +159,8 @@ enum ACLRoleCommands {
       usage: "Usage: consul acl role delete [options] -id ROLE", about: "Deletes a role by id or name.",
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [id.any, name.any]
     ) { invocation in
-      let (given, name) = (invocation[id], invocation[self.name])
+      let given = invocation[id]
+      let name = invocation[self.name]
       if given.isEmpty, name.isEmpty { throw CommandFailure("Missing -id or -name") }
       let client = try invocation.client()
       let id = try await explaining("Error determining role ID") {

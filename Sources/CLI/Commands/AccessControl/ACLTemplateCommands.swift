@@ -89,7 +89,8 @@ enum ACLTemplateCommands {
         ACLFormat.flag.any, ACLFormat.meta.any, name.any, file.any, ACLFlags.variable.any,
       ]
     ) { invocation in
-      let (name, file) = (invocation[self.name], invocation[self.file])
+      let name = invocation[self.name]
+      let file = invocation[self.file]
       if name.isEmpty, file.isEmpty {
         throw CommandFailure("Nothing to preview: pass -name or -file")
       }
@@ -102,7 +103,9 @@ enum ACLTemplateCommands {
         policy.templateVariables = try ACLFlags.variables(invocation[ACLFlags.variable])
       } else {
         let found = try ACLFlags.templates(inFile: file)
-        guard found.count == 1 else { throw CommandFailure("The file must hold exactly one templated policy for a preview") }
+        guard found.count == 1 else {
+          throw CommandFailure("The file must hold exactly one templated policy for a preview")
+        }
         policy = found[0]
       }
       let client = try invocation.client()

@@ -77,9 +77,11 @@ enum ACLTokenCommands {
       token.policies = try await ACLFlags.policies(
         invocation, invocation[ACLFlags.policyID], invocation[ACLFlags.policyName])
       token.roles = try await ACLFlags.roles(invocation, invocation[ACLFlags.roleID], invocation[ACLFlags.roleName])
-      guard hasRights(token) else {
+      guard grantsPermissions(token) else {
         throw CommandFailure(
-          "The token would grant nothing: add a policy (-policy-name, -policy-id), a role (-role-name, -role-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
+          "The token would grant nothing: add a policy (-policy-name, -policy-id), a role (-role-name, "
+            + "-role-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, "
+            + "-templated-policy-file)")
       }
       let client = try invocation.client()
       let made = try await explaining("Failed to create new token") { [token] in try await client.acl.create(token) }
@@ -88,7 +90,7 @@ enum ACLTokenCommands {
     }
   }
 
-  private static func hasRights(_ token: ACLToken) -> Bool {
+  private static func grantsPermissions(_ token: ACLToken) -> Bool {
     !(token.policies.isEmpty && token.roles.isEmpty && token.serviceIdentities.isEmpty && token.nodeIdentities.isEmpty
       && token.templatedPolicies.isEmpty)
   }
@@ -126,7 +128,8 @@ enum ACLTokenCommands {
       if invocation[isSelf] {
         if invocation[expanded] {
           throw CommandFailure(
-            "-expanded does not work with -self: look up the accessor id with -self alone, then pass it as -accessor-id")
+            "-expanded does not work with -self: look up the accessor id with -self alone, then pass it as -accessor-id"
+          )
         }
         let token = try await explaining("Error reading token") {
           try await client.acl.ownToken(invocation.queryOptions)
@@ -135,7 +138,9 @@ enum ACLTokenCommands {
         return 0
       }
       let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else { throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids") }
+      guard !word.isEmpty else {
+        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
+      }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let failure = "Error reading token \(id.goQuoted)"
       if invocation[expanded] {
@@ -188,7 +193,9 @@ enum ACLTokenCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [accessor.any, oldID.any]
     ) { invocation in
       let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else { throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids") }
+      guard !word.isEmpty else {
+        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
+      }
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let client = try invocation.client()
       try await explaining("Error deleting token \(id.goQuoted)") { try await client.acl.deleteToken(id) }

@@ -25,7 +25,8 @@ struct CatalogCheckup {
 
   private var alive: [AgentMember] { members.filter { $0.status == 1 } }
 
-  /// Nodes whose agent both the leader and gossip have given up. External nodes never had one, so they have no `serfHealth`.
+  /// Nodes whose agent has failed according to both the leader and gossip. External nodes have no agent, and so no
+  /// `serfHealth`.
   var abandoned: [Entry] {
     let names = Set(alive.map { $0.name.folded })
     return nodes.filter { node in
@@ -34,7 +35,7 @@ struct CatalogCheckup {
     }
   }
 
-  /// Gossip tells it, too, since the token may not see the service.
+  /// Also consults gossip, because the token may not be allowed to read the service.
   func isServer(_ node: Entry) -> Bool {
     node.services.contains { $0.id == "consul" }
       || members.contains { $0.tags["role"] == "consul" && $0.name == node.name }
@@ -54,7 +55,7 @@ struct CatalogCheckup {
   }
 
   private var duplicates: [Diagnosis.Finding] {
-    // The same id on several nodes is usual. With the same address, it is one process that has registered at several agents.
+    // The same id on several nodes is normal. With the same address too, one process has registered with several agents.
     let instances = nodes.flatMap { node in
       node.services.compactMap { service -> (String, String)? in
         let address = service.address.isEmpty ? node.address : service.address
@@ -89,7 +90,7 @@ struct CatalogCheckup {
       }
   }
 
-  /// The keys that have several different values, with those as a list.
+  /// The keys with more than one distinct value, each with a list of its values.
   private func shared(_ pairs: [(String, String)]) -> [(key: String, values: String)] {
     Dictionary(grouping: pairs, by: \.0).mapValues { Set($0.map(\.1)) }.filter { $1.count > 1 }
       .map { ($0, $1.sorted().joined(separator: ", ")) }.sorted { $0.0 < $1.0 }

@@ -21,7 +21,8 @@ enum DoctorCommand {
       clientFlags: ClientFlags.connection, flags: [clean.any, ReportFormat.flag.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
-      let (isJSON, client) = (try ReportFormat.isJSON(invocation), try invocation.client())
+      let isJSON = try ReportFormat.isJSON(invocation)
+      let client = try invocation.client()
       var checkup = try await explaining("Error reading the catalog") { try await read(client, invocation.console) }
       let removable = invocation[clean] ? checkup.abandoned.filter { !checkup.isServer($0) } : []
       let members = Set(checkup.members.map(\.name))

@@ -115,7 +115,9 @@ enum ConfigCommands {
     ) { invocation in
       let (kind, name) = try target(invocation)
       let index = invocation[modifyIndex]
-      if invocation[cas], index == 0 { throw CommandFailure("-cas needs the entry's current index: pass it as -modify-index") }
+      if invocation[cas], index == 0 {
+        throw CommandFailure("-cas needs the entry's current index: pass it as -modify-index")
+      }
       if !invocation[cas], index > 0 { throw CommandFailure("-modify-index is only checked with -cas: add -cas") }
       let client = try invocation.client()
       let expected = invocation[cas] ? index : nil

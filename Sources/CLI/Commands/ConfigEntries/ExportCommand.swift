@@ -4,7 +4,8 @@ import Model
 /// `consul services export`: lets services of other clusters use a service.
 enum ExportCommand {
   private static let name = Flag.string("name", "Name of the service (required).")
-  private static let peers = Flag.string("consumer-peers", "Peers that may use the service, separated by commas (required).")
+  private static let peers = Flag.string(
+    "consumer-peers", "Peers that may use the service, separated by commas (required).")
   private static let partitions = Flag.string(
     "consumer-partitions",
     "Admin partitions that may use the service, separated by commas; rejected by agents without partitions.")
@@ -22,7 +23,8 @@ enum ExportCommand {
     ) { invocation in
       let service = invocation[name]
       if service.isEmpty { throw CommandFailure("Missing the required -name flag") }
-      let (peers, partitions) = (try words(invocation, peers), try words(invocation, partitions))
+      let peers = try words(invocation, peers)
+      let partitions = try words(invocation, partitions)
       if peers.isEmpty && partitions.isEmpty {
         throw CommandFailure("Missing the required -consumer-peers or -consumer-partitions flag")
       }

@@ -22,11 +22,15 @@ enum ExposeCommand {
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [service.any, gateway.any, port.any, transport.any, hosts.any]
     ) { invocation in
-      if invocation[service].isEmpty { throw CommandFailure("Missing -service: pass the name of the service to expose") }
+      if invocation[service].isEmpty {
+        throw CommandFailure("Missing -service: pass the name of the service to expose")
+      }
       if invocation[gateway].isEmpty {
         throw CommandFailure("Missing -ingress-gateway: pass the gateway's service name")
       }
-      if invocation[port] == 0 { throw CommandFailure("Missing -port: pass the port on which the gateway should listen") }
+      if invocation[port] == 0 {
+        throw CommandFailure("Missing -port: pass the port on which the gateway should listen")
+      }
       let client = try invocation.client()
       try await open(invocation, client)
       try await allow(invocation, client)
@@ -36,7 +40,8 @@ enum ExposeCommand {
 
   /// Adds the service to the listener.
   private static func open(_ invocation: Invocation, _ client: ConsulClient) async throws {
-    let (kind, name) = (ConfigEntryKind.ingressGateway.rawValue, invocation[gateway])
+    let kind = ConfigEntryKind.ingressGateway.rawValue
+    let name = invocation[gateway]
     var entry = IngressGateway(name: name)
     do {
       let old = try await client.configEntries.read(kind, name)
@@ -61,7 +66,8 @@ enum ExposeCommand {
   }
 
   private static func allow(_ invocation: Invocation, _ client: ConsulClient) async throws {
-    let (source, destination) = (invocation[gateway], invocation[service])
+    let source = invocation[gateway]
+    let destination = invocation[service]
     let ends = "\(source.goQuoted) -> \(destination.goQuoted)"
     let old = try await explaining("Error looking up existing intention") {
       try await client.intentions.read(source: source, destination: destination)

@@ -2,17 +2,17 @@ import ConsulClient
 import Model
 import ProconsulAgentConfiguration
 
-/// The gateway that a proxy is to be, and how it registers itself at the agent.
+/// The kind of gateway that a proxy runs as, and its registration with the agent.
 struct GatewayRegistration {
   /// One of `ServiceKind`.
   let kind: String
-  /// Whether the agent does not know it yet.
+  /// Whether to register the gateway first (`-register`).
   let registers: Bool
   /// Empty for the name of its kind.
   var name = ""
-  /// Where services of the datacenter reach it; nil for a port of this host.
+  /// The LAN address; nil for a port on this host.
   var address: HostPort?
-  /// Where other datacenters reach it.
+  /// The WAN address.
   var outerAddress: HostPort?
   /// Addresses to listen on instead of its own, by name.
   var bindings: [String: HostPort] = [:]
@@ -39,7 +39,8 @@ struct GatewayRegistration {
     "Address for -register at which the gateway is reached within the datacenter: ip:port, or a template such as "
       + "{{ GetPrivateIP }}:8443. Ingress and API gateways answer /ready there.")
   private static let wan = Flag.string(
-    "wan-address", placeholder: "value", "Address for -register at which other datacenters reach the gateway, in the form of -address.")
+    "wan-address", placeholder: "value",
+    "Address for -register at which other datacenters reach the gateway, in the form of -address.")
   private static let bind = Flag.map(
     "bind-address", placeholder: "<name>=<ip>:<port>",
     "Address for -register to listen on instead of the gateway's own; ingress and API gateways take the ports from their "
@@ -106,11 +107,11 @@ struct GatewayRegistration {
 
   // MARK: - Registration
 
-  /// Gateways for requests from outside have no port of their own that is always open, so they answer checks.
-  private var answersChecks: Bool { kind == ServiceKind.ingressGateway || kind == ServiceKind.apiGateway }
+  /// Ingress and API gateways have no port that is always open, so they serve a readiness endpoint for their check.
+  private var servesReadiness: Bool { kind == ServiceKind.ingressGateway || kind == ServiceKind.apiGateway }
 
-  /// Where `/ready` is answered.
-  var readiness: HostPort? { answersChecks ? checked : nil }
+  /// Where `/ready` is served.
+  var readiness: HostPort? { servesReadiness ? checked : nil }
 
   private var checked: HostPort {
     let place = address ?? HostPort("", Self.defaultPort)
@@ -142,13 +143,16 @@ struct GatewayRegistration {
           ]
         ])
     }
-    // Nobody uses the gateway before the first success, and it does not listen yet: the next try must not be far away.
+    // The gateway gets no traffic until its check passes, and it is not listening yet, so the interval must be short.
     var check = DynamicObject([
       (key: "Name", value: .string(title + " Listening")), (key: "Interval", value: "1s"),
       (key: "DeregisterCriticalServiceAfter", value: .string(removal)),
     ])
-    answersChecks
-      ? check.append("HTTP", .string("http://\(checked)/ready")) : check.append("TCP", .string("\(checked)"))
+    if servesReadiness {
+      check.append("HTTP", .string("http://\(checked)/ready"))
+    } else {
+      check.append("TCP", .string("\(checked)"))
+    }
     members.append("Check", .object(check))
     return .object(members)
   }

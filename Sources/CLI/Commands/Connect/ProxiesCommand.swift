@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-/// `consul connect proxies`: the proxies that an agent serves, and whether they have what they were sent.
+/// `consul connect proxies`: the proxies that an agent serves, and whether they are up to date.
 enum ProxiesCommand {
   private static let filter = Flag.string("filter", "Filter expression for the proxies.")
 
@@ -9,9 +9,9 @@ enum ProxiesCommand {
     Command(
       usage: "Usage: consul connect proxies [options]",
       about: """
-        Lists the proxies that get their configuration from the agent. Below each one stands what keeps it from being up to
-        date: what is closed because it cannot be enforced, what Envoy refused, what could not be made, and what the agent
-        still waits for.
+        Lists the proxies that get their configuration from the agent. Under each one it shows why the proxy is not up
+        to date: parts that are closed because they cannot be enforced, resources that Envoy rejected or that could not
+        be generated, and data that the agent is still waiting for.
 
             $ consul connect proxies -filter 'Service == "web"'
         """,

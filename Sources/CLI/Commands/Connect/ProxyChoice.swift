@@ -16,7 +16,7 @@ enum ProxyChoice {
     invocation[proxyID].isEmpty ? invocation.environment["CONNECT_PROXY_ID"] ?? "" : invocation[proxyID]
   }
 
-  /// Whose sidecar; "" if none is named.
+  /// The service whose sidecar to run; "" if none is named.
   static func service(_ invocation: Invocation) -> String {
     invocation[sidecarFor].isEmpty ? invocation.environment["CONNECT_SIDECAR_FOR"] ?? "" : invocation[sidecarFor]
   }
@@ -26,9 +26,11 @@ enum ProxyChoice {
     _ invocation: Invocation, _ gateway: GatewayRegistration?, _ client: ConsulClient
   ) async throws -> NodeService {
     let service = service(invocation)
-    let (filter, name): (String, String)
+    let filter: String
+    let name: String
     if let gateway {
-      (filter, name) = ("Kind == \(gateway.kind.goQuoted)", "\(gateway.kind) services registered with this agent")
+      filter = "Kind == \(gateway.kind.goQuoted)"
+      name = "\(gateway.kind) services registered with this agent"
     } else if !service.isEmpty {
       filter = "Kind == \"connect-proxy\" and Proxy.DestinationServiceID == \(service.goQuoted)"
       name = "sidecar proxy registered for \(service)"
@@ -39,7 +41,7 @@ enum ProxyChoice {
       try await client.mesh.registrations(matching: filter)
     }
     guard let first = found.first else {
-      // The agent leaves out what a token may not see, without a word.
+      // The agent silently filters out what a token may not read.
       let policy = try? await client.send(APIRequest("GET", "/v1/status/leader")).header("X-Consul-Default-Acl-Policy")
       throw CommandFailure("No \(name)" + (policy == "deny" ? ", or the token (-token) may not read it" : ""))
     }

@@ -67,7 +67,8 @@ enum IntentionCreate {
   /// Replaces the intention with the same source and destination.
   /// - Returns: whether there was one.
   private static func replaced(_ intention: Intention, _ client: ConsulClient) async throws -> Bool {
-    let (source, destination) = (intention.sourceName, intention.destinationName)
+    let source = intention.sourceName
+    let destination = intention.destinationName
     let failure =
       "Error replacing intention with source \(source.goQuoted) and destination \(destination.goQuoted)"
     return try await explaining(failure) {

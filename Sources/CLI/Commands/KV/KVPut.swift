@@ -86,7 +86,8 @@ extension KVCommands {
     let written = "Success! Data written to: \(key)"
     return switch condition {
     case .none: (written, "Error! Did not write to \(key)")
-    case .index(0): (written, "Error! Did not write to \(key): CAS failed: the key exists, and -modify-index=0 only creates keys")
+    case .index(0):
+      (written, "Error! Did not write to \(key): CAS failed: the key exists, and -modify-index=0 only creates keys")
     case .index: (written, "Error! Did not write to \(key): CAS failed")
     case .acquire: ("Success! Lock acquired on: \(key)", "Error! Did not acquire lock")
     case .release: ("Success! Lock released on: \(key)", "Error! Did not release lock")

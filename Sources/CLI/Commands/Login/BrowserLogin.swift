@@ -8,7 +8,7 @@ import SystemPackage
 /// An OIDC login: opens the provider's URL in the browser, which then sends the authorization code to a local listener.
 enum BrowserLogin {
   /// How long the user has to complete the login.
-  private static let patience = Duration.seconds(300)
+  private static let timeout = Duration.seconds(300)
 
   static func run(
     _ invocation: Invocation, method: String, listener address: String, meta: [String: String]
@@ -22,7 +22,7 @@ enum BrowserLogin {
         authMethod: method, redirectURI: "http://\(address)/oidc/callback", clientNonce: nonce, meta: meta)
     }
     try show(url, invocation)
-    let callback = try await listener.wait(patience)
+    let callback = try await listener.wait(timeout)
     return try await explaining("Error logging in") {
       try await client.acl.finishLogin(
         authMethod: method, state: callback.state, code: callback.code, clientNonce: nonce)
@@ -95,9 +95,9 @@ final class CallbackListener: Sendable {
   func close() { Glibc.close(descriptor) }
 
   /// Waits, on its own thread, for the first request with a code or an error from the provider.
-  func wait(_ patience: Duration) async throws -> Callback {
+  func wait(_ timeout: Duration) async throws -> Callback {
     try await withCheckedThrowingContinuation { continuation in
-      let box = Waiting { continuation.resume(with: Result { try self.accept(until: .now + patience) }) }
+      let box = Waiting { continuation.resume(with: Result { try self.accept(until: .now + timeout) }) }
       var thread = pthread_t()
       let started = pthread_create(
         &thread, nil,

@@ -30,7 +30,9 @@ enum LoginCommand {
       flags: ClientFlags.tenancy
         + [method.any, type.any, bearerFile.any, sinkFile.any, meta.any, listener.any] + AWSLogin.flags
     ) { invocation in
-      guard invocation.arguments.isEmpty else { throw CommandFailure("This command takes only flags: remove the other arguments") }
+      guard invocation.arguments.isEmpty else {
+        throw CommandFailure("This command takes only flags: remove the other arguments")
+      }
       for flag in [method, sinkFile] where invocation[flag].isEmpty {
         throw CommandFailure("Missing required '-\(flag.name)' flag")
       }
@@ -70,7 +72,9 @@ enum LoginCommand {
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in
-      guard invocation.arguments.isEmpty else { throw CommandFailure("This command takes only flags: remove the other arguments") }
+      guard invocation.arguments.isEmpty else {
+        throw CommandFailure("This command takes only flags: remove the other arguments")
+      }
       let client = try invocation.client()
       try await explaining("Error destroying token") { try await client.acl.logout() }
       return 0

@@ -41,7 +41,8 @@ enum DiagnosisCommands {
     async throws -> Report
   {
     try invocation.requireArguments(atMost: 0)
-    let (isJSON, client) = (try ReportFormat.isJSON(invocation), try invocation.client())
+    let isJSON = try ReportFormat.isJSON(invocation)
+    let client = try invocation.client()
     let json = try await explaining("Error querying the agent") {
       try await client.perform(APIRequest("GET", path)).json()
     }

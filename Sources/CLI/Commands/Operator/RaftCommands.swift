@@ -73,7 +73,8 @@ enum RaftCommands {
       clientFlags: ClientFlags.query,
       flags: [removedID.any, removedAddress.any]
     ) { invocation in
-      let (id, address) = (invocation[removedID], invocation[removedAddress])
+      let id = invocation[removedID]
+      let address = invocation[removedAddress]
       let failure = "Error removing peer"
       if id.isEmpty, address.isEmpty {
         throw CommandFailure("\(failure): name the server with -id or -address")

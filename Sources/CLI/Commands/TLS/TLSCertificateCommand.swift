@@ -59,7 +59,8 @@ enum TLSCertificateCommand {
     try invocation.requireArguments(atMost: 1)
     let holder = try holder(invocation)
     let (path, keyPath) = try authorityPaths(invocation)
-    let (certificate, key) = (try read(path, as: "CA"), try read(keyPath, as: "CA key"))
+    let certificate = try read(path, as: "CA")
+    let key = try read(keyPath, as: "CA key")
     if holder == .server { invocation.console.out(serverWarning) }
     invocation.console.out("==> Using \(path) and \(keyPath)")
     let made: (SignedCertificate, PrivateKey)
@@ -88,8 +89,12 @@ enum TLSCertificateCommand {
   }
 
   private static func authorityPaths(_ invocation: Invocation) throws -> (String, String) {
-    guard !invocation[authority].isEmpty else { throw CommandFailure("-ca is empty: pass the file with the CA certificate") }
-    guard !invocation[authorityKey].isEmpty else { throw CommandFailure("-key is empty: pass the file with the CA's private key") }
+    guard !invocation[authority].isEmpty else {
+      throw CommandFailure("-ca is empty: pass the file with the CA certificate")
+    }
+    guard !invocation[authorityKey].isEmpty else {
+      throw CommandFailure("-key is empty: pass the file with the CA's private key")
+    }
     func path(_ pattern: String) -> String {
       let parts = pattern.split(separator: "#DOMAIN#", omittingEmptySubsequences: false)
       return parts.joined(separator: invocation[domain])

@@ -1,7 +1,7 @@
 import Model
 
-/// What a running Envoy says of itself at its admin port. Readers take what they know and pass over everything else, because
-/// Envoy promises no form for most of it.
+/// The state that a running Envoy reports on its admin port. Unknown fields are skipped, because Envoy does not guarantee
+/// the format of most of it.
 struct EnvoyReport {
   /// `/config_dump`
   var configuration = Dynamic.null
@@ -14,14 +14,14 @@ struct EnvoyReport {
 
   /// A service that programs of this host reach through the proxy.
   struct Upstream: Equatable {
-    /// What the registration of the proxy calls it, or the service.
+    /// The upstream's name in the proxy's registration, or else the name of the service.
     var name: String
     /// Virtual addresses that lead to it in transparent mode; empty for an upstream with a port of its own.
     var addresses: [String] = []
     var clusters: [String] = []
-    /// The table of routes that it uses, if that comes by itself.
+    /// The name of its route configuration, if that is delivered over RDS.
     var routes: String?
-    /// Whether Envoy has that table, or needs none.
+    /// Whether Envoy has that route configuration, or needs none.
     var hasRoutes = true
   }
 
@@ -51,7 +51,7 @@ struct EnvoyReport {
     }
   }
 
-  /// `api` for the listener `api:127.0.0.1:9001`. The listener for transparent mode is no upstream.
+  /// `api` for the listener `api:127.0.0.1:9001`. The outbound listener of transparent mode is not an upstream.
   private static func name(of listener: Dynamic) -> String {
     let name = listener["name"]?.string ?? ""
     let end = name.lastIndex(of: ":").flatMap { name[..<$0].lastIndex(of: ":") } ?? name.lastIndex(of: ":")
@@ -71,7 +71,7 @@ struct EnvoyReport {
     return found
   }
 
-  /// Finds the targets of a filter or route, wherever they stand.
+  /// Finds the target clusters of a filter or route, at any depth.
   private func collect(_ value: Dynamic, into upstream: inout Upstream) {
     func add(_ cluster: String) {
       if !upstream.clusters.contains(cluster) { upstream.clusters.append(cluster) }
@@ -101,7 +101,7 @@ struct EnvoyReport {
 
   // MARK: - State
 
-  /// Whether a cluster, or one of those that it falls back to, has an instance that takes requests.
+  /// Whether a cluster, or one of its failover clusters, has a healthy endpoint.
   func hasHealthyEndpoints(_ name: String) -> Bool {
     let parts = cluster(name)?["cluster_type"]?["typed_config"]?["clusters"]?.array?.compactMap(\.string)
     return (parts ?? [name]).contains { part in
@@ -110,14 +110,14 @@ struct EnvoyReport {
     }
   }
 
-  /// Envoy leaves out what has the usual value.
+  /// Envoy omits fields that have their default value.
   private static func isHealthy(_ status: Dynamic) -> Bool {
     let problems = ["failed_active_health_check", "failed_outlier_check", "pending_active_hc"]
     return !["UNHEALTHY", "DRAINING", "TIMEOUT"].contains(status["eds_health_status"]?.string ?? "")
       && !problems.contains { status[$0]?.bool == true }
   }
 
-  /// The certificates, of authorities and of its own, that are not valid at a time, by serial number.
+  /// The serial numbers of the CA and leaf certificates that are not valid at `time`.
   func invalidCertificates(at time: Timestamp) -> [String] {
     let all = (certificates["certificates"]?.array ?? []).flatMap {
       ($0["ca_cert"]?.array ?? []) + ($0["cert_chain"]?.array ?? [])
@@ -134,7 +134,7 @@ struct EnvoyReport {
     return serials
   }
 
-  /// The sum of all counters whose names end like this.
+  /// The sum of all counters whose names end with `suffix`.
   func count(_ suffix: String) -> Int64 {
     (statistics["stats"]?.array ?? []).reduce(0) { sum, counter in
       guard counter["name"]?.string?.hasSuffix(suffix) == true else { return sum }
@@ -142,7 +142,7 @@ struct EnvoyReport {
     }
   }
 
-  /// Why Envoy did not take configurations that it was sent.
+  /// Why Envoy rejected configurations.
   var refusals: [String] {
     (entries("dynamic_listeners") + entries("dynamic_active_clusters") + entries("dynamic_route_configs"))
       .compactMap { $0["error_state"]?["details"]?.string }

@@ -1,6 +1,6 @@
 import Model
 
-/// What stands between a program of this host and one of its upstreams, step by step.
+/// Checks each step on the path from a local program to one of its upstreams.
 struct ProxyDiagnosis {
   enum Target: Equatable {
     case name(String)
@@ -10,21 +10,21 @@ struct ProxyDiagnosis {
 
   enum Finding: Equatable {
     case good(String)
-    /// With what to look at next.
+    /// A problem, with advice on what to check next.
     case problem(String, advice: [String])
   }
 
   let findings: [Finding]
 
   init(of target: Target, in envoy: EnvoyReport, at time: Timestamp) {
-    findings = Self.state(of: envoy, at: time) + Self.way(to: target, in: envoy)
+    findings = Self.state(of: envoy, at: time) + Self.path(to: target, in: envoy)
   }
 
   var isGood: Bool {
     findings.allSatisfy { if case .good = $0 { true } else { false } }
   }
 
-  /// What concerns all upstreams.
+  /// The findings that affect all upstreams.
   private static func state(of envoy: EnvoyReport, at time: Timestamp) -> [Finding] {
     let invalid = envoy.invalidCertificates(at: time).joined(separator: ", ")
     let refused = envoy.count("update_rejected")
@@ -51,7 +51,7 @@ struct ProxyDiagnosis {
     ]
   }
 
-  private static func way(to target: Target, in envoy: EnvoyReport) -> [Finding] {
+  private static func path(to target: Target, in envoy: EnvoyReport) -> [Finding] {
     let found = envoy.upstreams.first { upstream in
       switch target {
       case .name(let name): upstream.addresses.isEmpty && upstream.name == name

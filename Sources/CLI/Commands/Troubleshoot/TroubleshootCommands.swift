@@ -2,7 +2,7 @@ import Basics
 import ConsulClient
 import Model
 
-/// `consul troubleshoot …`: why services do not reach each other.
+/// `consul troubleshoot …`: why services cannot reach each other.
 enum TroubleshootCommands {
   static let group = CommandGroup(
     usage: "Usage: consul troubleshoot <subcommand> [options]",
@@ -75,7 +75,7 @@ enum TroubleshootCommands {
     return Lines.join(lines)
   }
 
-  /// Addresses that Consul gives to services.
+  /// The range of virtual IPs.
   private static let virtualAddresses = CIDR(IPAddress([240, 0, 0, 0]), length: 4)
 
   // MARK: - Proxy

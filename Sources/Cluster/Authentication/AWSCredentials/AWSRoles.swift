@@ -46,7 +46,7 @@ extension AWSCredentialSources {
   ) -> Progress<AWSRequestSigner> {
     Progress.askingAWS(request, retries: AWSRequestSigner.retries).map { (response) throws(AuthenticationError) in
       guard response.status == 200 else {
-        throw .provider("cannot assume role \(role): \(AWSRefusal.reason(response))")
+        throw .provider("cannot assume role \(role): \(AWSErrorResponse.reason(response))")
       }
       let found = try XMLElement(xml: response.body).first("Credentials")
       guard

@@ -6,7 +6,8 @@ struct ClaimRules: Sendable {
   var issuer = ""
   /// The token must have one of these audiences, if there are any.
   var audiences: [String] = []
-  /// Whether a token may name an audience although `audiences` is empty. It was then issued for somebody else (section 4.1.3).
+  /// Whether a token may name an audience although `audiences` is empty. Such a token was issued for another recipient
+  /// (section 4.1.3).
   var acceptsUnboundAudience = false
   /// Assumed time between start and expiration, if the token has only one of them.
   var expirationLeeway = GoDuration.seconds(150)
@@ -25,7 +26,8 @@ struct ClaimRules: Sendable {
       throw .claim("error validating claims: the token names an audience, but no audiences are bound")
     }
     if !audiences.isEmpty, !audiences.contains(where: claims.audience.contains) {
-      throw .claim("error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences")
+      throw .claim(
+        "error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences")
     }
   }
 

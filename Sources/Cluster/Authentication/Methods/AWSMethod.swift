@@ -31,7 +31,9 @@ package struct AWSMethod: Sendable {
       }
       guard Self.isPrincipal(name) else { throw .setting("Invalid principal ARN: \(name.goQuoted)") }
     }
-    if !tags.isEmpty, !asksForDetails { throw .setting("IAMEntityTags needs the caller's tags: set EnableIAMEntityDetails") }
+    if !tags.isEmpty, !asksForDetails {
+      throw .setting("IAMEntityTags needs the caller's tags: set EnableIAMEntityDetails")
+    }
     var seen: Set<String> = []
     for tag in tags where !seen.insert(tag.lowercased()).inserted {
       throw .setting("duplicate tag in IAMEntityTags: \(tag)")

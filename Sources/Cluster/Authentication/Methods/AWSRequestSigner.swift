@@ -99,7 +99,7 @@ package struct AWSRequestSigner: Sendable {
     request.body = Array(identity.body.utf8)
     return Progress.askingAWS(request, retries: Self.retries).map { (response) throws(AuthenticationError) in
       guard response.status == 200 else {
-        throw .provider("sts:GetCallerIdentity failed: \(AWSRefusal.reason(response))")
+        throw .provider("sts:GetCallerIdentity failed: \(AWSErrorResponse.reason(response))")
       }
       let caller = try AWSCaller(xml: response.body)
       return token(endpoint, options, entity: entityHeaders(caller.name, options, now: now), now: now)

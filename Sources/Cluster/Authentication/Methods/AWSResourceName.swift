@@ -16,14 +16,18 @@ struct AWSResourceName: Sendable, Equatable {
     guard parts.count == 6, parts[0] == "arn", !parts[1].isEmpty, ["iam", "sts"].contains(parts[2]),
       parts[3].isEmpty, !parts[4].isEmpty
     else { return nil }
-    (partition, service, account) = (parts[1], parts[2], parts[4])
+    partition = parts[1]
+    service = parts[2]
+    account = parts[4]
     let resource = parts[5].split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     guard resource.count >= 2, let last = resource.last, !last.isEmpty else { return nil }
     kind = resource[0]
     switch kind {
     case "assumed-role":
       guard resource.count == 3 else { return nil }
-      (path, name, session) = ("", resource[1], last)
+      path = ""
+      name = resource[1]
+      session = last
     case "role", "user":
       path = resource[1..<resource.count - 1].joined(separator: "/")
       name = last

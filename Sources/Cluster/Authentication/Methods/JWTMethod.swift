@@ -29,7 +29,8 @@ package struct JWTMethod: Sendable {
     rules.expirationLeeway = reader.leeway("ExpirationLeeway", standard: rules.expirationLeeway)
     rules.notBeforeLeeway = reader.leeway("NotBeforeLeeway", standard: rules.notBeforeLeeway)
     rules.clockSkew = reader.leeway("ClockSkewLeeway", standard: rules.clockSkew)
-    let (values, lists) = (reader.map("ClaimMappings"), reader.map("ListClaimMappings"))
+    let values = reader.map("ClaimMappings")
+    let lists = reader.map("ListClaimMappings")
     try reader.finish()
 
     guard [!keys.isEmpty, !keysURL.isEmpty, !discoveryURL.isEmpty].count(where: { $0 }) == 1 else {
@@ -55,7 +56,8 @@ package struct JWTMethod: Sendable {
     for (index, text) in texts.enumerated() {
       guard let key = VerificationKey(pem: text) else {
         throw .setting(
-          "error parsing public key JWTValidationPubKeys[\(index)]: expected an RSA, ECDSA or Ed25519 key in PEM format")
+          "error parsing public key JWTValidationPubKeys[\(index)]: expected an RSA, ECDSA or Ed25519 key in PEM format"
+        )
       }
       keys.append(key)
     }

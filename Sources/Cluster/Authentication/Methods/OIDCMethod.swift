@@ -35,7 +35,8 @@ package struct OIDCMethod: Sendable {
     rules.notBeforeLeeway = reader.leeway("NotBeforeLeeway", standard: rules.notBeforeLeeway)
     rules.clockSkew = reader.leeway("ClockSkewLeeway", standard: rules.clockSkew)
     self.rules = rules
-    let (values, lists) = (reader.map("ClaimMappings"), reader.map("ListClaimMappings"))
+    let values = reader.map("ClaimMappings")
+    let lists = reader.map("ListClaimMappings")
     logsClaims = reader.bool("VerboseOIDCLogging")
     try reader.finish()
 

@@ -129,7 +129,7 @@ import Testing
     }
     #expect(
       several?.description
-        == "Multiple private IPv4 addresses found. Please configure one with 'bind' and/or 'advertise'.")
+        == "Multiple private IPv4 addresses found: choose the one that other agents should use with -bind or -advertise")
     let none = #expect(throws: ConfigurationError.self) {
       try load("data_dir = \"/tmp/x\"", complete: true, host: .fake(interfaces: [.loopback]))
     }

@@ -23,9 +23,18 @@ import Testing
       "bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr"
     ),
     ("bind_addr = \"unix:///tmp/x.sock\"", "bind_addr cannot be a unix socket"),
-    ("addresses { dns = \"unix:///tmp/x.sock\" }", "DNS is not served on Unix sockets: set addresses.dns to an IP address"),
-    ("advertise_addr = \"0.0.0.0\"", "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"),
-    ("advertise_addr = \"[::]\"", "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"),
+    (
+      "addresses { dns = \"unix:///tmp/x.sock\" }",
+      "DNS is not served on Unix sockets: set addresses.dns to an IP address"
+    ),
+    (
+      "advertise_addr = \"0.0.0.0\"",
+      "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"
+    ),
+    (
+      "advertise_addr = \"[::]\"",
+      "other agents cannot connect to a wildcard address: set advertise_addr to an address of this host"
+    ),
     (
       "advertise_addr_wan = \"198.51.100.1 198.51.100.2\"",
       "1 error occurred:\n\t* advertise_addr_wan: multiple addresses found: 198.51.100.1 198.51.100.2\n\n"
@@ -78,7 +87,10 @@ import Testing
       "ui = true ui_dir = \"/tmp\"",
       "two web UIs are selected: keep ui_config.enabled (-ui) for the built-in one, or ui_config.dir (-ui-dir) for your own"
     ),
-    ("ui_config { content_path = \"/v1/\" }", "ui_config.content_path could collide with the API: remove the version segment from \"/v1/\""),
+    (
+      "ui_config { content_path = \"/v1/\" }",
+      "ui_config.content_path could collide with the API: remove the version segment from \"/v1/\""
+    ),
     (
       "tls { defaults { tls_min_version = \"tls12\" } }",
       "1 error occurred:\n\t* tls.defaults.tls_min_version: unknown TLS version tls12: choose from [TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3]\n\n"
@@ -195,7 +207,7 @@ import Testing
       (
         "non_voting_server = true",
         [
-          "\"read_replica (or the deprecated non_voting_server)\" is not supported and has no effect: remove it"
+          "\"read_replica\" is not supported and has no effect: remove it"
         ]
       ),
       (
@@ -207,7 +219,10 @@ import Testing
       ),
       (
         "telemetry { prefix_filter = [\"\", \"x\"] }",
-        ["telemetry.prefix_filter: skipping an empty rule", "telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"x\""]
+        [
+          "telemetry.prefix_filter: skipping an empty rule",
+          "telemetry.prefix_filter: skipping a rule that lacks a leading + (allow) or - (block): \"x\"",
+        ]
       ),
     ] as [(String, [String])])
   func riskySettingsCauseWarnings(text: String, warnings: [String]) throws {
@@ -217,7 +232,10 @@ import Testing
   @Test(arguments: [
     ("log_level = \"chatty\"", "Invalid log level: chatty. Choose trace, debug, info, warn or error"),
     ("node_id = \"xyz\"", "node_id is not a UUID: uuid string is wrong length"),
-    ("auto_encrypt { tls = true } server = true", "auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead"),
+    (
+      "auto_encrypt { tls = true } server = true",
+      "auto_encrypt.tls is for clients: on a server, set auto_encrypt.allow_tls instead"
+    ),
     ("tls { defaults { verify_incoming = true } }", "VerifyIncoming set but no CA certificates were provided"),
     (
       "tls { internal_rpc { verify_server_hostname = true } }",

@@ -66,7 +66,8 @@ import Testing
     ),
     ("/v1/agent/check/update/absent", "{\"Status\":\"bogus\"}", 400, "Invalid check status: 'bogus'"),
     (
-      "/v1/agent/check/pass/", "", 404, "Unknown check ID \"\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
+      "/v1/agent/check/pass/", "", 404,
+      "Unknown check ID \"\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     ),
     ("/v1/agent/service/maintenance/?enable=true", "", 400, "Missing service ID"),
     ("/v1/agent/service/maintenance/web", "", 400, "Missing value for enable"),

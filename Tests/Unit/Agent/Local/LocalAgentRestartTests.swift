@@ -103,7 +103,7 @@ import Testing
       text(checks: [#"{"name": "c", "ttl": "1m", "service_id": "absent"}"#])
         == "check \"c\": ServiceID \"absent\" does not exist")
     let scripts = text(services: [#"{"name": "s", "check": {"args": ["true"], "interval": "1s"}}"#])
-    #expect(scripts?.contains("Scripts are disabled on this agent") == true)
+    #expect(scripts?.contains("Scripts are disabled, so this check cannot run") == true)
     #expect(test.agent.services().map(\.id) == ["good"])
     test.agent.stop()
   }

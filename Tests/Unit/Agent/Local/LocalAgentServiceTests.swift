@@ -68,7 +68,8 @@ import Testing
     let error = await #expect(throws: LocalAgentError.self) { try await test.register(service) }
     #expect(
       error?.description
-        == "Scripts are disabled for checks registered over HTTP. Define the check in a configuration file with enable_local_script_checks, or set enable_script_checks")
+        == "Scripts are disabled for checks registered over HTTP. Define the check in a configuration file with enable_local_script_checks, or set enable_script_checks"
+    )
     #expect(error?.category == .refused)
     #expect(test.agent.services().isEmpty && test.agent.checks().isEmpty)
     test.agent.stop()

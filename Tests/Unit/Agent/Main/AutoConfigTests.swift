@@ -76,7 +76,10 @@ import Testing
     try startServer()
     // With an invalid token it keeps waiting and logs the reason. A valid one in the same file is accepted.
     let waiting = try startClient(try introduction(audience: "others"))
-    _ = try await folder.until { waiting.output.contains("the token was issued for another audience: compare its aud claim with BoundAudiences") ? true : nil }
+    _ = try await folder.until {
+      waiting.output.contains("the token was issued for another audience: compare its aud claim with BoundAudiences")
+        ? true : nil
+    }
     let file = "\(folder.path)/c1/auto-config.json"
     #expect(!FileManager.default.fileExists(atPath: file))
     try folder.write("intro", try introduction())

@@ -17,7 +17,7 @@ struct ExaminationTests {
       (vitals.time, vitals.leader, vitals.voters) = (it.now, "10.0.0.1:8300", (1...3).map { "10.0.0.\($0):8300" })
       (vitals.lastIndex, vitals.descriptors, vitals.descriptorLimit) = (50_000, 10, 100)
       (vitals.diskBytes, vitals.diskBytesFree) = (1 << 40, 1 << 39)
-      it.patients.append(.init(name: "s\(number)", address: "10.0.0.\(number):8300", vitals: vitals))
+      it.reports.append(.init(name: "s\(number)", address: "10.0.0.\(number):8300", vitals: vitals))
       let tags = ["role": "consul", "port": "8300", "vsn": "2", "build": Release.build, "expect": "3"]
       it.members.append(ClusterMember(name: "s\(number)", address: "10.0.0.\(number)", port: 8301, tags: tags))
     }
@@ -26,48 +26,48 @@ struct ExaminationTests {
 
   private static let troubles: [String: @Sendable (inout Examination) -> Void] = [
     "passing leader s1 leads": { _ in },
-    "critical leader Several servers lead: s1, s2": { $0.patients[1].vitals?.leader = "10.0.0.2:8300" },
-    "critical leader This agent knows no server": { $0.patients = [] },
-    "critical leader The servers follow s1": { $0.patients[0].vitals = nil },
-    "critical leader No leader, although 3 of 3": { for place in 0...2 { $0.patients[place].vitals?.leader = "" } },
+    "critical leader Several servers lead: s1, s2": { $0.reports[1].vitals?.leader = "10.0.0.2:8300" },
+    "critical leader This agent knows no server": { $0.reports = [] },
+    "critical leader The servers follow s1": { $0.reports[0].vitals = nil },
+    "critical leader No leader, although 3 of 3": { for place in 0...2 { $0.reports[place].vitals?.leader = "" } },
     "critical leader No leader: the servers have not formed a cluster. They differ in bootstrap_expect: 3, 5": {
-      for place in 0...2 { $0.patients[place].vitals = Vitals() }
+      for place in 0...2 { $0.reports[place].vitals = Vitals() }
       $0.members[0].tags["expect"] = "5"
     },
-    "warning quorum 2 of 3 voters answer; 0 may fail": { $0.patients[2].vitals?.isIncomplete = true },
-    "warning servers s3 is 49999 entries behind": { $0.patients[2].vitals?.lastIndex = 1 },
+    "warning quorum 2 of 3 voters answer; 0 may fail": { $0.reports[2].vitals?.isIncomplete = true },
+    "warning servers s3 is 49999 entries behind": { $0.reports[2].vitals?.lastIndex = 1 },
     "warning servers s3 does not hear the leader": {
-      for place in 0...2 { $0.patients[place].vitals?.voters = ["10.0.0.1:8300"] }
-      $0.patients[2].vitals?.leader = ""
+      for place in 0...2 { $0.reports[place].vitals?.voters = ["10.0.0.1:8300"] }
+      $0.reports[2].vitals?.leader = ""
     },
     "warning quorum 2 of 3 voters answer; 0 may fail without an outage. Missing: s3": {
-      $0.patients[2].vitals?.lastContact = 20
+      $0.reports[2].vitals?.lastContact = 20
     },
     "warning quorum 2 of 2 voters answer; 0 may fail": {
-      for place in 0...2 { $0.patients[place].vitals?.voters.removeLast() }
+      for place in 0...2 { $0.reports[place].vitals?.voters.removeLast() }
     },
-    "critical disk The disk of s2 hangs": { $0.patients[1].vitals?.stalledWork = "disk" },
-    "critical servers The Raft thread of s2 has been stalled": { $0.patients[1].vitals?.stalledWork = "consensus" },
-    "critical certificates The service mesh has no root": { $0.patients[0].vitals?.lacksMeshRoot = true },
+    "critical disk The disk of s2 hangs": { $0.reports[1].vitals?.stalledWork = "disk" },
+    "critical servers The Raft thread of s2 has been stalled": { $0.reports[1].vitals?.stalledWork = "consensus" },
+    "critical certificates The service mesh has no root": { $0.reports[0].vitals?.lacksMeshRoot = true },
     "critical leader No leader: the Raft log of s1 is lost": {
-      $0.patients.removeLast(2)
-      $0.patients[0].vitals = Vitals()
-      $0.patients[0].vitals?.isIncomplete = true
+      $0.reports.removeLast(2)
+      $0.reports[0].vitals = Vitals()
+      $0.reports[0].vitals?.isIncomplete = true
     },
-    "warning log s1 dropped 7 log lines": { $0.patients[0].vitals?.droppedLogLines = 7 },
+    "warning log s1 dropped 7 log lines": { $0.reports[0].vitals?.droppedLogLines = 7 },
     "warning members 2 alive, 1 failed: s3": { $0.members[2].status = .failed },
     "warning versions The servers run different releases": { $0.members[2].tags["build"] = "1.8.7:abc" },
-    "warning disk s2 takes 60.0 ms": { $0.patients[1].vitals?.diskWriteMean = 60 },
-    "critical disk s2 has 100 MiB left": { $0.patients[1].vitals?.diskBytesFree = 100 << 20 },
-    "warning clocks The clock of s2 is 5.0 s ahead": { $0.patients[1].clockOffset = 5 },
-    "critical clocks The clock of s2 is 90.0 s behind": { $0.patients[1].clockOffset = -90 },
+    "warning disk s2 takes 60.0 ms": { $0.reports[1].vitals?.diskWriteMean = 60 },
+    "critical disk s2 has 100 MiB left": { $0.reports[1].vitals?.diskBytesFree = 100 << 20 },
+    "warning clocks The clock of s2 is 5.0 s ahead": { $0.reports[1].clockOffset = 5 },
+    "critical clocks The clock of s2 is 90.0 s behind": { $0.reports[1].clockOffset = -90 },
     "warning certificates The certificate of s2 expires": {
-      $0.patients[1].vitals?.certificateExpiry = Timestamp(unixSeconds: 120 * day)
+      $0.reports[1].vitals?.certificateExpiry = Timestamp(unixSeconds: 120 * day)
     },
     "critical certificates The root of the mesh expired": {
-      for place in 0...2 { $0.patients[place].vitals?.rootExpiry = Timestamp(unixSeconds: day) }
+      for place in 0...2 { $0.reports[place].vitals?.rootExpiry = Timestamp(unixSeconds: day) }
     },
-    "critical descriptors s1 uses 95 of 100": { $0.patients[0].vitals?.descriptors = 95 },
+    "critical descriptors s1 uses 95 of 100": { $0.reports[0].vitals?.descriptors = 95 },
     "critical proxies Parts of web-proxy are closed": {
       $0.proxies = [ConnectedProxy()]
       $0.proxies[0].id = "web-proxy"
@@ -77,7 +77,7 @@ struct ExaminationTests {
       $0.proxies = [ConnectedProxy()]
       $0.proxies[0].waitsFor = ["roots"]
     },
-    "warning load s1 refused 3": { $0.patients[0].vitals?.refusedRequests = 3 },
+    "warning load s1 refused 3": { $0.reports[0].vitals?.refusedRequests = 3 },
   ]
 
   @Test(arguments: troubles.keys.sorted()) func `The first finding names the trouble, with a remedy`(_ expected: String)

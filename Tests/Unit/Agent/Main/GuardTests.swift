@@ -32,8 +32,8 @@ import Testing
     let error = #expect(throws: AgentError.self) { try lastSeen.check(now: 1_000_001 + 6 * 3600) }
     #expect(
       error?.description.hasPrefix(
-        "refusing to rejoin cluster because server has been offline for more than the configured server_rejoin_age_max"
-          + " (6h0m0s) - consider wiping your data dir") == true)
+        "refusing to rejoin cluster: this server last ran more than server_rejoin_age_max"
+          + " (6h0m0s) ago") == true)
     // A clock set back, or a truncated file, does not prevent the start.
     try lastSeen.check(now: 0)
     try "{\"last_seen".write(toFile: folder + "/server_metadata.json", atomically: true, encoding: .utf8)

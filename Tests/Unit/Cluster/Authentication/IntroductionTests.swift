@@ -55,7 +55,10 @@ import Testing
 
   @Test(
     arguments: [
-      (["aud": "other"], "RS256", "error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences"),
+      (
+        ["aud": "other"], "RS256",
+        "error validating claims: the token was issued for another audience: compare its aud claim with BoundAudiences"
+      ),
       (["iss": "other"], "RS256", "invalid issuer claim (iss)"), (["exp": 1000], "RS256", "token is expired (exp)"),
       ([:], "none", "the token's signature matches none of JWTValidationPubKeys"),
       ([:], "HS256", "the token's signature matches none of JWTValidationPubKeys"),

@@ -107,7 +107,7 @@ import Testing
   }
 
   @Test func `Only the configured algorithms are accepted, if there are any`() throws {
-    #expect(try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256"]))).contains("no known key"))
+    #expect(try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256"]))).contains("matches none of JWTValidationPubKeys"))
     #expect(try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256", "RS256"]))) == "accepted")
   }
 

@@ -95,7 +95,7 @@ import X509
 
   @Test(arguments: [
     ("Host", Dynamic.null, "Config.Host is required"), ("CACert", .null, "Config.CACert is required"),
-    ("CACert", "junk", "error parsing kubernetes ca cert"),
+    ("CACert", "junk", "CACert holds no certificate"),
     ("ServiceAccountJWT", .null, "Config.ServiceAccountJWT is required"),
     ("ServiceAccountJWT", "junk", "Config.ServiceAccountJWT is not a valid JWT: "),
     ("Bogus", 1, "'' has invalid keys: Bogus"),

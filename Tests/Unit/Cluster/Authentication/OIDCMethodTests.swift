@@ -91,7 +91,7 @@ import Testing
 
   @Test(
     arguments: [
-      ("iss", "http://idp", nil), ("iss", "http://evil", "issued by a different provider"),
+      ("iss", "http://idp", nil), ("iss", "http://evil", "the token names another issuer"),
       ("aud", "other", "expected audience"), ("sub", "8", "sub claim does not match"),
     ] as [(String, Dynamic, String?)])
   func `What the provider adds may be a signed token, which is held against the same rules`(
@@ -133,7 +133,7 @@ import Testing
     arguments: [
       ("nonce", "other", "invalid ID token nonce"), ("aud", "other", "oidc: expected audience \"client\""),
       ("azp", "other", "issued to another party"), ("exp", .null, "no expiration time"),
-      ("exp", 1, "token is expired"), ("iss", "http://evil", "issued by a different provider"),
+      ("exp", 1, "token is expired"), ("iss", "http://evil", "the token names another issuer"),
     ] as [(String, Dynamic, String)])
   func `A token that was not made for this login is refused`(
     _ name: String, _ value: Dynamic, _ expected: String

@@ -141,7 +141,10 @@ import TransportSecurity
     let unbelieved = "Permission denied: Failed JWT authorization: "
     for (jwt, reason) in [
       (try introduction(algorithm: "none"), "the token's signature matches none of JWTValidationPubKeys"),
-      (try introduction(["aud": "other"]), "the token was issued for another audience: compare its aud claim with BoundAudiences"),
+      (
+        try introduction(["aud": "other"]),
+        "the token was issued for another audience: compare its aud claim with BoundAudiences"
+      ),
       (try introduction(["exp": 1_600_000_000, "iat": 1_500_000_000]), "token is expired (exp)"),
       (good + "AAAA", "the token's signature matches none of JWTValidationPubKeys"), ("", "missing jwt"),
     ] {

@@ -16,9 +16,11 @@ struct AgentPort {
     "PEM file with the CA certificates that Envoy trusts for the agent. Can also be set with CONSUL_GRPC_CACERT; "
       + "defaults to -ca-file.")
   private static let authorityDirectory = Flag.string(
-    "grpc-ca-path", "Directory of PEM files with CA certificates, instead of -grpc-ca-file. Can also be set with CONSUL_GRPC_CAPATH; defaults to -ca-path.")
+    "grpc-ca-path",
+    "Directory of PEM files with CA certificates, instead of -grpc-ca-file. Can also be set with CONSUL_GRPC_CAPATH; defaults to -ca-path."
+  )
 
-  private static let usualPort = 8502
+  private static let defaultPort = 8502
 
   static let flags = [address.any, authorityFile.any, authorityDirectory.any]
 
@@ -27,12 +29,14 @@ struct AgentPort {
       invocation[flag].isEmpty ? invocation.environment[variable] ?? "" : invocation[flag]
     }
     let tls = client.configuration.tls
-    var (file, folder) = (
-      setting(authorityFile, "CONSUL_GRPC_CACERT"), setting(authorityDirectory, "CONSUL_GRPC_CAPATH")
-    )
+    var file = setting(authorityFile, "CONSUL_GRPC_CACERT")
+    var folder = setting(authorityDirectory, "CONSUL_GRPC_CAPATH")
     let hasOwnAuthorities = !file.isEmpty || !folder.isEmpty
-    if !hasOwnAuthorities { (file, folder) = (tls.authorityFile ?? "", tls.authorityDirectory ?? "") }
-    var agent = EnvoyBootstrap.Agent(place: .socket(HostPort("127.0.0.1", usualPort)))
+    if !hasOwnAuthorities {
+      file = tls.authorityFile ?? ""
+      folder = tls.authorityDirectory ?? ""
+    }
+    var agent = EnvoyBootstrap.Agent(place: .socket(HostPort("127.0.0.1", defaultPort)))
     agent.authorities = try AuthorityFiles.read(file: file, directory: folder)
     if let certificate = tls.certificateFile, let key = tls.keyFile {
       agent.certificate = EnvoyCertificate(certificateFile: certificate, keyFile: key)
@@ -56,8 +60,8 @@ struct AgentPort {
     return AgentPort(agent: agent)
   }
 
-  /// The port that the agent names itself, with TLS if it has one of both. Tokens of services may not ask for that; then it is
-  /// the usual one.
+  /// The port that the agent reports, preferring TLS. Service tokens may lack the permission to ask; the default port is
+  /// used then.
   private static func announced(
     by client: ConsulClient, _ agent: EnvoyBootstrap.Agent, _ console: Console
   ) async -> AgentPort {
@@ -65,7 +69,7 @@ struct AgentPort {
     do {
       description = try await client.agent.describe()
     } catch {
-      console.err("Cannot ask the agent for its gRPC port, assuming \(usualPort): \(describe(error))")
+      console.err("Cannot ask the agent for its gRPC port, assuming \(defaultPort): \(describe(error))")
     }
     let ports = description["xDS"]?["Ports"]
     func port(_ name: String) -> Int { ports?[name]?.int.flatMap { Int(exactly: $0) } ?? 0 }
@@ -78,7 +82,7 @@ struct AgentPort {
 }
 
 extension EnvoyBootstrap.Agent {
-  /// Why no connection can be opened; nil if one can.
+  /// Why the port is unreachable; nil if it accepts connections.
   func unreachable() async -> String? {
     switch place {
     case .socket(let place): await TCPProbe.connect(to: place, timeout: .seconds(5))
@@ -87,7 +91,7 @@ extension EnvoyBootstrap.Agent {
   }
 }
 
-/// Certificates of authorities as text, for Envoy, which reads no directories.
+/// Reads CA certificates into one string, because Envoy cannot load a directory.
 enum AuthorityFiles {
   /// - Returns: PEM; empty if neither is given.
   static func read(file: String, directory: String) throws(CommandFailure) -> String {

@@ -1,7 +1,7 @@
 import Model
 
-/// A user's own text in place of the usual configuration (`envoy_bootstrap_json_tpl`). Of Go's template language it may use
-/// fields: `{{ .ProxyID }}`.
+/// A user's template that replaces the generated bootstrap configuration (`envoy_bootstrap_json_tpl`). Of Go's template
+/// language, only fields are supported: `{{ .ProxyID }}`.
 enum BootstrapTemplate {
   static func fill(_ template: String, _ fields: KeyValuePairs<String, String>) throws(CommandFailure) -> Dynamic {
     let option = "envoy_bootstrap_json_tpl"
@@ -18,7 +18,7 @@ enum BootstrapTemplate {
         let known = fields.map { "{{ .\($0.key) }}" }.joined(separator: " and ")
         throw CommandFailure("Invalid proxy option \(option): only \(known) are supported, not {{ \(expression) }}")
       }
-      // It stands inside of a JSON string.
+      // The value is inserted into a JSON string.
       text += Dynamic.string(field.value).json.dropFirst().dropLast()
       rest = rest[close.upperBound...]
     }

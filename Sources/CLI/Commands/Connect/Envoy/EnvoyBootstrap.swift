@@ -1,23 +1,23 @@
 import Model
 import ProconsulMeshRules
 
-/// What an Envoy has to know to ask its agent for everything else: who it is, where the agent is, where its own admin port is
-/// and where its metrics go. Pure: the same values give the same JSON.
+/// Envoy's bootstrap configuration: its identity, the agent's address, its admin port and its stats sinks. Everything else
+/// arrives over xDS. Pure: the same values give the same JSON.
 ///
-/// Member names have both spellings that Envoy takes, `snake_case` and `camelCase`, each where Consul writes it.
+/// Envoy accepts field names in `snake_case` and `camelCase`; each field is spelled as Consul spells it.
 struct EnvoyBootstrap {
   /// The agent's gRPC port.
   struct Agent: Equatable {
-    var place: EnvoyPlace
+    var place: EnvoyAddress
     var usesTLS = false
-    /// PEM of the authorities to trust; empty to trust any certificate.
+    /// The trusted CA certificates (PEM); empty to trust any certificate.
     var authorities = ""
-    /// What Envoy presents, for agents that verify who calls.
+    /// Envoy's client certificate, for agents that verify incoming connections.
     var certificate: EnvoyCertificate?
   }
 
   var proxyID = ""
-  /// The service behind a sidecar, a gateway itself.
+  /// The service that a sidecar fronts, or the name of a gateway.
   var service = ""
   var namespace = "default"
   var partition = "default"
@@ -28,15 +28,15 @@ struct EnvoyBootstrap {
   var agent = Agent(place: .socket(HostPort("127.0.0.1", 8502)))
   var token = ""
   var admin = HostPort("127.0.0.1", 19000)
-  /// The log of the admin port; nil for what the proxy's registration says.
+  /// The access log of the admin port; nil to follow the proxy's registration.
   var adminLog: String?
   var accessLogs = AccessLogsConfig()
-  /// Where `/ready` is answered, for load balancers and health checks.
+  /// Where `/ready` is served, for load balancers and health checks.
   var readiness: HostPort?
   var prometheus = PrometheusEndpoint()
-  /// Without the names that tags had before Consul 1.9.
+  /// Whether to omit the tag names from before Consul 1.9.
   var omitsOldTags = false
-  /// Envoy from 1.35 on is not sent an empty list of authorities, which 1.40 refuses.
+  /// From 1.35 on, an empty list of CAs is omitted, because 1.40 rejects it.
   var version = EnvoyVersion.oldest
   /// The options of the proxy's registration.
   var options = EnvoyOptions()
@@ -46,7 +46,7 @@ struct EnvoyBootstrap {
       return try BootstrapTemplate.fill(template, ["ProxyID": proxyID, "ProxyCluster": service])
     }
     var members = DynamicObject()
-    members.append("admin", ["access_log": [try adminAccessLog()], "address": EnvoyPlace.socket(admin).json])
+    members.append("admin", ["access_log": [try adminAccessLog()], "address": EnvoyAddress.socket(admin).json])
     members.append("node", nodeDescription)
     members.append(
       "layered_runtime",
@@ -56,7 +56,7 @@ struct EnvoyBootstrap {
     members.append("dynamic_resources", dynamicResources)
     let sinks = try options.statisticsSinks(proxyID: proxyID)
     if !sinks.isEmpty { members.append("stats_sinks", .array(sinks)) }
-    // The collector alone does not need them as often as Envoy sends them otherwise.
+    // If the collector is the only sink, flush less often than Envoy's default.
     let collector = try options.collectorSocket(proxyID: proxyID)
     let isForCollector = collector != nil && sinks.count == 1
     if let interval = try options.text("envoy_stats_flush_interval") ?? (isForCollector ? "60s" : nil) {
@@ -101,26 +101,26 @@ struct EnvoyBootstrap {
     var clusters = [agentDescription]
     clusters += try options.list("envoy_extra_static_clusters_json")
     var listeners = try options.list("envoy_extra_static_listeners_json")
-    var asksAdminPort = false
+    var needsAdminCluster = false
     if let place = try options.place("envoy_prometheus_bind_addr") {
       if prometheus.backendPort.isEmpty {
-        asksAdminPort = true
+        needsAdminCluster = true
       } else {
         clusters.append(try prometheus.backend())
       }
       listeners.append(try prometheus.listener(at: place))
     }
     if let place = try options.place("envoy_stats_bind_addr") {
-      asksAdminPort = true
+      needsAdminCluster = true
       listeners.append(
         EnvoyListener.forwarding("envoy_metrics", at: place, ["prefix": "/stats"], to: EnvoyListener.admin, "/stats"))
     }
     if let readiness {
-      asksAdminPort = true
+      needsAdminCluster = true
       listeners.append(
         EnvoyListener.forwarding("envoy_ready", at: readiness, ["path": "/ready"], to: EnvoyListener.admin, "/ready"))
     }
-    if asksAdminPort { clusters.append(EnvoyListener.localCluster(EnvoyListener.admin, at: admin)) }
+    if needsAdminCluster { clusters.append(EnvoyListener.localCluster(EnvoyListener.admin, at: admin)) }
     if let socket = try options.collectorSocket(proxyID: proxyID) {
       clusters.append(EnvoyOptions.collector(at: socket))
     }
@@ -201,8 +201,8 @@ struct EnvoyCertificate: Equatable {
   }
 }
 
-/// Where Envoy connects to or listens.
-enum EnvoyPlace: Equatable {
+/// An address that Envoy connects to or listens on.
+enum EnvoyAddress: Equatable {
   case socket(HostPort)
   /// The path of a Unix domain socket.
   case pipe(String)
@@ -216,7 +216,7 @@ enum EnvoyPlace: Equatable {
   }
 }
 
-extension EnvoyPlace: CustomStringConvertible {
+extension EnvoyAddress: CustomStringConvertible {
   var description: String {
     switch self {
     case .socket(let place): place.description

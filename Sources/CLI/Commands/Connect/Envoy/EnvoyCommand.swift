@@ -18,7 +18,8 @@ enum EnvoyCommand {
   // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
-    "Envoy version for which -bootstrap generates the configuration; without -bootstrap it is detected. For Envoy 1.40, pass 1.35 or later if the agent's gRPC port uses TLS and no CA is given.")
+    "Envoy version for which -bootstrap generates the configuration; without -bootstrap it is detected. "
+      + "For Envoy 1.40, pass 1.35 or later if the agent's gRPC port uses TLS and no CA is given.")
   private static let anyVersion = Flag.bool(
     "ignore-envoy-compatibility",
     "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
@@ -55,13 +56,15 @@ enum EnvoyCommand {
       let client = try invocation.client()
       var configuration = try await configuration(invocation, client)
       if invocation[bootstrap] {
-        // Scripts pass anything here, because Consul does not look at it.
+        // Scripts pass arbitrary values here, because Consul ignores the flag.
         configuration.version = EnvoyVersion(invocation[version]) ?? .oldest
         invocation.console.out(try configuration.json().prettyText)
         return 0
       }
       if let reason = await configuration.agent.unreachable() {
-        invocation.console.err("Warning: the agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check ports.grpc and -grpc-addr: \(reason)")
+        invocation.console.err(
+          "Warning: the agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check "
+            + "ports.grpc and -grpc-addr: \(reason)")
       }
       let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
       if !invocation[anyVersion] {
@@ -77,68 +80,72 @@ enum EnvoyCommand {
     _ invocation: Invocation, _ client: ConsulClient
   ) async throws -> EnvoyBootstrap {
     let gateway = try GatewayRegistration(invocation)
-    var it = EnvoyBootstrap()
-    it.prometheus = try PrometheusEndpoint(invocation)
-    it.node = invocation[nodeName]
-    it.proxyID = ProxyChoice.id(invocation)
-    if !it.node.isEmpty && it.proxyID.isEmpty { throw CommandFailure("'-node-name' requires '-proxy-id'") }
+    var envoy = EnvoyBootstrap()
+    envoy.prometheus = try PrometheusEndpoint(invocation)
+    envoy.node = invocation[nodeName]
+    envoy.proxyID = ProxyChoice.id(invocation)
+    if !envoy.node.isEmpty && envoy.proxyID.isEmpty { throw CommandFailure("'-node-name' requires '-proxy-id'") }
     if let gateway, gateway.registers {
-      it.proxyID = try await gateway.register(it.proxyID, client)
-      if !invocation[bootstrap] { invocation.console.out("Registered service: \(it.proxyID)") }
+      envoy.proxyID = try await gateway.register(envoy.proxyID, client)
+      if !invocation[bootstrap] { invocation.console.out("Registered service: \(envoy.proxyID)") }
     }
     var known: NodeService?
-    if it.proxyID.isEmpty {
+    if envoy.proxyID.isEmpty {
       let found = try await ProxyChoice.find(invocation, gateway, client)
-      it.proxyID = found.id
+      envoy.proxyID = found.id
       known = found
     }
     if !invocation[noCentralConfiguration] {
-      let answer = try await explaining("Error reading the proxy's registration from the agent") { [it] in
-        try await client.mesh.registration(of: it.proxyID, onNode: it.node)
+      let response = try await explaining("Error reading the proxy's registration from the agent") { [envoy] in
+        try await client.mesh.registration(of: envoy.proxyID, onNode: envoy.node)
       }
-      (known, it.datacenter) = (answer.service, answer.datacenter)
-      let proxy = answer.service.proxy.value
-      it.accessLogs = proxy.accessLogs
-      it.options = EnvoyOptions(members: proxy.config.members, environment: invocation.environment)
+      known = response.service
+      envoy.datacenter = response.datacenter
+      let proxy = response.service.proxy.value
+      envoy.accessLogs = proxy.accessLogs
+      envoy.options = EnvoyOptions(members: proxy.config.members, environment: invocation.environment)
     }
-    it.service = it.proxyID
+    envoy.service = envoy.proxyID
     if let known {
-      if known.kind.isEmpty { throw CommandFailure("This service is neither a sidecar nor a gateway: for an application, pass its id as -sidecar-for") }
+      if known.kind.isEmpty {
+        throw CommandFailure(
+          "This service is neither a sidecar nor a gateway: for an application, pass its id as -sidecar-for")
+      }
       let name = known.proxy.value.destinationServiceName
-      it.service = name.isEmpty ? known.service : name
+      envoy.service = name.isEmpty ? known.service : name
     }
     let port = try await AgentPort.find(invocation, client)
-    it.agent = port.agent
-    if it.datacenter.isEmpty { it.datacenter = port.datacenter }
-    try complete(&it, invocation, client.configuration, gateway)
+    envoy.agent = port.agent
+    if envoy.datacenter.isEmpty { envoy.datacenter = port.datacenter }
+    try complete(&envoy, invocation, client.configuration, gateway)
     if invocation[logging] {
-      invocation.console.err("Proxy \(it.proxyID) of \(it.service) asks the agent at \(it.agent.place)")
+      invocation.console.err("Proxy \(envoy.proxyID) of \(envoy.service) asks the agent at \(envoy.agent.place)")
     }
-    return it
+    return envoy
   }
 
-  /// What does not depend on the agent.
+  /// Fills in the settings that do not depend on the agent.
   private static func complete(
-    _ it: inout EnvoyBootstrap, _ invocation: Invocation, _ connection: ClientConfiguration,
+    _ envoy: inout EnvoyBootstrap, _ invocation: Invocation, _ connection: ClientConfiguration,
     _ gateway: GatewayRegistration?
   ) throws {
-    it.namespace = connection.namespace ?? it.namespace
-    it.partition = connection.partition ?? it.partition
-    it.token = try connection.resolvedToken() ?? ""
-    it.omitsOldTags = invocation[withoutOldTags]
+    envoy.namespace = connection.namespace ?? envoy.namespace
+    envoy.partition = connection.partition ?? envoy.partition
+    envoy.token = try connection.resolvedToken() ?? ""
+    envoy.omitsOldTags = invocation[withoutOldTags]
     guard let place = HostPort(invocation[admin]) else {
       throw CommandFailure("Invalid -admin-bind: address \(invocation[admin]): missing port in address")
     }
-    it.admin = HostPort(try HostName.resolve(place.host), place.port)
+    envoy.admin = HostPort(try HostName.resolve(place.host), place.port)
     if invocation.values.has(adminLog) {
-      it.adminLog = invocation[adminLog]
+      envoy.adminLog = invocation[adminLog]
       invocation.console.err(
         "-admin-access-log-path is deprecated: set AccessLogs in the proxy-defaults config entry instead")
     }
     if invocation[readyPort] > 0, !invocation[readyAddress].isEmpty {
-      it.readiness = HostPort(invocation[readyAddress], invocation[readyPort])
+      envoy.readiness = HostPort(invocation[readyAddress], invocation[readyPort])
     } else {
-      it.readiness = gateway?.readiness
+      envoy.readiness = gateway?.readiness
     }
   }
 }

@@ -1,11 +1,11 @@
 import Model
 
-/// Listeners that make parts of Envoy's own HTTP interface reachable for others, and the clusters behind them.
+/// Listeners that expose parts of Envoy's admin interface, and the clusters behind them.
 enum EnvoyListener {
   /// The cluster that is Envoy's own admin port.
   static let admin = "self_admin"
 
-  /// A listener that passes on what matches, under another path, and answers everything else with 404.
+  /// A listener that forwards matching requests under another path, and responds to all others with 404.
   static func forwarding(
     _ name: String, at place: HostPort, _ match: Dynamic, to cluster: String, _ path: String, tls: Dynamic? = nil
   ) -> Dynamic {
@@ -36,12 +36,12 @@ enum EnvoyListener {
     ])
     if let tls { chain.append("transport_socket", tls) }
     return [
-      "name": .string(name + "_listener"), "address": EnvoyPlace.socket(place).json,
+      "name": .string(name + "_listener"), "address": EnvoyAddress.socket(place).json,
       "filter_chains": [.object(chain)],
     ]
   }
 
-  /// A port of this host that speaks HTTP/1.
+  /// A cluster for a local port that speaks HTTP/1.
   static func localCluster(_ name: String, at place: HostPort) -> Dynamic {
     [
       "name": .string(name),
@@ -68,7 +68,7 @@ enum EnvoyListener {
       ]))
   }
 
-  static func endpoint(of cluster: String, _ place: EnvoyPlace) -> Dynamic {
+  static func endpoint(of cluster: String, _ place: EnvoyAddress) -> Dynamic {
     [
       "clusterName": .string(cluster),
       "endpoints": [["lbEndpoints": [["endpoint": ["address": place.json]]]]],

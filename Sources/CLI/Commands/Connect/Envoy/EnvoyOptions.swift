@@ -3,8 +3,7 @@ import Crypto
 import Model
 import ProconsulAuthentication
 
-/// The options for Envoy's first configuration in the registration of a proxy (`Proxy.Config`), also those that `proxy-defaults`
-/// sets for all.
+/// The bootstrap options in a proxy's registration (`Proxy.Config`), including those inherited from `proxy-defaults`.
 struct EnvoyOptions {
   var members = DynamicObject()
   /// For options that name a variable.
@@ -24,7 +23,7 @@ struct EnvoyOptions {
     return try Self.parse(text, name)
   }
 
-  /// Objects separated by commas, as they would stand in a list.
+  /// JSON objects separated by commas: a list without its brackets.
   func list(_ name: String) throws(CommandFailure) -> [Dynamic] {
     guard let text = try text(name) else { return [] }
     return try Self.parse("[" + text + "]", name).array ?? []
@@ -97,7 +96,7 @@ struct EnvoyOptions {
 
   /// `udp://ip:port`, for DogStatsD also `unix://path`. `$NAME` takes the whole URL from the environment, `${HOST_IP}` the
   /// address.
-  private func statisticsServer(_ text: String, _ option: String) throws(CommandFailure) -> EnvoyPlace {
+  private func statisticsServer(_ text: String, _ option: String) throws(CommandFailure) -> EnvoyAddress {
     var url = text
     let hostVariable = "${HOST_IP}"
     if text.hasPrefix("$"), !text.hasPrefix("${") {
@@ -117,11 +116,11 @@ struct EnvoyOptions {
     return .socket(place)
   }
 
-  // MARK: - Collector of telemetry
+  // MARK: - Telemetry collector
 
   private static let collectorCluster = "consul_telemetry_collector_loopback"
 
-  /// The socket on which this proxy itself listens for its metrics, to send them through the mesh.
+  /// The socket on which this proxy receives its own metrics, to forward them through the mesh.
   func collectorSocket(proxyID: String) throws(CommandFailure) -> String? {
     guard let folder = try text("envoy_telemetry_collector_bind_socket_dir") else { return nil }
     let hash = Insecure.SHA1.hash(data: Array("default_\(proxyID)".utf8))

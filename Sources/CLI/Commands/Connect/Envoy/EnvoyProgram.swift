@@ -5,7 +5,7 @@ import ProconsulAgent
 import Subprocess
 import SystemPackage
 
-/// The Envoy of this machine.
+/// The Envoy binary on this machine.
 struct EnvoyProgram {
   let path: String
   let version: EnvoyVersion
@@ -35,8 +35,8 @@ struct EnvoyProgram {
     return EnvoyProgram(path: path, version: version)
   }
 
-  /// Newer ones than the agent knows are fine: Envoy keeps a field for a year after it was deprecated, and says so. An agent that
-  /// does not tell what it supports refuses old ones itself.
+  /// Rejects versions older than the agent supports. Newer ones are fine: Envoy keeps a deprecated field for a year, and
+  /// warns about it. An agent that does not report its supported versions rejects old ones itself.
   func check(against client: ConsulClient) async throws(CommandFailure) {
     guard let description = try? await client.agent.describe() else { return }
     let supported = (description["xDS"]?["SupportedProxies"]?["envoy"]?.array ?? [])
@@ -56,12 +56,12 @@ struct EnvoyProgram {
     return "Warning: \(Release.product) is tested with Envoy \(tested), not with \(version)."
   }
 
-  /// The words of the command line, its own name included.
+  /// The command line, including the program name.
   static func words(configuration path: String, options: [String]) -> [String] {
-    // Several Envoys on one host would take each other for their predecessor.
+    // With hot restart, several Envoys on one host would mistake each other for their predecessor.
     let restartsHot = Self.isSet("--restart-epoch", in: options)
-    // Connections that were let in by former intentions end with their next answer, and not within the ten minutes over which
-    // Envoy would spread that.
+    // Connections admitted under outdated intentions close after their next response, instead of over Envoy's default drain
+    // time of ten minutes.
     let drains = Self.isSet("--drain-strategy", in: options)
     return ["envoy", "--config-path", path] + (restartsHot ? [] : ["--disable-hot-restart"])
       + (drains ? [] : ["--drain-strategy", "immediate"]) + options
@@ -71,10 +71,10 @@ struct EnvoyProgram {
     options.contains { $0 == name || $0.hasPrefix("\(name)=") }
   }
 
-  /// Starts Envoy in place of this process. The configuration contains a token, so it is not an argument, which others could
-  /// read, but in a file in memory that has lost its name before anything is written: Envoy inherits it.
+  /// Replaces this process with Envoy. The configuration contains a token, so it is not passed as an argument, which other
+  /// users could read. Envoy inherits an in-memory file that is unlinked before anything is written to it.
   func replaceThisProcess(_ configuration: Dynamic, options: [String]) throws -> Never {
-    let descriptor = Self.namelessFile(in: "/dev/shm") ?? Self.namelessFile(in: "/tmp") ?? -1
+    let descriptor = Self.unlinkedFile(in: "/dev/shm") ?? Self.unlinkedFile(in: "/tmp") ?? -1
     var rest = Array(configuration.json.utf8)[...]
     while !rest.isEmpty {
       let written = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
@@ -82,8 +82,8 @@ struct EnvoyProgram {
       rest = rest.dropFirst(written)
     }
     lseek(descriptor, 0, SEEK_SET)
-    // The threads of this process take no signals, and its network library ignores one. Envoy would inherit both, and could not
-    // be stopped.
+    // The threads of this process block signals, and NIO ignores SIGPIPE. Envoy would inherit both and could not be
+    // stopped.
     var none = sigset_t()
     sigemptyset(&none)
     pthread_sigmask(SIG_SETMASK, &none, nil)
@@ -101,8 +101,8 @@ struct EnvoyProgram {
     text.baseAddress.flatMap { strdup($0) }
   }
 
-  /// A file that only its descriptor leads to, and which programs started by this process inherit.
-  private static func namelessFile(in folder: String) -> Int32? {
+  /// An unlinked file whose descriptor is inherited across `exec`.
+  private static func unlinkedFile(in folder: String) -> Int32? {
     var name = "\(folder)/envoy-XXXXXX".utf8CString.map { $0 }
     let descriptor = mkstemp(&name)
     guard descriptor >= 0 else { return nil }

@@ -6,7 +6,7 @@ struct EnvoyVersion: Comparable, CustomStringConvertible {
 
   /// Stands in for a release that is not known.
   static let oldest = EnvoyVersion(SupportedEnvoys.oldest.split(separator: ".").compactMap { Int($0) })
-  /// The last one known to take an empty list of authorities.
+  /// The last release known to accept an empty list of CAs.
   static let lastWithEmptyAuthorities = EnvoyVersion([1, 34, .max])
 
   private init(_ parts: [Int]) { self.parts = parts }

@@ -1,11 +1,11 @@
 import Model
 
-/// How metrics are offered to Prometheus, where the proxy's options name an address for that.
+/// How metrics are served to Prometheus, if the proxy's options set an address for that.
 struct PrometheusEndpoint: Equatable {
   /// The port of a program on this host that adds metrics of its own; empty for Envoy's metrics.
   var backendPort = ""
   var path = "/metrics"
-  /// PEM of the authorities for clients that present a certificate.
+  /// The CA certificates (PEM) that verify client certificates.
   var authorities = ""
   /// Without one, metrics are not encrypted.
   var certificate: EnvoyCertificate?
@@ -49,22 +49,26 @@ extension PrometheusEndpoint {
     "prometheus-scrape-path", default: "/metrics", "Path of the metrics at envoy_prometheus_bind_addr.")
   private static let authorityFile = Flag.string(
     "prometheus-ca-file", "PEM file with the CA certificates that verify client certificates on the metrics port.")
-  private static let authorityDirectory = Flag.string("prometheus-ca-path", "Directory of PEM files with CA certificates, instead of -prometheus-ca-file.")
+  private static let authorityDirectory = Flag.string(
+    "prometheus-ca-path", "Directory of PEM files with CA certificates, instead of -prometheus-ca-file.")
   private static let certificateFlag = Flag.string(
     "prometheus-cert-file", "PEM file with the certificate for the metrics port.")
-  private static let keyFlag = Flag.string("prometheus-key-file", "PEM file with the private key of -prometheus-cert-file.")
+  private static let keyFlag = Flag.string(
+    "prometheus-key-file", "PEM file with the private key of -prometheus-cert-file.")
 
   static let flags = [
     backendPortFlag.any, pathFlag.any, authorityFile.any, authorityDirectory.any, certificateFlag.any, keyFlag.any,
   ]
 
   init(_ invocation: Invocation) throws(CommandFailure) {
-    let (file, folder) = (invocation[Self.authorityFile], invocation[Self.authorityDirectory])
+    let file = invocation[Self.authorityFile]
+    let folder = invocation[Self.authorityDirectory]
     self.init(backendPort: invocation[Self.backendPortFlag], path: invocation[Self.pathFlag])
     let parts = [file + folder, invocation[Self.certificateFlag], invocation[Self.keyFlag]]
     guard parts.allSatisfy(\.isEmpty) || !parts.contains(where: \.isEmpty) else {
       throw CommandFailure(
-        "The TLS flags for metrics are incomplete: pass -prometheus-cert-file, -prometheus-key-file, and -prometheus-ca-file or -prometheus-ca-path")
+        "The TLS flags for metrics are incomplete: pass -prometheus-cert-file, -prometheus-key-file, and "
+          + "-prometheus-ca-file or -prometheus-ca-path")
     }
     if parts[0].isEmpty { return }
     authorities = try AuthorityFiles.read(file: file, directory: folder)

@@ -1,6 +1,6 @@
 import Model
 
-/// Tags that Envoy finds in the names of its metrics.
+/// Tags that Envoy extracts from the names of its metrics.
 enum StatisticsTags {
   /// - Parameter withOldNames: also under the names that they had before Consul 1.9.
   static func found(withOldNames: Bool) -> [Dynamic] {
@@ -55,7 +55,7 @@ private enum ClusterNamePart: String, CaseIterable {
   private static func start(passing: Bool) -> String { #"^cluster\."# + (passing ? "(?:passthrough~)?" : "") }
 
   private static func pattern(of part: Self, passing: Bool) -> String {
-    // Only names inside of the datacenters have a partition and a datacenter.
+    // Only internal cluster names have a partition and a datacenter.
     let isInternal = part == .partition || part == .datacenter
     let parts = allCases.map { other in
       if isInternal && other == .routing { return #"internal[^.]*\."# }

@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-/// A sidecar that flags describe, instead of a registration.
+/// A sidecar defined by flags instead of a registration.
 struct DescribedProxy: Sendable {
   private static let listen = Flag.string(
     "listen", "Address and port on which to accept connections from the mesh; needs -service-addr.")
@@ -17,7 +17,7 @@ struct DescribedProxy: Sendable {
   static let flags = [listen.any, local.any, suffix.any, upstreams.any]
 
   private(set) var service = NodeService()
-  /// Whether it takes connections from the mesh.
+  /// Whether it accepts connections from the mesh.
   let listens: Bool
   let registers: Bool
 
@@ -26,15 +26,21 @@ struct DescribedProxy: Sendable {
     if name.isEmpty {
       throw CommandFailure("No proxy selected: pass -sidecar-for, -proxy-id or -gateway, or describe one with -service")
     }
-    let (own, behind) = (try invocation.place(Self.listen), try invocation.place(Self.local))
-    (listens, registers) = (own != nil, invocation[GatewayRegistration.register])
+    let own = try invocation.place(Self.listen)
+    let behind = try invocation.place(Self.local)
+    listens = own != nil
+    registers = invocation[GatewayRegistration.register]
     if listens, behind == nil { throw CommandFailure("-listen needs -service-addr") }
     if registers, !listens { throw CommandFailure("-register needs -listen") }
     var proxy = ConnectProxyConfig()
-    (proxy.destinationServiceName, proxy.upstreams) = (name, invocation[Self.upstreams])
-    (proxy.localServiceAddress, proxy.localServicePort) = (behind?.host ?? "", behind?.port ?? 0)
+    proxy.destinationServiceName = name
+    proxy.upstreams = invocation[Self.upstreams]
+    proxy.localServiceAddress = behind?.host ?? ""
+    proxy.localServicePort = behind?.port ?? 0
     if let own, !own.host.isEmpty { proxy.config["bind_address"] = .string(own.host) }
-    (service.kind, service.service, service.proxy) = (ServiceKind.connectProxy, "\(name)-proxy", Boxed(proxy))
+    service.kind = ServiceKind.connectProxy
+    service.service = "\(name)-proxy"
+    service.proxy = Boxed(proxy)
     service.id = invocation[Self.suffix].isEmpty ? service.service : "\(service.service)-\(invocation[Self.suffix])"
     if let host = own?.host, host != "0.0.0.0", host != "::" { service.address = host }
     // Every registration has a port. Without -listen it is not opened.
@@ -45,7 +51,8 @@ struct DescribedProxy: Sendable {
     guard let colon = text.firstIndex(of: ":") else {
       throw .message("\(text.goQuoted) has no port: write it as name:port or name:address:port")
     }
-    let (name, rest) = (text[..<colon], String(text[colon...].dropFirst()))
+    let name = text[..<colon]
+    let rest = String(text[colon...].dropFirst())
     guard let place = HostPort(rest.contains(":") ? rest : ":" + rest), (1...65535).contains(place.port) else {
       throw .message("\(rest.goQuoted) is neither a port nor an address with a port")
     }
@@ -53,11 +60,12 @@ struct DescribedProxy: Sendable {
     let ending = [".query", ".service"].first(where: name.hasSuffix) ?? ""
     upstream.destinationType = ending == ".query" ? "prepared_query" : "service"
     upstream.destinationName = String(name.dropLast(ending.count))
-    (upstream.localBindAddress, upstream.localBindPort) = (place.host, place.port)
+    upstream.localBindAddress = place.host
+    upstream.localBindPort = place.port
     return upstream
   }
 
-  /// Passes its check, or registers it where the agent does not know that.
+  /// Passes the proxy's TTL check, or registers the proxy if the agent does not know the check.
   func keepRegistered(_ client: ConsulClient) async throws {
     let check = "\(service.id)-ttl"
     guard registers, try await client.send(APIRequest("PUT", "/v1/agent/check/pass/\(check)")).status != 200 else {

@@ -13,7 +13,8 @@ enum ProxyCommand {
   private static let concurrency = Flag<Int>.int(
     "concurrency", default: 1, "Number of threads that handle connections.")
   private static let drain = Flag.duration(
-    "drain-time", default: .seconds(30), "How long open connections may continue when the proxy stops or a listener is removed."
+    "drain-time", default: .seconds(30),
+    "How long open connections may continue when the proxy stops or a listener is removed."
   )
   private static let handover = Flag.string(
     "handover-socket",
@@ -46,7 +47,9 @@ enum ProxyCommand {
         profile.any,
       ]
     ) { invocation in
-      guard invocation.arguments.isEmpty else { throw CommandFailure("==> This command takes only flags: remove the other arguments") }
+      guard invocation.arguments.isEmpty else {
+        throw CommandFailure("==> This command takes only flags: remove the other arguments")
+      }
       guard let threshold = LogLevel(invocation[level]) else {
         throw CommandFailure(
           "==> Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
@@ -56,7 +59,7 @@ enum ProxyCommand {
       let (settings, source) = try await explaining("==> Error preparing configuration") {
         try await prepare(invocation)
       }
-      // Whoever reads the log may go away first.
+      // The reader of the log may exit first.
       signal(SIGPIPE, SIG_IGN)
       LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
       let proxy = MeshProxy(settings, transport: ProviderClient(), logger: source.logger)
@@ -72,7 +75,8 @@ enum ProxyCommand {
       throw CommandFailure("-concurrency must be from 1 to 256")
     }
     var settings = MeshProxy.Settings()
-    (settings.workers, settings.drainTime) = (invocation[concurrency], max(invocation[drain], .zero).duration)
+    settings.workers = invocation[concurrency]
+    settings.drainTime = max(invocation[drain], .zero).duration
     settings.reserved = ReservedPlaces(invocation[reserved])
     if !invocation[handover].isEmpty { settings.handover = invocation[handover] }
     if let place = try invocation.place(admin) { settings.administration.insert(.tcp(place.host, place.port)) }
@@ -81,7 +85,8 @@ enum ProxyCommand {
       client: try invocation.client(), id: ProxyChoice.id(invocation), endsWithRegistration: invocation[managed])
     if source.id.isEmpty, ProxyChoice.service(invocation).isEmpty, invocation[GatewayRegistration.gateway].isEmpty {
       let described = try DescribedProxy(invocation)
-      (source.id, source.described) = (described.service.id, described)
+      source.id = described.service.id
+      source.described = described
       return (settings, source)
     }
     let gateway = try GatewayRegistration(invocation)
@@ -91,7 +96,7 @@ enum ProxyCommand {
     return (settings, source)
   }
 
-  /// A second signal ends the process without waiting for its connections.
+  /// A second signal terminates the process without draining its connections.
   private static func run(_ proxy: MeshProxy, _ source: SnapshotSource, whileChildOf parent: pid_t?) async throws {
     do {
       try await Interrupts.cancelling {

@@ -3,7 +3,7 @@ import Model
 import ProconsulDataPlane
 import ProconsulProxySpec
 
-/// `consul connect tap`: what passes the built-in sidecars of a service, as it happens.
+/// `consul connect tap`: the live traffic through the built-in sidecars of a service.
 enum TapCommand {
   private static let json = Flag.bool("json", "Print JSON, one request per line.")
 
@@ -41,7 +41,8 @@ enum TapCommand {
     }
   }
 
-  /// Throws once the token may no longer have the certificate. Sidecars cannot tell: they see no token.
+  /// Throws once the token may no longer fetch the certificate. Sidecars cannot check that, because they never see the
+  /// token.
   private static func watchPermission(for service: String, _ client: ConsulClient) async throws {
     while true {
       try await Task.sleep(for: .seconds(2))
@@ -54,9 +55,8 @@ enum TapCommand {
   private static func identity(of service: String, _ client: ConsulClient) async throws -> ProxyIdentity {
     let leaf = try await client.perform(APIRequest("GET", "/v1/agent/connect/ca/leaf/\(service)")).json()
     var identity = ProxyIdentity()
-    (identity.certificate, identity.privateKey) = (
-      leaf["CertPEM"]?.string ?? "", Secret(leaf["PrivateKeyPEM"]?.string ?? "")
-    )
+    identity.certificate = leaf["CertPEM"]?.string ?? ""
+    identity.privateKey = Secret(leaf["PrivateKeyPEM"]?.string ?? "")
     identity.roots = try await client.mesh.authorityRoots()["Roots"]?.array?.compactMap { $0["RootCert"]?.string } ?? []
     return identity
   }

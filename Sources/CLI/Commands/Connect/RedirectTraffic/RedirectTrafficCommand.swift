@@ -49,11 +49,13 @@ enum RedirectTrafficCommand {
       } catch {
         throw CommandFailure("==> \(describe(error))")
       }
-      // A script of nftables is applied as a whole, or not at all.
+      // nftables applies a script atomically.
       var words = ["nft", "-f", "-"]
       if !invocation[namespace].isEmpty { words = ["nsenter", "--net=" + invocation[namespace]] + words }
-      if let complaint = await ChildProcess(words: words, shell: nil).run(input: .bytes(Array(script.utf8))).complaint {
-        throw CommandFailure("==> Failed to apply traffic redirection rules: \(complaint)")
+      if let errorMessage = await ChildProcess(words: words, shell: nil).run(input: .bytes(Array(script.utf8)))
+        .errorMessage
+      {
+        throw CommandFailure("==> Failed to apply traffic redirection rules: \(errorMessage)")
       }
       invocation.console.out(
         invocation[remove] ? "Removed traffic redirection rules" : "Successfully applied traffic redirection rules")
@@ -125,7 +127,7 @@ enum RedirectTrafficCommand {
 }
 
 extension TrafficRules {
-  /// Takes the proxy's ports from its registration, and leaves alone what it makes reachable without mutual TLS.
+  /// Takes the proxy's ports from its registration, and excludes those that it exposes without mutual TLS.
   ///
   /// - Parameter checks: the agent's checks, some of which the proxy exposes at ports of their own.
   mutating func follow(_ service: NodeService, checks: [HealthCheck]) {

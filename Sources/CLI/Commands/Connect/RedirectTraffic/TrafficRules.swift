@@ -3,11 +3,11 @@ import Basics
 /// Which connections of a host go through its proxy, and the nftables script for that. IPv6 is redirected like IPv4, also where
 /// the proxy does not listen for it: such connections are refused instead of passing without mutual TLS.
 struct TrafficRules: Equatable {
-  /// The user that the proxy runs as, by number or name. Its own connections are those that leave.
+  /// The user that the proxy runs as, by number or name. Its connections are not redirected.
   var proxyUser: String
-  /// Where the proxy takes connections from others.
+  /// The proxy's port for inbound connections.
   var inboundPort: Int
-  /// Where the proxy takes connections of programs on this host.
+  /// The proxy's port for outbound connections from this host.
   var outboundPort = 15001
   /// Ports of this host that stay reachable without the proxy.
   var excludedInboundPorts: [Int] = []
@@ -17,7 +17,7 @@ struct TrafficRules: Equatable {
   /// Where all DNS queries go; nil to leave them alone.
   var resolver: HostPort?
 
-  /// A version of IP, as nftables calls it.
+  /// An address family, as nftables names it.
   private enum Family: String, CaseIterable {
     case ip, ip6
 
@@ -25,8 +25,8 @@ struct TrafficRules: Equatable {
     var loopback: String { self == .ip ? "127.0.0.0/8" : "::1" }
   }
 
-  /// Removes the rules, if there are any. nftables applies a script as a whole or not at all, so there is no time without rules
-  /// when this stands before new ones.
+  /// Removes the rules, if there are any. nftables applies a script atomically, so putting this before new rules leaves no
+  /// gap.
   static let removal = Family.allCases.map { "\($0.table) {}\ndelete \($0.table)\n" }.joined()
 
   /// Replaces the rules of an earlier run.
@@ -40,7 +40,7 @@ struct TrafficRules: Equatable {
 
     var outbound = ["meta skuid \(users) return"]
     if let resolver, family == .ip {
-      // Before the exception for this host, where many resolvers listen.
+      // This precedes the exception for loopback, where many resolvers listen.
       outbound += ["udp", "tcp"].map { "\($0) dport 53 dnat to \(resolver)" }
     }
     let networks = excludedNetworks.filter { $0.network.isIPv4 == (family == .ip) }

@@ -5,15 +5,15 @@ import ProconsulKernel
 import Synchronization
 
 /// Delivers the health of a service or node to an alias check.
-final class AliasFollower: AliasSubscription, Sendable {
+final class AliasWatch: AliasSubscription, Sendable {
   let target: AliasTarget
   private let delivery: OrderedDelivery<AliasView>
   private let query = Mutex<(any PendingQuery)?>(nil)
-  private let ended: @Sendable (AliasFollower) -> Void
+  private let ended: @Sendable (AliasWatch) -> Void
 
   init(
     _ target: AliasTarget, _ changed: @escaping @Sendable (AliasView) -> Void,
-    ended: @escaping @Sendable (AliasFollower) -> Void
+    ended: @escaping @Sendable (AliasWatch) -> Void
   ) {
     self.target = target
     self.ended = ended
@@ -24,7 +24,7 @@ final class AliasFollower: AliasSubscription, Sendable {
 
   var isCancelled: Bool { delivery.isCancelled }
 
-  /// Stores the query that feeds this follower, to cancel both together.
+  /// Stores the query that feeds this watch, to cancel both together.
   func hold(_ query: (any PendingQuery)?) {
     self.query.withLock { $0 = query }
     if isCancelled { query?.cancel() }
@@ -42,7 +42,7 @@ final class AliasFollower: AliasSubscription, Sendable {
 }
 
 extension LocalAgent.Core {
-  /// The place of a notification among all. Later ones have greater numbers.
+  /// The sequence number of the next notification.
   mutating func nextNotice() -> UInt64 {
     lastNotice += 1
     return lastNotice
@@ -55,14 +55,14 @@ extension LocalAgent.Core {
     var notices: [@Sendable () -> Void] = []
     for serviceID in followed {
       let (view, version) = aliasView(of: serviceID)
-      for follower in aliases[serviceID] ?? [] { notices.append { follower.offer(view, version: version) } }
+      for watch in aliases[serviceID] ?? [] { notices.append { watch.offer(view, version: version) } }
     }
     return notices
   }
 
-  mutating func removeAlias(_ follower: AliasFollower) {
-    let serviceID = follower.target.serviceID
-    aliases[serviceID]?.removeAll { $0 === follower }
+  mutating func removeAlias(_ watch: AliasWatch) {
+    let serviceID = watch.target.serviceID
+    aliases[serviceID]?.removeAll { $0 === watch }
     if aliases[serviceID]?.isEmpty == true { aliases[serviceID] = nil }
   }
 
@@ -77,19 +77,19 @@ extension LocalAgent: AliasSource {
   package func follow(
     _ target: AliasTarget, _ changed: @escaping @Sendable (AliasView) -> Void
   ) -> any AliasSubscription {
-    let follower = AliasFollower(target, changed) { [weak self] follower in
-      self?.core.withLock { $0.removeAlias(follower) }
+    let watch = AliasWatch(target, changed) { [weak self] watch in
+      self?.core.withLock { $0.removeAlias(watch) }
     }
     let isLocal = target.node.isEmpty || target.node.lowercased() == node.name.lowercased()
     if isLocal {
       let (view, version) = core.withLock { core in
-        core.aliases[target.serviceID, default: []].append(follower)
+        core.aliases[target.serviceID, default: []].append(watch)
         return core.aliasView(of: target.serviceID)
       }
-      follower.offer(view, version: version)
+      watch.offer(view, version: version)
     } else {
-      follower.followServers(backend, on: loop) { [weak self] in self?.tokens.node ?? "" }
+      watch.followServers(backend, on: loop) { [weak self] in self?.tokens.node ?? "" }
     }
-    return follower
+    return watch
   }
 }

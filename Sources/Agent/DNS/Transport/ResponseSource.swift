@@ -5,7 +5,7 @@ import NIOCore
 ///
 /// For a socket bound to a wildcard address, the kernel picks the source address unless every datagram sets it (ip(7),
 /// `IP_PKTINFO`; RFC 3542, section 6.1). NIO reads that address but does not send from it.
-struct AnswerSource {
+struct ResponseSource {
   /// The size of `in6_pktinfo`; `in_pktinfo` is smaller.
   private static let longestInformation = 20
 

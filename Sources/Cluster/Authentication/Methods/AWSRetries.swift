@@ -1,12 +1,12 @@
 import Model
 
 extension Progress where Value == OutboundResponse {
-  /// Sends a request to AWS. Transient failures are retried with exponential backoff.
+  /// Sends a request to AWS. Transient failures are retried with exponential back-off.
   ///
   /// - Returns: the last response, whatever its status.
   static func askingAWS(_ request: OutboundRequest, retries: Int, pause: GoDuration = .milliseconds(100)) -> Progress {
     .ask(request) { result in
-      let isTransient = if case .success(let response) = result { AWSRefusal.isTransient(response) } else { true }
+      let isTransient = if case .success(let response) = result { AWSErrorResponse.isTransient(response) } else { true }
       if isTransient, retries > 0 {
         var again = request
         again.delay = pause
@@ -22,7 +22,7 @@ extension Progress where Value == OutboundResponse {
 }
 
 /// An error response of AWS.
-struct AWSRefusal: CustomStringConvertible {
+struct AWSErrorResponse: CustomStringConvertible {
   /// `AccessDenied`
   let code: String
   let message: String
@@ -44,13 +44,13 @@ struct AWSRefusal: CustomStringConvertible {
 
   static func isTransient(_ response: OutboundResponse) -> Bool {
     if response.status >= 500 || response.status == 429 { return true }
-    return response.status >= 400 && AWSRefusal(response).map { transientCodes.contains($0.code) } ?? false
+    return response.status >= 400 && AWSErrorResponse(response).map { transientCodes.contains($0.code) } ?? false
   }
 
   var description: String { message.isEmpty ? code : "\(code): \(message)" }
 
   /// The error text for a failed request.
   static func reason(_ response: OutboundResponse) -> String {
-    AWSRefusal(response)?.description ?? response.statusText
+    AWSErrorResponse(response)?.description ?? response.statusText
   }
 }
