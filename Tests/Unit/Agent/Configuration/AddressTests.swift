@@ -129,11 +129,14 @@ import Testing
     }
     #expect(
       several?.description
-        == "Multiple private IPv4 addresses found: choose the one that other agents should use with -bind or -advertise")
+        == "Multiple private IPv4 addresses found: choose the one that other agents should use with -bind or -advertise"
+    )
     let none = #expect(throws: ConfigurationError.self) {
       try load("data_dir = \"/tmp/x\"", complete: true, host: .fake(interfaces: [.loopback]))
     }
-    #expect(none?.description == "Error detecting private IPv4 address: No private IPv4 address found")
+    #expect(
+      none?.description
+        == "No private IPv4 address found: name the one that other agents should use with -bind or -advertise")
   }
 
   @Test func taggedAddressesNameTheirFamilies() throws {
