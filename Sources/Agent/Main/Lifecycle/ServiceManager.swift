@@ -4,7 +4,7 @@
 
 /// The service manager that waits for the agent to be ready: systemd, for units with `Type=notify` (sd_notify(3)).
 enum ServiceManager {
-  /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil if nobody watches this process.
+  /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil without a watchdog.
   static var watchdogInterval: Duration? {
     guard let limit = Environment["WATCHDOG_USEC"].flatMap({ Int64($0) }), limit > 0,
       Environment["WATCHDOG_PID"].map({ $0 == String(getpid()) }) != false

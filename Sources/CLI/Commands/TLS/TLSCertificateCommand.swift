@@ -30,7 +30,7 @@ enum TLSCertificateCommand {
 
   static var command: Command {
     Command(
-      usage: "Usage: consul tls cert create [filename-prefix] [options]",
+      usage: "Usage: consul tls cert create [options] [filename-prefix]",
       about: """
         Creates a private key and a certificate signed by the CA from "consul tls ca create". The files are numbered:
         <dc>-server-<domain>-0.pem, <dc>-server-<domain>-0-key.pem and so on.

@@ -85,7 +85,7 @@ struct TrafficRulesTests {
 
   @Test(
     "nftables takes the script, also again, and its removal",
-    .enabled("needs nftables and the right to make network namespaces") {
+    .enabled("needs nftables and permission to create network namespaces") {
       await inNamespace("nft list tables") == .exited(0)
     })
   func kernel() async {

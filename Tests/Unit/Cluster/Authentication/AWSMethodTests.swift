@@ -103,7 +103,7 @@ import Testing
     "https://sts.amazonaws.com/path", "https://s3.amazonaws.com/", "https://evil.example/.amazonaws.com",
     "https://sts.us-east-1.evil.amazonaws.com.evil/", "https://iam.amazonaws.com/",
   ])
-  func `Nobody but AWS is asked`(_ url: String) throws {
+  func `Requests go only to AWS`(_ url: String) throws {
     let token: Dynamic = [
       "iam_http_request_method": "POST", "iam_request_url": .string(Base64.encode(Array(url.utf8))),
       "iam_request_headers": .string(Base64.encode(Array("{}".utf8))),

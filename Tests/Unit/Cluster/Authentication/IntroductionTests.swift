@@ -64,7 +64,7 @@ import Testing
       ([:], "HS256", "the token's signature matches none of JWTValidationPubKeys"),
       ([:], "ES256", "the token's signature matches none of JWTValidationPubKeys"),
     ] as [(Dynamic, String, String)])
-  func `A token that is not believed introduces nobody`(
+  func `An invalid intro token is rejected`(
     _ claims: Dynamic, _ algorithm: String, _ reason: String
   ) throws {
     let token = try issuer.token(TestIssuer.claims(claims.object ?? DynamicObject()), algorithm: algorithm)

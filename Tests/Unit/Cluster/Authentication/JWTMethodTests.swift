@@ -107,13 +107,16 @@ import Testing
   }
 
   @Test func `Only the configured algorithms are accepted, if there are any`() throws {
-    #expect(try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256"]))).contains("matches none of JWTValidationPubKeys"))
+    #expect(
+      try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256"]))).contains(
+        "matches none of JWTValidationPubKeys"))
     #expect(try reason(TestIssuer.claims(), try method(("JWTSupportedAlgs", ["ES256", "RS256"]))) == "accepted")
   }
 
   @Test(arguments: [
-    (settings(), "exactly one of"), (settings(("JWTValidationPubKeys", ["junk"])), "JWTValidationPubKeys[0]"),
-    (settings(("JWKSURL", "u"), ("OIDCDiscoveryURL", "v")), "exactly one of"),
+    (settings(), "needs a single source of keys"),
+    (settings(("JWTValidationPubKeys", ["junk"])), "JWTValidationPubKeys[0]"),
+    (settings(("JWKSURL", "u"), ("OIDCDiscoveryURL", "v")), "needs a single source of keys"),
     (settings(("JWKSURL", "u"), ("JWKSCACert", "junk")), "error checking JWKSCACert"),
     (settings(("JWKSURL", "u"), ("JWTSupportedAlgs", ["HS256"])), "Invalid supported algorithm: HS256"),
     (settings(("JWKSURL", "u"), ("JWTSupportedAlgs", ["none"])), "Invalid supported algorithm: none"),

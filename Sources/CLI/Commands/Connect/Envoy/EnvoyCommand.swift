@@ -63,7 +63,7 @@ enum EnvoyCommand {
       }
       if let reason = await configuration.agent.unreachable() {
         invocation.console.err(
-          "Warning: the agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check "
+          "The agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check "
             + "ports.grpc and -grpc-addr: \(reason)")
       }
       let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
