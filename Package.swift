@@ -132,14 +132,16 @@ func program(
 let support: [Target] = [
   module("Basics", at: "Sources/Support/Basics", []),
   module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics"]),
+  module("ProconsulFiles", at: "Sources/Support/Files", ["Basics", "ProconsulCodec", "SystemPackage"]),
   module("ProconsulHCL", at: "Sources/Support/HCL", ["ProconsulCodec"]),
   module(
-    "ProconsulTelemetry", at: "Sources/Support/Telemetry", ["Basics", "CoreMetrics", "Logging", "ProconsulCodec"]),
+    "ProconsulTelemetry", at: "Sources/Support/Telemetry",
+    ["Basics", "CoreMetrics", "Logging", "ProconsulCodec", "ProconsulFiles"]),
   module("ProconsulCertificates", at: "Sources/Support/Certificates", ["Crypto", "CryptoExtras", "SwiftASN1", "X509"]),
   module(
     "TransportSecurity", at: "Sources/Support/TransportSecurity",
-    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "SwiftASN1"]),
-  module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Logging", "NIOCore"]),
+    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "SwiftASN1"]),
+  module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Basics", "Logging", "NIOCore"]),
   module(
     "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
     [
@@ -161,7 +163,10 @@ let cluster: [Target] = [
   module("ProconsulRaft", at: "Sources/Cluster/Raft", ["Basics", "Logging", "ProconsulTelemetry"]),
   module(
     "ProconsulGossip", at: "Sources/Cluster/Gossip",
-    ["Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulTelemetry"]),
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulFiles",
+      "ProconsulTelemetry",
+    ]),
   module("ProconsulRPCFraming", at: "Sources/Cluster/RPCFraming", ["Model", "NIOCore"]),
   module(
     "ProconsulSnapshotArchive", at: "Sources/Cluster/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
@@ -205,8 +210,9 @@ let subjects: [Target] = [
     "ProconsulSubjects", at: "Sources/Subjects",
     [
       "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules",
-      "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulKernel",
+      "ProconsulMeshRules", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry",
+      "TransportSecurity",
     ])
 ]
 
@@ -243,18 +249,19 @@ let mesh: [Target] = [
 let agent: [Target] = [
   module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
-    ["Basics", "Model", "ProconsulHCL", "ProconsulMeshRules"]),
+    ["Basics", "Model", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules"]),
   module(
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
-      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "Subprocess", "SystemPackage", "TransportSecurity",
+      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulGRPC", "Subprocess", "SystemPackage",
+      "TransportSecurity",
     ]),
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks", "ProconsulKernel",
-      "ProconsulSubjects", "ProconsulTelemetry",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks", "ProconsulFiles",
+      "ProconsulKernel", "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulDNS", at: "Sources/Agent/DNS",
@@ -275,10 +282,10 @@ let agent: [Target] = [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
       "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
       "ProconsulCertificates", "ProconsulChecks", "ProconsulCommit", "ProconsulControlPlane", "ProconsulDNS",
-      "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC",
-      "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSubjects", "ProconsulTelemetry",
-      "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
+      "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxyConfiguration",
+      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSubjects",
+      "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -288,7 +295,7 @@ let agent: [Target] = [
 let client: [Target] = [
   module(
     "ConsulClient", at: "Sources/Client/ConsulClient",
-    ["Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS"],
+    ["Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulFiles"],
     optional: dependencies(["NIOSSL", "SwiftASN1", "TransportSecurity", "X509"], trait: "TLS")),
   module(
     "ConsulLifecycle", at: "Sources/Client/ConsulLifecycle", ["ConsulClient", "Logging", "Model", "ServiceLifecycle"]),
@@ -307,8 +314,8 @@ let commandLine: [Target] = [
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulHCL", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSnapshotArchive",
-      "ProconsulSubjects", "ProconsulTelemetry", "Subprocess", "SystemPackage",
+      "ProconsulFiles", "ProconsulHCL", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec",
+      "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -344,6 +351,7 @@ let testSupport: [Target] = [
 let unitTests: [Target] = [
   tests("BasicsTests", at: "Tests/Unit/Support/Basics", ["Basics"]),
   tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
+  tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles"]),
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
   tests("ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry", ["Model", "ProconsulTelemetry"]),
   tests(
@@ -431,7 +439,7 @@ let unitTests: [Target] = [
     "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix",
-      "NIOSSL", "ProconsulChecks",
+      "NIOSSL", "ProconsulChecks", "ProconsulGRPC",
     ]),
   tests(
     "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",

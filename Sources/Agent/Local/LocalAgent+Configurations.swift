@@ -45,7 +45,7 @@ extension LocalAgent {
       guard query != old?.query else { continue }
       if let old { notices.append { old.cancel() } }
       let new = query.map { query in
-        FollowedQuery(query, backend: backend, on: loop, token: { [weak self] in self?.token(ofService: id) ?? "" }) {
+        RepeatedQuery(query, backend: backend, on: loop, token: { [weak self] in self?.token(ofService: id) ?? "" }) {
           [weak self] answer, done in
           self?.configure(id, query, answer.value)
           done(true)

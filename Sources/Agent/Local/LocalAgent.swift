@@ -35,7 +35,7 @@ package final class LocalAgent: Sendable {
     var managedObserver: (@Sendable () -> Void)?
     var lastNotice: UInt64 = 0
     /// The blocking queries for the central configuration of proxies and gateways, by service id.
-    var configurations: [String: FollowedQuery<ServiceConfigurationGet>] = [:]
+    var configurations: [String: RepeatedQuery<ServiceConfigurationGet>] = [:]
     /// The single timer for delayed outputs and for services to reap.
     var deadline: (at: UInt64, task: Scheduled<Void>)?
     /// When that timer last fired.

@@ -17,10 +17,9 @@ public struct WebAddress: Sendable, Equatable {
     let server = place.lastIndex(of: "@").map { place[place.index(after: $0)...] } ?? place
     authority = String(server)
     target = String(address[place.endIndex...].prefix { $0 != "#" })
-    // Colons within brackets belong to an IPv6 address.
-    let colon = server.lastIndex(of: ":").flatMap { colon in server[colon...].contains("]") ? nil : colon }
-    host = String(server[..<(colon ?? server.endIndex)].filter { !"[]".contains($0) })
-    port = colon.flatMap { Int(server[server.index(after: $0)...]) } ?? (isSecure ? 443 : 80)
+    guard let parts = HostAndPort(server) else { return nil }
+    host = parts.host
+    port = parts.port.flatMap { Int($0) } ?? (isSecure ? 443 : 80)
     if host.isEmpty || !(1...65535).contains(port) { return nil }
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 
 #if canImport(Glibc)
@@ -23,11 +24,10 @@ package final class ConnectionGate: ChannelInboundHandler {
   private let peers: Peers
   private let budget: DescriptorBudget
   /// How long to wait next.
-  private var pause = ConnectionGate.pauseMin
+  private var pauses = 0
   private var resumption: Scheduled<Void>?
 
-  static let pauseMin = TimeAmount.milliseconds(10)
-  static let pauseMax = TimeAmount.seconds(1)
+  static let backoff = Backoff(from: .milliseconds(10), upTo: .seconds(1))
 
   init(_ peers: Peers, budget: DescriptorBudget) {
     self.peers = peers
@@ -45,7 +45,7 @@ package final class ConnectionGate: ChannelInboundHandler {
 
   package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     context.fireChannelRead(data)
-    pause = Self.pauseMin
+    pauses = 0
     if budget.isScarce(for: peers) { close(context, reason: Self.tooManyFiles) } else { budget.logRecovery() }
   }
 
@@ -77,9 +77,9 @@ package final class ConnectionGate: ChannelInboundHandler {
   }
 
   private func wait(_ context: ChannelHandlerContext) {
-    resumption = context.eventLoop.assumeIsolated().scheduleTask(in: pause) {
+    pauses += 1
+    resumption = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(Self.backoff.delay(after: pauses))) {
       self.resumption = nil
-      self.pause = min(self.pause * 2, Self.pauseMax)
       if self.budget.isScarce(for: self.peers) { return self.wait(context) }
       try? context.channel.syncOptions?.setOption(.autoRead, value: true)
     }

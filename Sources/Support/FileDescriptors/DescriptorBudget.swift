@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import NIOCore
 import Synchronization
@@ -19,7 +20,8 @@ package final class DescriptorBudget: Sendable {
     var initial: DescriptorLimit?
     var logger: Logger?
     /// When the current shortage was last logged, and when a listener last had to wait.
-    var loggedAt: NIODeadline?
+    /// Nil while no shortage was logged.
+    var throttle: LogThrottle?
     var lastShortage = NIODeadline.uptimeNanoseconds(0)
   }
 
@@ -39,7 +41,7 @@ package final class DescriptorBudget: Sendable {
 
   /// How often a continuing shortage is logged, and how long none must have occurred before it counts as over: while clients
   /// come and go, listeners pause and resume many times a second.
-  private static let logInterval = TimeAmount.minutes(1)
+  private static let logInterval = Duration.seconds(60)
   private static let recoveryTime = TimeAmount.seconds(5)
 
   /// Raises the limit of this process as far as allowed and useful, and reserves the last descriptors.
@@ -106,9 +108,8 @@ package final class DescriptorBudget: Sendable {
     let now = NIODeadline.now()
     let logger = state.withLock { state -> Logger? in
       state.lastShortage = now
-      if let before = state.loggedAt, now - before < Self.logInterval { return nil }
-      state.loggedAt = now
-      return state.logger
+      if state.throttle == nil { state.throttle = LogThrottle(burst: 1, interval: Self.logInterval) }
+      return state.throttle?.admit(now: now.uptimeNanoseconds) == nil ? nil : state.logger
     }
     isLogged.store(true, ordering: .relaxed)
     logger?.error(
@@ -121,8 +122,8 @@ package final class DescriptorBudget: Sendable {
     guard isLogged.load(ordering: .relaxed) else { return }
     let now = NIODeadline.now()
     let logger = state.withLock { state -> Logger? in
-      guard state.loggedAt != nil, now - state.lastShortage >= Self.recoveryTime else { return nil }
-      state.loggedAt = nil
+      guard state.throttle != nil, now - state.lastShortage >= Self.recoveryTime else { return nil }
+      state.throttle = nil
       isLogged.store(false, ordering: .relaxed)
       return state.logger
     }

@@ -21,7 +21,7 @@ public struct HandshakeFailure: Sendable {
   /// - Returns: `tls: …`, or `EOF` if the peer disconnected.
   public func describe(_ error: any Error, certificate: NIOSSLCertificate?) -> String {
     switch error {
-    case let error as IOError: return "tls: read: \(systemText(error.errnoCode))"
+    case let error as IOError: return "tls: read: \(errnoText(error.errnoCode))"
     case NIOSSLError.uncleanShutdown, is ChannelError: return "EOF"
     case let error as NIOSSLExtraError where error == .failedToValidateHostname:
       return refused(certificate, fallback: "names do not match")

@@ -1,6 +1,7 @@
 import Glibc
 import NIOSSL
 import ProconsulCodec
+import ProconsulFiles
 
 /// Reads certificates and keys from PEM files.
 public enum PEMFiles {
@@ -61,27 +62,13 @@ public enum PEMFiles {
   }
 
   private static func read(_ path: String) throws(PEMFileError) -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw .system(operation: "open", path: path, code: errno) }
-    defer { close(descriptor) }
-    var contents: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 16 * 1024)
-    while true {
-      let count = chunk.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-      if count == 0 { return try text(contents, path) }
-      if count < 0 {
-        if errno == EINTR { continue }
-        throw .system(operation: "read", path: path, code: errno)
-      }
-      guard contents.count + count <= sizeMax else { throw .tooLarge(path: path, limit: sizeMax) }
-      contents += chunk[..<count]
+    let bytes: [UInt8]
+    do {
+      bytes = try Files.read(path, limit: sizeMax)
+    } catch {
+      if error.isTooLarge { throw .tooLarge(path: path, limit: sizeMax) }
+      throw .system(operation: error.operation, path: path, code: error.code)
     }
+    return try text(bytes, path)
   }
-}
-
-/// The system's message for an `errno`, in lower case.
-func systemText(_ code: Int32) -> String {
-  guard let words = strerror(code) else { return "errno \(code)" }
-  let text = String(cString: words)
-  return text.prefix(1).lowercased() + text.dropFirst()
 }

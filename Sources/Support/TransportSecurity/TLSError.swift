@@ -1,3 +1,4 @@
+import Basics
 import ProconsulCodec
 
 /// Why TLS settings cannot be used.
@@ -42,7 +43,7 @@ public enum PEMFileError: Error, Equatable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .system(let operation, let path, let code): "\(operation) \(path): \(systemText(code))"
+    case .system(let operation, let path, let code): "\(operation) \(path): \(errnoText(code))"
     case .tooLarge(let path, let limit): "\(path) is larger than \(limit) bytes"
     case .noText(let path, let problem): "\(path) cannot be read: \(problem)"
     case .noCertificate(let path): "\(path) contains no PEM certificate"

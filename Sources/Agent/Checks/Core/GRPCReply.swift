@@ -1,4 +1,6 @@
+import NIOCore
 import NIOHPACK
+import ProconsulGRPC
 
 /// The status reported by a health service (grpc.health.v1, `ServingStatus`).
 enum ServingStatus: Sendable, Equatable, CustomStringConvertible {
@@ -26,12 +28,7 @@ enum ServingStatus: Sendable, Equatable, CustomStringConvertible {
   }
 }
 
-/// The status codes of gRPC.
-enum GRPCCode: Int, Sendable, CustomStringConvertible {
-  case ok, canceled, unknown, invalidArgument, deadlineExceeded, notFound, alreadyExists, permissionDenied
-  case resourceExhausted, failedPrecondition, aborted, outOfRange, unimplemented, `internal`, unavailable, dataLoss
-  case unauthenticated
-
+extension GRPCStatus.Code {
   /// Maps the HTTP status of a response that is not gRPC ("HTTP to gRPC Status Code Mapping").
   init(httpStatus: Int) {
     switch httpStatus {
@@ -44,10 +41,11 @@ enum GRPCCode: Int, Sendable, CustomStringConvertible {
     }
   }
 
-  var description: String {
+  /// As the output of a check shows it.
+  var name: String {
     switch self {
     case .ok: "OK"
-    case .canceled: "Canceled"
+    case .cancelled: "Canceled"
     case .unknown: "Unknown"
     case .invalidArgument: "InvalidArgument"
     case .deadlineExceeded: "DeadlineExceeded"
@@ -70,13 +68,13 @@ enum GRPCCode: Int, Sendable, CustomStringConvertible {
 /// The outcome of a call to a health service.
 enum GRPCHealthResult: Sendable, Equatable {
   case serving(ServingStatus)
-  case failed(code: GRPCCode, message: String)
+  case failed(code: GRPCStatus.Code, message: String)
 }
 
 /// The response to a unary call, as it arrives.
 struct GRPCReply: Sendable, Equatable {
   private(set) var httpStatus: Int?
-  private var status: GRPCCode?
+  private var status: GRPCStatus.Code?
   private var statusMessage = ""
   /// The bytes of the data frames.
   var message: [UInt8] = []
@@ -84,8 +82,18 @@ struct GRPCReply: Sendable, Equatable {
   /// Processes headers or trailers.
   mutating func receive(_ fields: HPACKHeaders) {
     if let text = fields.first(name: ":status") { httpStatus = Int(text) }
-    if let text = fields.first(name: "grpc-status") { status = Int(text).flatMap(GRPCCode.init(rawValue:)) ?? .unknown }
+    if let text = fields.first(name: "grpc-status") {
+      status = Int(text).flatMap(GRPCStatus.Code.init(rawValue:)) ?? .unknown
+    }
     if let text = fields.first(name: "grpc-message") { statusMessage = CheckURL.unescaped(text[...]) }
+  }
+
+  /// The only message of the stream; nil if there is none, or more than one.
+  private var payload: ArraySlice<UInt8>? {
+    var decoder = GRPCMessageDecoder(bytesMax: message.count)
+    decoder.append(ByteBuffer(bytes: message))
+    guard let first = try? decoder.next(), !decoder.isWithinMessage else { return nil }
+    return ArraySlice(first.readableBytesView)
   }
 
   /// The outcome, once the stream has ended.
@@ -94,28 +102,13 @@ struct GRPCReply: Sendable, Equatable {
       let code = httpStatus ?? 0
       if code == 200 { return .failed(code: .internal, message: "server closed the stream without sending trailers") }
       let message = "unexpected HTTP status code received from server: \(code)"
-      return .failed(code: GRPCCode(httpStatus: code), message: message)
+      return .failed(code: GRPCStatus.Code(httpStatus: code), message: message)
     }
     guard status == .ok else { return .failed(code: status, message: statusMessage) }
-    guard let payload = GRPCMessage.unframed(message), let serving = HealthMessages.status(in: payload) else {
+    guard let payload, let serving = HealthMessages.status(in: payload) else {
       return .failed(code: .internal, message: "the response is not a HealthCheckResponse")
     }
     return .serving(serving)
-  }
-}
-
-/// The framing of messages on a gRPC stream: a compression flag, the length in four bytes, the message.
-enum GRPCMessage {
-  static func framed(_ message: [UInt8]) -> [UInt8] {
-    let length = UInt32(truncatingIfNeeded: message.count)
-    return [0] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: length >> $0) } + message
-  }
-
-  /// The only message of a stream; nil if there is none or more than one, or if it is compressed (which was not offered).
-  static func unframed(_ bytes: [UInt8]) -> ArraySlice<UInt8>? {
-    guard bytes.count >= 5, bytes[0] == 0 else { return nil }
-    let length = bytes[1..<5].reduce(0) { $0 << 8 | Int($1) }
-    return bytes.count - 5 == length ? bytes[5...] : nil
   }
 }
 

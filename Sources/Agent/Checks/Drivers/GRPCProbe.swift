@@ -2,11 +2,12 @@ import Model
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
+import ProconsulGRPC
 
 /// Calls the gRPC health service (`grpc.health.v1.Health/Check`) of a server.
 ///
-/// One unary call with two small messages needs no gRPC runtime: it is three frames on the same kind of connection as an HTTP/2
-/// ping.
+/// It shares framing and status codes with `GRPCConnection`, but sends its two frames itself: a check's output says at which stage
+/// a connection failed, and its connections must not count in the agent's gRPC metrics.
 struct GRPCProbe: Probe {
   /// As configured: `host:port`, or `host:port/service` to check one service instead of the server.
   let target: String
@@ -52,7 +53,7 @@ struct GRPCProbe: Probe {
     switch answer {
     case .serving(.serving): .passing("gRPC check \(target): success")
     case .serving(let status): .critical("gRPC \(target) serving status: \(status)")
-    case .failed(let code, let message): .critical("rpc error: code = \(code) desc = \(message)")
+    case .failed(let code, let message): .critical("rpc error: code = \(code.name) desc = \(message)")
     }
   }
 
@@ -85,7 +86,7 @@ struct GRPCHealthCall: Sendable {
       // At most eight digits (gRPC over HTTP/2, "Timeout").
       "grpc-timeout": "\(min(max(timeoutNanoseconds / 1_000_000, 1), 99_999_999))m",
     ]
-    let body = ByteBuffer(bytes: GRPCMessage.framed(HealthMessages.request(service: service)))
+    let body = ByteBuffer(grpcMessage: HealthMessages.request(service: service))
     return [
       HTTP2Frame(streamID: Self.stream, payload: .headers(.init(headers: headers))),
       HTTP2Frame(streamID: Self.stream, payload: .data(.init(data: .byteBuffer(body), endStream: true))),

@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 import NIOCore
 import NIOPosix
@@ -44,13 +45,6 @@ struct NetworkFailure: Error, Sendable, Equatable {
     default: return NetworkFailure("\(error)", .exchange)
     }
   }
-}
-
-/// The system's text for an error number, in lower case.
-func errnoText(_ code: CInt) -> String {
-  guard let words = strerror(code) else { return "errno \(code)" }
-  let text = String(cString: words)
-  return text.prefix(1).lowercased() + text.dropFirst()
 }
 
 extension SocketAddress {

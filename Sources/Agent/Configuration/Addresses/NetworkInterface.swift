@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import ProconsulFiles
 
 /// One address of one network interface of the host.
 package struct NetworkInterface: Sendable, Equatable {
@@ -69,12 +70,9 @@ package struct NetworkInterface: Sendable, Equatable {
 
   /// The interface of the IPv4 default route, from the kernel's table.
   private static func defaultRouteInterface() -> String? {
-    guard let table = fopen("/proc/net/route", "r") else { return nil }
-    defer { fclose(table) }
-    var line = [CChar](repeating: 0, count: 512)
-    while fgets(&line, Int32(line.count), table) != nil {
-      let text = String(decoding: line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-      let columns = text.split { $0 == "\t" || $0 == " " }
+    guard let table = try? Files.read("/proc/net/route", limit: 64 << 20) else { return nil }
+    for line in String(decoding: table, as: UTF8.self).split(separator: "\n") {
+      let columns = line.split { $0 == "\t" || $0 == " " }
       if columns.count > 7, columns[1] == "00000000", columns[7] == "00000000" { return String(columns[0]) }
     }
     return nil

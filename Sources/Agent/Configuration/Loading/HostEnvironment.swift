@@ -1,4 +1,6 @@
+import Basics
 import Glibc
+import ProconsulFiles
 import ProconsulHCL
 
 /// The host's name, interfaces, files and environment variables, which a configuration may depend on. Tests provide their own.
@@ -62,26 +64,16 @@ private enum FileSystem {
   }
 
   @Sendable static func read(_ path: String) throws(ConfigurationError) -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("open", path) }
-    defer { close(descriptor) }
-    let limit = HCL.Limits().size
-    var content: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 64 << 10)
-    while content.count <= limit {
-      let count = buffer.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { throw failure("read", path) }
-      if count == 0 { break }
-      content += buffer.prefix(count)
+    do {
+      return try Files.read(path, limit: HCL.Limits().size)
+    } catch {
+      let reason = error.isTooLarge ? "it is larger than \(HCL.Limits().size) bytes" : error.description
+      throw .cannotRead(path: path, reason: reason)
     }
-    return content
   }
 
   private static func failure(_ call: String, _ path: String) -> ConfigurationError {
-    var buffer = [CChar](repeating: 0, count: 256)
-    let code = errno
-    let message = strerror_r(code, &buffer, buffer.count) == 0 ? text(buffer).lowercased() : "error \(code)"
+    let message = errnoText(errno)
     return .cannotRead(path: path, reason: "\(call) \(path): \(message)")
   }
 

@@ -1,3 +1,5 @@
+import Basics
+
 /// Preprocessed settings: names in wire format, TTLs in seconds. Immutable; a reload replaces it.
 final class ResolverConfiguration: Sendable {
   let settings: DNSSettings
@@ -125,24 +127,10 @@ struct RecursorAddress: Hashable, Sendable, CustomStringConvertible {
   let port: UInt16
 
   init?(_ text: String) {
-    var host = text[...]
-    var port: Substring?
-    if host.hasPrefix("["), let end = host.firstIndex(of: "]") {
-      let rest = host[host.index(after: end)...]
-      host = host[host.index(after: host.startIndex)..<end]
-      guard rest.isEmpty || rest.hasPrefix(":") else { return nil }
-      if !rest.isEmpty { port = rest.dropFirst() }
-    } else if host.contains("."), let colon = host.lastIndex(of: ":"), !host[..<colon].contains(":") {
-      port = host[host.index(after: colon)...]
-      host = host[..<colon]
-    }
-    guard let address = DNSAddress(String(host)) else { return nil }
-    if let port {
-      guard let number = UInt16(port), number > 0 else { return nil }
-      self.port = number
-    } else {
-      self.port = 53
-    }
+    guard let parts = HostAndPort(text), let address = DNSAddress(parts.host),
+      let port = UInt16(parts.port ?? "53"), port > 0
+    else { return nil }
+    self.port = port
     self.address = address
   }
 

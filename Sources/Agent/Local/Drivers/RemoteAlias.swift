@@ -8,7 +8,7 @@ extension AliasWatch {
   /// Feeds an alias check that follows another node, with blocking queries for its checks.
   func followServers(_ backend: any Backend, on loop: any EventLoop, token: @escaping @Sendable () -> String) {
     let node = target.node
-    let checks = FollowedQuery(HealthNodeChecks(node: node), backend: backend, on: loop, token: token) {
+    let checks = RepeatedQuery(HealthNodeChecks(node: node), backend: backend, on: loop, token: token) {
       [self] checks, done in
       var options = QueryOptions(token: token())
       options.consistency = .stale

@@ -1,4 +1,5 @@
 import Glibc
+import ProconsulFiles
 
 /// Why a file of the data directory could not be read or written.
 struct FileError: Error, Equatable, CustomStringConvertible {
@@ -7,10 +8,10 @@ struct FileError: Error, Equatable, CustomStringConvertible {
   /// The system's error number.
   var code: Int32
 
-  init(_ operation: String, _ path: String) {
+  init(_ operation: String, _ path: String, code: Int32 = errno) {
     self.operation = operation
     self.path = path
-    code = errno
+    self.code = code
   }
 
   var description: String { "\(operation) \(path): \(String(cString: strerror(code)))" }
@@ -70,21 +71,11 @@ enum AtomicFile {
   }
 
   static func read(_ path: String) throws(FileError) -> [UInt8] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw FileError("open", path) }
-    defer { close(descriptor) }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 16384)
-    while bytes.count < sizeMaximum {
-      let count = chunk.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-      if count < 0 {
-        if errno == EINTR { continue }
-        throw FileError("read", path)
-      }
-      if count == 0 { break }
-      bytes.append(contentsOf: chunk[..<count])
+    do {
+      return try Files.read(path, limit: sizeMaximum)
+    } catch {
+      throw FileError(error.operation, path, code: error.code)
     }
-    return bytes
   }
 
   /// Removes a file; does nothing if it does not exist.

@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 import Model
 
@@ -141,8 +142,11 @@ struct SyncSchedule: Sendable {
     denials = wasDenied ? denials + 1 : 0
   }
 
+  private static let denialBackoff = Backoff(from: .nanoseconds(denialInterval), upTo: .seconds(86_400))
+  private static let refusalBackoff = Backoff(from: .nanoseconds(refusalInterval), upTo: .nanoseconds(retryInterval))
+
   private mutating func retryDenied(now: UInt64, scale: UInt64, random: (UInt64) -> UInt64) {
-    let delay = (Self.denialInterval << UInt64(min(denials, 16))) &* scale
+    let delay = Self.denialBackoff.nanoseconds(after: denials + 1) &* scale
     let again = now &+ delay &+ random(delay)
     guard again < due ?? .max else { return }
     due = again
@@ -154,8 +158,8 @@ struct SyncSchedule: Sendable {
     lastFailed = true
     // The last full sync compared with another node's entries. Changes wait for the next full sync.
     hasCompared = false
-    let delay = min(Self.retryInterval, Self.refusalInterval << UInt64(min(refusals, 8)))
     refusals += 1
+    let delay = Self.refusalBackoff.nanoseconds(after: refusals)
     due = now &+ delay &+ random(delay)
   }
 

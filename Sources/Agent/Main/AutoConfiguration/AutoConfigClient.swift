@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import NIOPosix
@@ -12,9 +13,8 @@ import TransportSecurity
 /// Requests the initial configuration of a new agent from the servers (`auto_config`), over connections without a client
 /// certificate.
 struct AutoConfigClient: Sendable {
-  /// The delay after all servers failed; doubles up to `pauseMax`.
-  private static let pauseMin = 1.0
-  private static let pauseMax = 600.0
+  /// The delay after all servers failed.
+  private static let backoff = Backoff(from: .seconds(1), upTo: .seconds(600))
 
   let configuration: RuntimeConfiguration
   let call: UncertifiedCall
@@ -81,7 +81,7 @@ struct AutoConfigClient: Sendable {
   func requestUntilAnswered(_ logger: Logger) async throws -> AutoConfigResponse {
     let key = try PrivateKey.generate(.p256)
     let request = try AutoEncryption.Names(configuration).signingRequest(key)
-    var pause = Self.pauseMin
+    var failures = 0
     while true {
       if servers.isEmpty { logger.warning("auto_config: no usable server address") }
       for server in servers.shuffled() {
@@ -96,8 +96,8 @@ struct AutoConfigClient: Sendable {
             metadata: ["server": "\(server)", "error": "\(error)"])
         }
       }
-      try await Task.sleep(for: .seconds(pause * .random(in: 1...1.25)))
-      pause = min(pause * 2, Self.pauseMax)
+      failures += 1
+      try await Task.sleep(for: Self.backoff.delay(after: failures, jitter: 1...1.25))
     }
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOPosix
@@ -161,15 +162,7 @@ struct ClusterConnections: Sendable {
   /// the same as this agent's.
   private static func serverAddresses(_ configuration: RuntimeConfiguration) -> [String] {
     configuration.join.lan.filter { !$0.contains("=") }.map { address in
-      var host = address[...]
-      if host.hasPrefix("["), let end = host.firstIndex(of: "]") {
-        host = host[...end]
-      } else if host.count(where: { $0 == ":" }) == 1, let colon = host.firstIndex(of: ":") {
-        host = host[..<colon]
-      } else if host.contains(":") {
-        host = "[\(host)]"
-      }
-      return "\(host):\(configuration.ports.server)"
+      HostAndPort.join(HostAndPort(address)?.host ?? address, configuration.ports.server)
     }
   }
 

@@ -1,4 +1,5 @@
 import Model
+import ProconsulFiles
 
 #if canImport(Glibc)
   import Glibc
@@ -13,24 +14,15 @@ enum SmallFile {
   ///
   /// - Parameter limit: bytes; a larger file is an error.
   static func read(_ path: String, limit: Int = sizeLimit) throws(AgentError) -> String? {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    if descriptor < 0 {
-      if errno == ENOENT { return nil }
-      throw .unusableFile(path: path, reason: reason())
+    let bytes: [UInt8]
+    do {
+      bytes = try Files.read(path, limit: limit)
+    } catch {
+      if error.isMissing { return nil }
+      if error.isTooLarge { throw .damagedFile(path: path, reason: "larger than \(limit) bytes") }
+      throw .unusableFile(path: path, reason: reason(error.code))
     }
-    defer { close(descriptor) }
-    var bytes: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 4096)
-    while bytes.count <= limit {
-      let count = Glibc.read(descriptor, &buffer, buffer.count)
-      if count < 0 {
-        if errno == EINTR { continue }
-        throw .unusableFile(path: path, reason: reason())
-      }
-      if count == 0 { return try text(bytes, path) }
-      bytes += buffer[..<count]
-    }
-    throw .damagedFile(path: path, reason: "larger than \(limit) bytes")
+    return try text(bytes, path)
   }
 
   private static func text(_ bytes: [UInt8], _ path: String) throws(AgentError) -> String {
@@ -69,5 +61,5 @@ enum SmallFile {
 
   static func remove(_ path: String) { unlink(path) }
 
-  private static func reason() -> String { String(cString: strerror(errno)) }
+  private static func reason(_ code: Int32 = errno) -> String { String(cString: strerror(code)) }
 }

@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import Basics
 import Model
 import NIOCore
 import NIOPosix
@@ -78,18 +79,14 @@ struct ProviderFailure {
   let port: Int
 
   init(_ url: String) {
-    let isSecure = url.hasPrefix("https://")
-    let rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
-    let authority = rest.prefix { !["/", "?", "#"].contains($0) }
-    let place = authority.split(separator: "@", omittingEmptySubsequences: false).last ?? authority
-    let colon = place.lastIndex(of: ":").flatMap { colon in place[colon...].contains("]") ? nil : colon }
-    host = String(place[..<(colon ?? place.endIndex)])
-    port = colon.flatMap { Int(place[place.index(after: $0)...]) } ?? (isSecure ? 443 : 80)
+    let address = WebAddress(url)
+    host = address?.host ?? url
+    port = address?.port ?? 80
   }
 
   func describe(_ error: any Error) -> String {
     switch error {
-    case let error as IOError: return "dial tcp \(host):\(port): connect: \(text(error.errnoCode))"
+    case let error as IOError: return "dial tcp \(host):\(port): connect: \(errnoText(error.errnoCode))"
     case let error as NIOConnectionError:
       if let failure = error.connectionErrors.first { return describe(failure.error) }
       if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(host): no such host" }
@@ -108,6 +105,4 @@ struct ProviderFailure {
     default: return "\(error)"
     }
   }
-
-  private func text(_ code: CInt) -> String { String(cString: strerror(code)).lowercased() }
 }

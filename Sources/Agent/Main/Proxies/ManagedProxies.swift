@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import Glibc
 import Logging
@@ -68,12 +69,15 @@ actor ManagedProxies {
     guard let access = configuration.localClientConfiguration else {
       return refuse("the agent has no HTTP or HTTPS port")
     }
+    let backoff = Backoff(from: .milliseconds(100), upTo: .seconds(10))
+    var earlyExits = 0
     var pause = Duration.zero
     while (try? await Task.sleep(for: pause)) != nil, running[id]?.token == token {
       let began = ContinuousClock.now
       let outcome = await run(id, token: token, access)
       guard running[id]?.token == token, !Task.isCancelled else { return }
-      pause = began.duration(to: .now) > .seconds(30) ? .zero : min(pause * 2 + .milliseconds(100), .seconds(10))
+      earlyExits = began.duration(to: .now) > .seconds(30) ? 0 : earlyExits + 1
+      pause = earlyExits == 0 ? .zero : backoff.delay(after: earlyExits)
       logger.warning(
         "a managed proxy has exited",
         metadata: ["proxy": "\(id)", "status": "\(outcome)", "retry_in": "\(GoDuration(pause))"])

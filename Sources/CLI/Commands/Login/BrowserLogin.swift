@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import Glibc
 import Model
@@ -66,10 +67,9 @@ final class CallbackListener: Sendable {
 
   /// - Parameter address: `host:port`; the host must be this machine.
   init(_ address: String) throws {
-    guard let colon = address.lastIndex(of: ":"), let port = UInt16(address[address.index(after: colon)...]) else {
+    guard let (host, port) = HostAndPort.split(address) else {
       throw CommandFailure("Invalid address \(address.goQuoted) for the OIDC callback: expected HOST:PORT")
     }
-    let host = String(address[..<colon])
     var place = sockaddr_in()
     place.sin_family = sa_family_t(AF_INET)
     place.sin_port = port.bigEndian
@@ -88,7 +88,7 @@ final class CallbackListener: Sendable {
     guard descriptor >= 0, bound == 0, listen(descriptor, 8) == 0 else {
       let code = errno
       if descriptor >= 0 { Glibc.close(descriptor) }
-      throw CommandFailure("Error listening on \(address): \(String(cString: strerror(code)).lowercased())")
+      throw CommandFailure("Error listening on \(address): \(errnoText(code))")
     }
   }
 

@@ -1,6 +1,7 @@
 import ConsulClient
 import Glibc
 import Model
+import ProconsulFiles
 import ProconsulSnapshotArchive
 
 /// A snapshot file: an archive or, in the data directory of a server, a `state.bin` beside its `meta.json`. Read in chunks, so
@@ -17,7 +18,7 @@ struct SnapshotFile {
     let name = path.split(separator: "/").last.map(String.init) ?? path
     if name == "state.bin" { return try readState(body) }
     let reader = try SnapshotArchiveReader(state: body)
-    try forEachPiece { try reader.consume($0) }
+    try Files.forEachPiece(of: path) { try reader.consume($0) }
     return try reader.finish()
   }
 
@@ -29,23 +30,8 @@ struct SnapshotFile {
     } catch {
       throw SnapshotArchiveError.metadata("\(error)")
     }
-    try forEachPiece(body)
+    try Files.forEachPiece(of: path, body)
     return metadata
-  }
-
-  private func forEachPiece(_ body: (UnsafeRawBufferPointer) throws -> Void) throws {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    defer { close(descriptor) }
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
-    defer { buffer.deallocate() }
-    while true {
-      let count = Glibc.read(descriptor, buffer.baseAddress, buffer.count)
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { throw FileError(operation: "read", path: path, code: errno) }
-      if count == 0 { return }
-      try body(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-    }
   }
 
   /// Reads the whole file and passes every record of the state to `body`, the header first.

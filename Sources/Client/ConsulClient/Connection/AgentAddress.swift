@@ -1,3 +1,5 @@
+import Basics
+
 /// The address of an agent's HTTP API: `host:port` with an optional scheme (`http://`, `https://`, `unix://`) and path.
 public struct AgentAddress: Sendable, Equatable {
   public enum Endpoint: Sendable, Equatable {
@@ -47,21 +49,12 @@ public struct AgentAddress: Sendable, Equatable {
   }
 
   private static func hostAndPort(_ text: Substring, defaultPort: Int) throws(ClientError) -> Endpoint {
-    var host = text
-    var port: Int? = defaultPort
-    if text.first == "[", let bracket = text.firstIndex(of: "]") {
-      host = text[text.index(after: text.startIndex)..<bracket]
-      let after = text[text.index(after: bracket)...]
-      if !after.isEmpty { port = after.first == ":" ? Int(after.dropFirst()) : nil }
-    } else if let colon = text.firstIndex(of: ":") {
-      host = text[..<colon]
-      port = Int(text[text.index(after: colon)...])
-    }
-    guard let port, (1...65535).contains(port), host.allSatisfy({ !$0.isWhitespace && $0 != "%" && $0 != "?" }) else {
-      throw .configuration("Invalid address: \(text)")
-    }
+    guard let parts = HostAndPort(text), let port = parts.portNumber(or: defaultPort), (1...65535).contains(port),
+      text.first == "[" || !parts.host.contains(":"),
+      parts.host.allSatisfy({ !$0.isWhitespace && $0 != "%" && $0 != "?" })
+    else { throw .configuration("Invalid address: \(text)") }
     // As in a listen address, an empty host means localhost.
-    return .host(host.isEmpty ? "127.0.0.1" : String(host), port: port)
+    return .host(parts.host.isEmpty ? "127.0.0.1" : parts.host, port: port)
   }
 
   /// `host:port` as in a URL.

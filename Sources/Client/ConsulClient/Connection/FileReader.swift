@@ -1,5 +1,7 @@
+import Basics
 import Glibc
 import Model
+import ProconsulFiles
 
 /// A failed file operation with the system's error message: `open ca.pem: no such file or directory`.
 public struct FileError: Error, Equatable, CustomStringConvertible {
@@ -25,15 +27,8 @@ public struct FileError: Error, Equatable, CustomStringConvertible {
   }
 
   public var description: String {
-    "\(operation) \(path): \(problem?.description ?? systemErrorText(code))"
+    "\(operation) \(path): \(problem?.description ?? errnoText(code))"
   }
-}
-
-/// The system's message for an `errno` in lower case: `connection refused`.
-package func systemErrorText(_ code: Int32) -> String {
-  guard let text = strerror(code) else { return "errno \(code)" }
-  let sentence = String(cString: text)
-  return sentence.prefix(1).lowercased() + sentence.dropFirst()
 }
 
 /// Reads whole files and streams.
@@ -42,13 +37,11 @@ package enum FileReader {
   static let sizeMax = 1 << 30
 
   package static func read(_ path: String) throws(FileError) -> [UInt8] {
-    // File names are bytes.
-    let descriptor = (path.wireBytes + [0]).withUnsafeBytes { name in
-      name.baseAddress.map { open($0.assumingMemoryBound(to: CChar.self), O_RDONLY | O_CLOEXEC) } ?? -1
+    do {
+      return try Files.read(path, limit: sizeMax)
+    } catch {
+      throw FileError(operation: error.operation, path: path, code: error.code)
     }
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    defer { close(descriptor) }
-    return try readAll(descriptor: descriptor, name: path)
   }
 
   /// Reads a user's text file as UTF-8 (see `TextFile`).
@@ -85,17 +78,10 @@ package enum FileReader {
   }
 
   package static func readAll(descriptor: Int32, name: String) throws(FileError) -> [UInt8] {
-    var contents: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 64 * 1024)
-    while true {
-      let count = chunk.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-      if count == 0 { return contents }
-      if count < 0 {
-        if errno == EINTR { continue }
-        throw FileError(operation: "read", path: name, code: errno)
-      }
-      guard contents.count + count <= sizeMax else { throw FileError(operation: "read", path: name, code: EFBIG) }
-      contents += chunk[..<count]
+    do {
+      return try Files.read(descriptor: descriptor, name: name, limit: sizeMax)
+    } catch {
+      throw FileError(operation: error.operation, path: name, code: error.code)
     }
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOHTTP1
@@ -67,7 +68,7 @@ struct NetworkTransport: Transport {
   func cause(of error: any Error) -> String {
     switch error {
     case let error as ConnectionFailure: return error.rawValue
-    case let error as IOError: return dial + "connect: " + systemErrorText(error.errnoCode)
+    case let error as IOError: return dial + "connect: " + errnoText(error.errnoCode)
     case let error as NIOConnectionError:
       if let failure = error.connectionErrors.first { return cause(of: failure.error) }
       if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(error.host): no such host" }

@@ -1,3 +1,5 @@
+import Basics
+
 /// The current answer to a read, and then each one that differs: blocking queries as a sequence.
 ///
 ///     for try await pair in client.watch({ try await client.kv.get("web/color", $0) }) { … }
@@ -33,8 +35,9 @@ public struct Updates<Value: Sendable & Equatable>: AsyncSequence, Sendable {
           guard updates.retriesEverything || (error as? ClientError)?.isTemporary == true else { throw error }
           updates.onFailure(error)
           // The agent that comes back may have another state.
-          (seen, failures) = (nil, Swift.min(failures + 1, 6))
-          try? await updates.pause(.milliseconds(Int.random(in: 125...250) << failures))
+          seen = nil
+          failures += 1
+          try? await updates.pause(retryBackoff.delay(after: failures, jitter: 1...2))
         }
       }
       return nil
@@ -70,3 +73,5 @@ extension ConsulClient {
     Updates(options: options, read: read, onFailure: onFailure)
   }
 }
+
+private let retryBackoff = Backoff(from: .milliseconds(250), upTo: .seconds(8))

@@ -1,17 +1,17 @@
+import Basics
 import Model
 
 extension Progress where Value == OutboundResponse {
   /// Sends a request to AWS. Transient failures are retried with exponential back-off.
   ///
   /// - Returns: the last response, whatever its status.
-  static func askingAWS(_ request: OutboundRequest, retries: Int, pause: GoDuration = .milliseconds(100)) -> Progress {
+  static func askingAWS(_ request: OutboundRequest, retries: Int, failures: Int = 0) -> Progress {
     .ask(request) { result in
       let isTransient = if case .success(let response) = result { AWSErrorResponse.isTransient(response) } else { true }
       if isTransient, retries > 0 {
         var again = request
-        again.delay = pause
-        let next = min(GoDuration(nanoseconds: pause.nanoseconds * 2), .seconds(2))
-        return askingAWS(again, retries: retries - 1, pause: next)
+        again.delay = GoDuration(Backoff(from: .milliseconds(100), upTo: .seconds(2)).delay(after: failures + 1))
+        return askingAWS(again, retries: retries - 1, failures: failures + 1)
       }
       switch result {
       case .success(let response): return .done(response)

@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import NIOCore
@@ -174,7 +175,7 @@ final class GossipReactor {
 
   /// Logs a rejected message, throttled: peers may send any number of them.
   private func note(_ text: String, _ metadata: Logger.Metadata) {
-    guard let suppressed = refusals.take(now) else { return }
+    guard let suppressed = refusals.admit(now: UInt64(clamping: now.nanoseconds)) else { return }
     logger.warning(
       "\(text)", metadata: suppressed > 0 ? metadata.merging(["others": "\(suppressed)"]) { $1 } : metadata)
   }
@@ -259,7 +260,7 @@ final class GossipReactor {
 
   private static func text(_ error: any Error) -> String {
     switch error {
-    case let error as IOError: "connect: \(String(cString: strerror(error.errnoCode)).lowercasedFirst)"
+    case let error as IOError: "connect: \(errnoText(error.errnoCode))"
     case ChannelError.connectTimeout: "i/o timeout"
     default: "\(error)"
     }

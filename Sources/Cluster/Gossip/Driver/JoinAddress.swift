@@ -8,19 +8,12 @@ struct JoinAddress: Sendable, Equatable {
 
   init(_ text: String, defaultPort: UInt16) {
     let rest = text.lastIndex(of: "/").map { text[text.index(after: $0)...] } ?? Substring(text)
-    port = defaultPort
-    if rest.hasPrefix("["), let end = rest.firstIndex(of: "]") {
-      host = String(rest[rest.index(after: rest.startIndex)..<end])
-      let behind = rest[rest.index(after: end)...]
-      if behind.hasPrefix(":"), let number = UInt16(behind.dropFirst()) { port = number }
-    } else if let colon = rest.firstIndex(of: ":"), rest.lastIndex(of: ":") == colon,
-      let number = UInt16(rest[rest.index(after: colon)...])
-    {
-      host = String(rest[..<colon])
-      port = number
-    } else {
-      host = String(rest)
-    }
+    let parts = HostAndPort(rest)
+    let number = parts?.port.flatMap { UInt16($0) }
+    // What does not end in a port is looked up as it is, and the error then shows all of it.
+    let isUsable = parts?.port == nil || number != nil || rest.first == "["
+    host = (isUsable ? parts?.host : nil) ?? String(rest)
+    port = number ?? defaultPort
   }
 
   /// For settings of cloud auto-join, the one that may be shown: `provider=aws`. Nil for an address.

@@ -1,4 +1,5 @@
 import Glibc
+import ProconsulFiles
 
 /// The snapshot file of a pool. Its methods block and must run on the file thread.
 ///
@@ -24,24 +25,12 @@ final class SnapshotFile: @unchecked Sendable {
   ///
   /// - Throws: `file`.
   static func read(_ path: String) throws(GossipError) -> [UInt8] {
-    let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC)
-    if descriptor < 0 {
-      if errno == ENOENT { return [] }
-      throw failure(path)
+    do {
+      return try Files.read(path, limit: sizeMaximum)
+    } catch {
+      if error.isMissing { return [] }
+      throw .file(path: path, reason: error.isTooLarge ? "larger than \(sizeMaximum) bytes" : error.reason)
     }
-    defer { close(descriptor) }
-    var content: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 1 << 16)
-    while content.count <= sizeMaximum {
-      let count = Glibc.read(descriptor, &chunk, chunk.count)
-      if count < 0 {
-        if errno == EINTR { continue }
-        throw failure(path)
-      }
-      if count == 0 { return content }
-      content += chunk[..<count]
-    }
-    throw .file(path: path, reason: "larger than \(sizeMaximum) bytes")
   }
 
   /// Data that cannot be written is retried with the next write.

@@ -12,8 +12,7 @@ package struct NodeAddress: Sendable, Hashable, CustomStringConvertible {
 
   /// Reads `10.0.0.1:8301` or `[::1]:8301`; nil for anything else.
   package init?(_ text: some StringProtocol) {
-    guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else { return nil }
-    guard let ip = IPAddress(String(text[..<colon])) else { return nil }
+    guard let (host, port) = HostAndPort.split(text), let ip = IPAddress(host) else { return nil }
     self.init(ip, port)
   }
 

@@ -1,3 +1,5 @@
+import Basics
+
 /// The state of one cache entry. A value: time is passed in as monotonic nanoseconds.
 struct CacheEntryState<Reply: Sendable>: Sendable {
   /// Nil until the first successful fetch.
@@ -28,7 +30,7 @@ struct CacheEntryState<Reply: Sendable>: Sendable {
   mutating func failed(now: UInt64) -> UInt64 {
     failures += 1
     if lostContactAt == nil { lostContactAt = now }
-    return min(Self.second << UInt64(min(failures - 1, 6)), Self.longestPause)
+    return Backoff(from: .seconds(1), upTo: .nanoseconds(Self.longestPause)).nanoseconds(after: failures)
   }
 
   /// Discards a response that the token may no longer read.

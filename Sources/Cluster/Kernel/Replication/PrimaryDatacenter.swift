@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulAuthorization
 import ProconsulStore
@@ -32,8 +33,8 @@ package struct ReplicationPace: Sendable {
   /// The pause after so many failures in a row.
   package func pause(afterFailures count: Int) -> GoDuration {
     if count == 0 { return pause }
-    let (product, overflow) = retry.nanoseconds.multipliedReportingOverflow(by: 1 << min(count - 1, 30))
-    return overflow ? longestRetry : min(GoDuration(nanoseconds: product), longestRetry)
+    let backoff = Backoff(from: .nanoseconds(retry.nanoseconds), upTo: .nanoseconds(longestRetry.nanoseconds))
+    return GoDuration(backoff.delay(after: count))
   }
 }
 

@@ -41,7 +41,10 @@ package final class ReplicationRounds: Sendable {
     var token = secondary.replicationToken
     while !Task.isCancelled {
       // Another token may see other things, so the next request does not block.
-      if token != secondary.replicationToken { (token, index) = (secondary.replicationToken, 0) }
+      if token != secondary.replicationToken {
+        token = secondary.replicationToken
+        index = 0
+      }
       do throws(ServerError) {
         let new = try await round(index, token)
         // A lower index means that the primary was restored or replaced.
@@ -50,11 +53,14 @@ package final class ReplicationRounds: Sendable {
         ReplicationMetrics.record(subject, index: new)
       } catch {
         if Task.isCancelled { return }
-        (index, failures) = (0, failures + 1)
+        index = 0
+        failures += 1
         ReplicationMetrics.record(subject, index: nil)
         logger.warning("\(failure)", metadata: ["primary": "\(secondary.primary.name)", "error": "\(error)"])
       }
-      try? await Task.sleep(for: .nanoseconds(secondary.primary.pace.pause(afterFailures: failures).nanoseconds))
+      let pause = Duration.nanoseconds(secondary.primary.pace.pause(afterFailures: failures).nanoseconds)
+      // Jitter spreads the retries of servers that failed at the same time.
+      try? await Task.sleep(for: failures == 0 ? pause : pause * Double.random(in: 0.5...1))
     }
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOPosix
@@ -207,12 +208,8 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   }
 
   static func split(_ address: String) -> (host: String, port: Int)? {
-    guard let colon = address.lastIndex(of: ":"), let port = UInt16(address[address.index(after: colon)...]) else {
-      return nil
-    }
-    var host = address[..<colon]
-    if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-    return host.isEmpty ? nil : (String(host), Int(port))
+    guard let (host, port) = HostAndPort.split(address), !host.isEmpty else { return nil }
+    return (host, Int(port))
   }
 
   /// Describes why connecting to an address failed.

@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import NIOCore
@@ -12,7 +13,7 @@ import Synchronization
 package final class ClusterBootstrap: Sendable {
   /// How often each server is asked for an existing cluster, with exponential backoff.
   private static let attempts = 6
-  private static let firstPause = TimeAmount.seconds(1)
+  private static let backoff = Backoff(from: .seconds(1), upTo: .seconds(60))
 
   private let server: ServerNode
   private let client: RPCClient
@@ -68,7 +69,7 @@ package final class ClusterBootstrap: Sendable {
           "Failed to confirm peer status for server", metadata: ["server": "\(next.name)", "error": "\(error)"])
         end()
       case .failure:
-        let pause = TimeAmount.nanoseconds(Self.firstPause.nanoseconds << Int64(attempt - 1))
+        let pause = TimeAmount(Self.backoff.delay(after: attempt))
         loop.scheduleTask(in: pause) { self.ask(others, configuration, attempt: attempt + 1) }
       }
     }

@@ -1,3 +1,5 @@
+import Basics
+
 /// What a leader knows about one follower (the paper, figure 2: nextIndex and matchIndex).
 struct Progress: Sendable, Equatable {
   enum Mode: Sendable, Equatable {
@@ -60,8 +62,7 @@ struct Progress: Sendable, Equatable {
 
   /// Delay after the n-th consecutive failure: 10 ms × 2^(n−2), at most 2^10 times that.
   static func backoff(failures: Int) -> UInt64 {
-    guard failures > 2 else { return 10_000_000 }
-    return 10_000_000 << UInt64(min(failures, 12) - 2)
+    Backoff(from: .milliseconds(10), upTo: .milliseconds(10_240)).nanoseconds(after: failures - 1)
   }
 
   /// Ignores the requests in flight and probes from `next`.

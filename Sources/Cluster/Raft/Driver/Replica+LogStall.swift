@@ -1,13 +1,16 @@
+import Basics
+
 // A full log: writes are rejected until there is room again.
 
 /// Why the log rejects writes, and when to retry.
 struct LogStall: Sendable {
   var error: StorageError
-  var pause: UInt64
+  /// Consecutive failures so far.
+  var failures: Int
   var retryAt: MonotonicInstant
 
   /// Delay between attempts, in nanoseconds: each may write a whole segment to the disk.
-  static let pauses: ClosedRange<UInt64> = 50_000_000...1_000_000_000
+  static let backoff = Backoff(from: .milliseconds(50), upTo: .seconds(1))
 }
 
 extension Replica {
@@ -30,8 +33,8 @@ extension Replica {
     if logStall == nil {
       options.logger.error("log storage is unavailable, rejecting writes", metadata: ["error": "\(error)"])
     }
-    let pause = logStall.map { min($0.pause * 2, LogStall.pauses.upperBound) } ?? LogStall.pauses.lowerBound
-    logStall = LogStall(error: error, pause: pause, retryAt: now + pause)
+    let failures = (logStall?.failures ?? 0) + 1
+    logStall = LogStall(error: error, failures: failures, retryAt: now + LogStall.backoff.nanoseconds(after: failures))
     logQueue.putBack(batch)
     if let first = batch.firstAppended { step(.logRefused(from: first)) }
   }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 
 /// Determines which leader changes are logged, and when. A pure core: time is passed in.
@@ -23,21 +24,21 @@ struct LeaderChanges: Sendable {
   }
 
   /// Longer than a normal election.
-  static let firstPause = GoDuration.seconds(10)
-  static let longestPause = GoDuration.minutes(5)
+  static let backoff = Backoff(from: .seconds(10), upTo: .seconds(300))
 
   private var leader: Leader?
   /// The last leader, while there is none.
   private var previous: Leader?
   private var leaderlessSince: UInt64
-  private var pause = firstPause
+  /// How often the present lack of a leader was reported.
+  private var reports = 0
   /// When to call `tick`, in nanoseconds; nil while there is a leader.
   private(set) var deadline: UInt64?
 
   /// - Parameter now: monotonic nanoseconds.
   init(now: UInt64) {
     leaderlessSince = now
-    deadline = now + UInt64(Self.firstPause.nanoseconds)
+    deadline = now + Self.backoff.nanoseconds(after: 1)
   }
 
   /// Updates the leader known to this server.
@@ -47,12 +48,12 @@ struct LeaderChanges: Sendable {
     guard let new else {
       previous = leader
       leaderlessSince = now
-      pause = Self.firstPause
-      deadline = now + UInt64(pause.nanoseconds)
+      reports = 0
+      deadline = now + Self.backoff.nanoseconds(after: 1)
       return leader.flatMap { $0.isSelf ? nil : .lost($0) }
     }
     let isKnown = leader == nil && previous == new
-    let absence = leader == nil && pause > Self.firstPause ? Self.seconds(from: leaderlessSince, to: now) : nil
+    let absence = leader == nil && reports > 0 ? Self.seconds(from: leaderlessSince, to: now) : nil
     deadline = nil
     return isKnown ? .regained(new) : .elected(new, absence: absence)
   }
@@ -60,8 +61,8 @@ struct LeaderChanges: Sendable {
   /// Call it at `deadline`.
   mutating func tick(now: UInt64) -> Event? {
     guard let due = deadline, due <= now else { return nil }
-    pause = min(GoDuration(nanoseconds: pause.nanoseconds * 2), Self.longestPause)
-    deadline = now + UInt64(pause.nanoseconds)
+    reports += 1
+    deadline = now + Self.backoff.nanoseconds(after: reports + 1)
     return .missing(Self.seconds(from: leaderlessSince, to: now))
   }
 

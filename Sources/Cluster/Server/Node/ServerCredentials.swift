@@ -38,7 +38,7 @@ package final class ServerCredentials: Sendable {
     self.logger = logger
   }
 
-  package func start() { loop.execute { self.follow(after: 0) } }
+  package func start() { loop.execute { self.follow() } }
 
   package func stop() {
     let query = state.withLock { state in
@@ -49,22 +49,13 @@ package final class ServerCredentials: Sendable {
     query?.cancel()
   }
 
-  private func follow(after index: UInt64) {
-    if state.withLock({ $0.isStopped }) { return }
-    var options = QueryOptions()
-    options.minIndex = index
-    options.consistency = .stale
-    options.maxTime = BlockingTime.maximumWait
-    let query = server.query(ConnectCARoots(), options, on: loop) { [weak self] result in
-      guard let self else { return }
-      switch result {
-      case .success(let answer):
-        take(answer.value)
-        loop.execute { self.follow(after: answer.index) }
-      case .failure: loop.scheduleTask(in: .seconds(1)) { [weak self] in self?.follow(after: 0) }
-      }
+  private func follow() {
+    let watch = RepeatedQuery.roots(after: 0, backend: server, on: loop) { [weak self] in self?.take($0.value) }
+    let isStopped = state.withLock { state in
+      state.query = watch
+      return state.isStopped
     }
-    state.withLock { $0.query = query }
+    if isStopped { watch.cancel() }
   }
 
   private func take(_ roots: CARoots) {
@@ -72,7 +63,7 @@ package final class ServerCredentials: Sendable {
       defer { state.roots = roots }
       return state.roots != roots
     }
-    guard isNew, !roots.activeID.isEmpty else { return }
+    guard isNew else { return }
     if trustsAgents {
       do throws(TLSError) {
         try security.setClientAuthorities(roots.certificates)

@@ -18,7 +18,7 @@ final class Replicator: Sendable {
   private let logger: Logger
   private let propose: Propose
   private let progress: Mutex<ACLReplicationStatus>
-  private let tasks = Mutex<[Task<Void, Never>]>([])
+  private let tasks = Mutex<[ReplicationRounds]>([])
 
   init(
     _ secondary: SecondaryDatacenter, store: StateStore, loop: any EventLoop, logger: Logger, propose: @escaping Propose
@@ -61,51 +61,32 @@ final class Replicator: Sendable {
       defer { tasks = [] }
       return tasks
     }
-    for task in running { task.cancel() }
+    for rounds in running { rounds.stop() }
   }
 
-  private func replicate<Kind: ReplicatedKind>(_ kind: Kind.Type) -> Task<Void, Never> {
-    Task { await self.run(kind) }
-  }
-
-  // MARK: rounds
-
-  private func run<Kind: ReplicatedKind>(_ kind: Kind.Type) async {
-    var index: UInt64 = 0
-    var failures = 0
-    while !Task.isCancelled {
+  private func replicate<Kind: ReplicatedKind>(_ kind: Kind.Type) -> ReplicationRounds {
+    let failure = "failed to replicate ACL \(Kind.name) changes"
+    let rounds = ReplicationRounds(secondary, of: Kind.subject, failure: failure, logger: logger)
+    rounds.start { [self] (index, _) async throws(ServerError) in
       do throws(ServerError) {
         let new = try await round(kind, since: index)
-        // A lower index means that the primary was restored or replaced.
-        index = new < index ? 0 : new
-        failures = 0
-        ReplicationMetrics.record(Kind.subject, index: new)
         progress.withLock {
           Kind.record(new, &$0)
           $0.lastSuccess = WallClock.now()
         }
+        return new
       } catch {
-        if Task.isCancelled { return }
-        (index, failures) = (0, failures + 1)
-        ReplicationMetrics.record(Kind.subject, index: nil)
-        failed(kind, error)
+        if !Task.isCancelled { recordFailure("\(failure): \(error)") }
+        throw error
       }
-      try? await Task.sleep(for: .nanoseconds(pause(failures).nanoseconds))
     }
+    return rounds
   }
 
-  /// Jitter spreads the retries of servers that failed at the same time.
-  private func pause(_ failures: Int) -> GoDuration {
-    let pause = secondary.primary.pace.pause(afterFailures: failures).nanoseconds
-    return GoDuration(nanoseconds: failures == 0 ? pause : .random(in: pause / 2...max(pause, 1)))
-  }
-
-  private func failed<Kind: ReplicatedKind>(_ kind: Kind.Type, _ error: ServerError) {
-    let text = "failed to replicate ACL \(Kind.name) changes: \(error)"
-    logger.warning("\(text)", metadata: ["primary": "\(secondary.primary.name)"])
+  private func recordFailure(_ message: String) {
     progress.withLock {
       $0.lastError = WallClock.now()
-      $0.lastErrorMessage = text
+      $0.lastErrorMessage = message
     }
   }
 

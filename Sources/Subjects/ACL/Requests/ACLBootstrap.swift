@@ -1,6 +1,7 @@
 import Glibc
 import Model
 import ProconsulAuthorization
+import ProconsulFiles
 import ProconsulKernel
 
 /// Makes the first token of a cluster, which may do everything; once, or again after an operator allowed it.
@@ -101,14 +102,8 @@ struct ACLBootstrapResetFile: Sendable {
 
   /// The index that the file names; 0 without one.
   var index: UInt64 {
-    guard let path else { return 0 }
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return 0 }
-    defer { close(descriptor) }
-    var buffer = [UInt8](repeating: 0, count: 64)
-    let count = read(descriptor, &buffer, buffer.count)
-    guard count > 0 else { return 0 }
-    let text = String(decoding: buffer[..<count], as: UTF8.self)
+    guard let path, let bytes = try? Files.read(path, limit: 4096) else { return 0 }
+    let text = String(decoding: bytes, as: UTF8.self)
     return UInt64(text.filter { !$0.isWhitespace }) ?? 0
   }
 

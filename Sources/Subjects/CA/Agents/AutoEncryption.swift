@@ -81,7 +81,7 @@ package final class AutoEncryption: @unchecked Sendable {
   private let loop: any EventLoop
   private let logger: Logger
   private var state = State.idle
-  private var pause: TimeAmount
+  private var failures = 0
   private var timer: Scheduled<Void>?
   private var following: (any PendingQuery)?
   private var isRenewing = false
@@ -94,7 +94,6 @@ package final class AutoEncryption: @unchecked Sendable {
     self.security = security
     self.loop = loop
     self.logger = logger
-    pause = settings.retryMin
   }
 
   package func start() { loop.execute { self.ask() } }
@@ -149,16 +148,16 @@ package final class AutoEncryption: @unchecked Sendable {
     if let reason { logger.warning("\(settings.feature): no certificate yet", metadata: ["error": "\(reason)"]) }
     if case .stopped = state { return }
     state = .idle
-    let jitter = Double.random(in: 1...1.25)
-    timer = loop.scheduleTask(in: .nanoseconds(Int64(Double(pause.nanoseconds) * jitter))) { [weak self] in self?.ask()
-    }
-    pause = .nanoseconds(min(pause.nanoseconds &* 2, settings.retryMax.nanoseconds))
+    failures += 1
+    let backoff = Backoff(from: Duration(settings.retryMin), upTo: Duration(settings.retryMax))
+    let delay = TimeAmount(backoff.delay(after: failures, jitter: 1...1.25))
+    timer = loop.scheduleTask(in: delay) { [weak self] in self?.ask() }
   }
 
   private func take(_ certificate: AgentCertificate, _ key: PrivateKey, from server: String) {
     let active = ActiveCertificate(certificate: certificate, key: key)
     guard use(active) else { return failed(nil) }
-    pause = settings.retryMin
+    failures = 0
     logger.info(
       "\(settings.feature): received a certificate",
       metadata: ["server": "\(server)", "until": "\(active.certificate.issued.validBefore)"])
@@ -231,23 +230,16 @@ package final class AutoEncryption: @unchecked Sendable {
   /// Watches the CA roots. New roots are trusted immediately; a new active root requires a new certificate.
   private func follow() {
     guard case .active(let active) = state else { return }
-    var options = QueryOptions()
-    options.minIndex = max(active.certificate.rootsIndex, 1)
-    options.consistency = .stale
-    options.maxTime = BlockingTime.maximumWait
-    options.token = settings.token()
-    following = backend.query(ConnectCARoots(), options, on: loop) { [weak self] result in
+    following?.cancel()
+    let index = max(active.certificate.rootsIndex, 1)
+    following = RepeatedQuery.roots(after: index, backend: backend, on: loop, token: settings.token) {
+      [weak self] answer in
       guard let self, case .active(var active) = state else { return }
-      guard case .success(let answer) = result, !answer.value.activeID.isEmpty else {
-        loop.scheduleTask(in: .seconds(5)) { [weak self] in self?.follow() }
-        return
-      }
       let before = active.certificate.roots
       active.certificate.rootsIndex = answer.index
       active.certificate.roots = answer.value
       if before.certificates != answer.value.certificates { _ = use(active) } else { state = .active(active) }
       if before.activeID != answer.value.activeID { renew(in: .milliseconds(.random(in: 0...20_000))) }
-      follow()
     }
   }
 }

@@ -204,25 +204,12 @@ package final class LeafCertificates: Sendable {
   private func follow() {
     let index = state.withLock { $0.isStopped ? nil : $0.rootsIndex }
     guard let index else { return }
-    var options = QueryOptions()
-    options.minIndex = index
-    options.consistency = .stale
-    options.maxTime = BlockingTime.maximumWait
-    let query = backend.query(ConnectCARoots(), options, on: loop) { [weak self] result in
-      guard let self else { return }
-      switch result {
-      case .success(let answer):
-        if !answer.value.activeID.isEmpty { take(answer) }
-        // After a restore the index may be lower.
-        follow()
-      case .failure: loop.scheduleTask(in: .seconds(1)) { [weak self] in self?.follow() }
-      }
-    }
+    let query = RepeatedQuery.roots(after: index, backend: backend, on: loop) { [weak self] in self?.take($0) }
     let isStopped = state.withLock { state in
       if !state.isStopped { state.following = query }
       return state.isStopped
     }
-    if isStopped { query?.cancel() }
+    if isStopped { query.cancel() }
   }
 }
 

@@ -1,3 +1,5 @@
+import Basics
+
 #if canImport(Glibc)
   import Glibc
 #endif
@@ -19,11 +21,9 @@ final class MetricsConnection {
   /// - Parameter address: `host:port`; without a port, that of statsd.
   init(_ transport: Transport, address: String) {
     self.transport = transport
-    let colon = address.lastIndex(of: ":")
-    let isBare = colon == nil || (address.filter { $0 == ":" }.count > 1 && !address.hasPrefix("["))
-    let name = isBare ? address : colon.map { String(address[..<$0]) } ?? address
-    host = name.hasPrefix("[") ? String(name.dropFirst().dropLast(name.hasSuffix("]") ? 1 : 0)) : name
-    port = isBare ? "8125" : colon.map { String(address[address.index(after: $0)...]) } ?? "8125"
+    let parts = HostAndPort(address)
+    host = parts?.host ?? address
+    port = parts?.port ?? "8125"
   }
 
   deinit { close() }

@@ -1,3 +1,5 @@
+import ProconsulFiles
+
 #if canImport(Glibc)
   import Glibc
 #endif
@@ -76,21 +78,11 @@ package struct ProcessStatus {
 
 /// Files that the kernel generates on reading.
 package enum ProcFile {
-  private static let sizeLimit = 256 * 1024
+  private static let sizeLimit = 16 << 20
 
   /// The file's text; "" when it cannot be read.
   package static func text(_ path: String) -> String {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return "" }
-    defer { close(descriptor) }
-    var bytes: [UInt8] = []
-    var part = [UInt8](repeating: 0, count: 4096)
-    while bytes.count < sizeLimit {
-      let count = read(descriptor, &part, part.count)
-      if count < 0, errno == EINTR { continue }
-      if count <= 0 { break }
-      bytes += part[..<count]
-    }
+    let bytes = (try? Files.read(path, limit: sizeLimit)) ?? []
     return String(decoding: bytes, as: UTF8.self)
   }
 }

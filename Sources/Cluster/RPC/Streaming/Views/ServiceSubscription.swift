@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulGRPC
@@ -274,9 +275,9 @@ final class ServiceSubscription: ServerUser, Sendable {
 
   /// One to two times the first delay, doubled with every failure.
   private func pause(after failures: Int) -> TimeAmount {
-    let first = views.settings.firstPause.nanoseconds
-    let pause = Int64.random(in: first...first * 2) << Int64(min(failures - 1, 20))
-    return .nanoseconds(max(min(pause, views.settings.longestPause.nanoseconds), first))
+    let longest = views.settings.longestPause
+    let backoff = Backoff(from: Duration(views.settings.firstPause), upTo: Duration(longest))
+    return min(TimeAmount(backoff.delay(after: failures, jitter: 1...2)), longest)
   }
 
   // MARK: End

@@ -1,5 +1,7 @@
 import Basics
+import NIOCore
 import NIOHPACK
+import ProconsulGRPC
 import Testing
 
 @testable import ProconsulChecks
@@ -16,7 +18,6 @@ import Testing
     #expect(HealthMessages.request(service: "") == [])
     #expect(HealthMessages.request(service: "ab") == [10, 2, 97, 98])
     #expect(HealthMessages.request(service: String(repeating: "x", count: 300)).prefix(3) == [10, 0xac, 2])
-    #expect(GRPCMessage.framed([1, 2]) == [0, 0, 0, 0, 2, 1, 2])
   }
 
   @Test(
@@ -39,16 +40,17 @@ import Testing
     for seed in UInt64(1)...2000 {
       var random = SeededRandom(seed: seed)
       let bytes = (0..<Int.random(in: 0...24, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
-      _ = HealthMessages.status(in: bytes[...])
-      let framed = GRPCMessage.framed(bytes)
-      #expect(GRPCMessage.unframed(framed).map(Array.init) == bytes, "seed \(seed)")
-      if let payload = GRPCMessage.unframed(bytes) { #expect(payload.count == bytes.count - 5, "seed \(seed)") }
+      let framed = Array(ByteBuffer(grpcMessage: bytes).readableBytesView)
+      let status = HealthMessages.status(in: bytes[...])
+      let outcome = Self.reply([["grpc-status": "0"]], framed)
+      if let status { #expect(outcome == .serving(status), "seed \(seed)") }
+      #expect(Self.reply([["grpc-status": "0"]], framed + [0]) != outcome || status == nil, "seed \(seed)")
     }
   }
 
   @Test func theTrailersDecide() {
     let head: HPACKHeaders = [":status": "200", "content-type": "application/grpc"]
-    let serving = GRPCMessage.framed([8, 1])
+    let serving = Array(ByteBuffer(grpcMessage: [8, 1]).readableBytesView)
     #expect(Self.reply([head, ["grpc-status": "0"]], serving) == .serving(.serving))
     #expect(
       Self.reply([head, ["grpc-status": "5", "grpc-message": "unknown%20service"]], [])
@@ -65,9 +67,9 @@ import Testing
   }
 
   @Test(arguments: [
-    ("404", GRPCCode.unimplemented), ("503", .unavailable), ("401", .unauthenticated), ("500", .unknown),
+    ("404", GRPCStatus.Code.unimplemented), ("503", .unavailable), ("401", .unauthenticated), ("500", .unknown),
   ])
-  func anAnswerThatIsNotGRPCIsAFailure(status: String, code: GRPCCode) {
+  func anAnswerThatIsNotGRPCIsAFailure(status: String, code: GRPCStatus.Code) {
     let message = "unexpected HTTP status code received from server: \(status)"
     #expect(Self.reply([[":status": status]], []) == .failed(code: code, message: message))
   }

@@ -5,6 +5,7 @@ import NIOHTTP1
 import NIOHTTP2
 import NIOPosix
 import NIOSSL
+import ProconsulGRPC
 import Synchronization
 
 @testable import ProconsulChecks
@@ -200,7 +201,7 @@ private final class HealthResponder: ChannelInboundHandler {
     }
     if let state = states[service] {
       send(.headers(.init(headers: [":status": "200", "content-type": "application/grpc"])))
-      send(.data(.init(data: .byteBuffer(ByteBuffer(bytes: GRPCMessage.framed([8, state]))))))
+      send(.data(.init(data: .byteBuffer(ByteBuffer(grpcMessage: [8, state])))))
       send(.headers(.init(headers: ["grpc-status": "0"], endStream: true)))
     } else {
       let trailers: HPACKHeaders = [
