@@ -426,8 +426,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulKernel", "ProconsulProxySpec",
-      "ProconsulSubjects", "ProconsulXDS",
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulKernel",
+      "ProconsulProxySpec", "ProconsulSubjects", "ProconsulXDS",
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",

@@ -1,12 +1,12 @@
-/// How the servers of a datacenter look after themselves (`/v1/operator/autopilot/configuration`).
+/// The settings for automatic server management (`/v1/operator/autopilot/configuration`).
 public struct AutopilotConfiguration: Record {
   /// Failed servers are removed when a new one has joined.
   public var cleanupDeadServers = true
-  /// A server that the leader did not hear of for longer is not healthy.
+  /// A server that has been out of contact with the leader for longer is unhealthy.
   public var lastContactThreshold = GoDuration(nanoseconds: 200_000_000)
-  /// A server whose log is shorter than the leader's by more entries is not healthy.
+  /// A server whose log trails the leader's by more entries is unhealthy.
   public var maxTrailingLogs: UInt64 = 250
-  /// Servers that must stay when failed ones are removed.
+  /// The number of servers that must remain when failed ones are removed.
   public var minQuorum: UInt64 = 0
   /// How long a new server must be healthy before it may vote.
   public var serverStabilizationTime = GoDuration.seconds(10)
@@ -32,7 +32,7 @@ public struct AutopilotConfiguration: Record {
   }
 }
 
-/// Replaces the configuration; with `cas` only the one whose `modifyIndex` the new one names.
+/// Replaces the configuration; with `cas`, only if its `modifyIndex` matches.
 public struct AutopilotSetConfigRequest: Record {
   public var datacenter = ""
   public var config = AutopilotConfiguration()

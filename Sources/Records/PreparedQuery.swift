@@ -1,11 +1,11 @@
-/// A search for instances of a service, kept by the servers and carried out by its id or name.
+/// A stored search for service instances, executed by id or name.
 public struct PreparedQuery: Record {
   public var id = ""
-  /// "" for queries that are only known by their id. Of a template, what the names that it answers begin with.
+  /// "" if the query has only an id. For a template, the prefix of the names that it matches.
   public var name = ""
-  /// The session with which the query ends; "" for one that stays.
+  /// The session whose end deletes the query; "" for a permanent query.
   public var session = ""
-  /// What the query may see, whoever carries it out; "" leaves it to them.
+  /// The token that the query runs with; "" uses the caller's.
   public var token = ""
   public var template = QueryTemplateOptions()
   public var service = ServiceQuery()
@@ -15,7 +15,7 @@ public struct PreparedQuery: Record {
 
   public init() {}
 
-  /// Whether the query answers every name that begins with its own.
+  /// Whether the query matches every name that starts with its own.
   public var isTemplate: Bool { !template.type.isEmpty }
 
   public static let schema = Schema<PreparedQuery>("structs.PreparedQuery") {
@@ -31,24 +31,24 @@ public struct PreparedQuery: Record {
   }
 }
 
-/// What a query looks for. In a template every text may contain `${…}`.
+/// What a query searches for. In a template, every string may contain `${…}`.
 public struct ServiceQuery: Record {
   public var service = ""
   public var samenessGroup = ""
   public var failover = QueryFailoverOptions()
-  /// Without instances that have a warning, too.
+  /// Also excludes instances with a warning.
   public var onlyPassing = false
-  /// Checks that do not count.
+  /// The checks to disregard.
   public var ignoreCheckIDs: [String] = []
-  /// The node whose neighbours come first, `_agent` or `_ip`; "" is in no order.
+  /// The node to sort by distance from, or `_agent` or `_ip`; "" for no particular order.
   public var near = ""
-  /// Tags that instances must have or, behind a `!`, must not have.
+  /// Tags that instances must have or, with a `!` prefix, must not have.
   public var tags: [String] = []
   public var nodeMeta = StringMap()
   public var serviceMeta = StringMap()
-  /// What speaks for the service in the mesh instead.
+  /// Returns the service's mesh endpoints instead.
   public var connect = false
-  /// The peer whose instances are meant; "" for the own cluster.
+  /// The peer to search; "" for the local cluster.
   public var peer = ""
 
   public init() {}
@@ -70,11 +70,11 @@ public struct ServiceQuery: Record {
 
 /// Where else to look when there is no healthy instance.
 public struct QueryFailoverOptions: Record {
-  /// So many other datacenters, nearest first.
+  /// The number of other datacenters to try, nearest first.
   public var nearestN = 0
-  /// Then these.
+  /// The datacenters to try after the nearest ones.
   public var datacenters: [String] = []
-  /// These instead of the others.
+  /// An alternative to `nearestN` and `datacenters`.
   public var targets: [QueryFailoverTarget] = []
 
   public init() {}
@@ -99,13 +99,13 @@ public struct QueryFailoverTarget: Record, Hashable {
   }
 }
 
-/// How a template makes a query of a name.
+/// How a template turns a name into a query.
 public struct QueryTemplateOptions: Record {
-  /// The only type there is; "" is no template.
+  /// The only template type. A query whose type is "" is not a template.
   public static let namePrefixMatch = "name_prefix_match"
 
   public var type = ""
-  /// What `${match(N)}` takes from the name; "" takes nothing.
+  /// The regular expression whose groups `${match(N)}` refers to; "" for none.
   public var regexp = ""
   public var removeEmptyTags = false
 
@@ -118,9 +118,9 @@ public struct QueryTemplateOptions: Record {
   }
 }
 
-/// How DNS shows the result.
+/// The settings for DNS responses.
 public struct QueryDNSOptions: Record {
-  /// A duration; "" leaves it to the settings of the agent.
+  /// A duration; "" uses the agent's setting.
   public var ttl = ""
 
   public init() {}

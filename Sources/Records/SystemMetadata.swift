@@ -1,4 +1,4 @@
-/// What servers note down for each other, such as that the state has the form of a newer release.
+/// A value that servers share through Raft, such as a marker that the state has been migrated.
 public struct SystemMetadataEntry: Record {
   public var key = ""
   /// May be the secret of a token.
@@ -16,7 +16,7 @@ public struct SystemMetadataEntry: Record {
   }
 }
 
-/// Notes something down, or strikes it out.
+/// Writes or deletes a system metadata entry.
 public struct SystemMetadataRequest: Record {
   public enum Operation: String, Sendable { case upsert, delete }
 

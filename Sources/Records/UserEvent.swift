@@ -1,16 +1,16 @@
-/// Something that happened, told to all agents of a datacenter or to some.
+/// An event broadcast to all agents of a datacenter, or to those that match its filters.
 public struct UserEvent: Record {
   public var id = ""
   public var name = ""
   public var payload = Bytes()
-  /// Regular expression for the names of the nodes that it is for; "" is for all.
+  /// A regular expression that node names must match; "" for all nodes.
   public var nodeFilter = ""
-  /// Regular expression for the names of the services whose agents it is for.
+  /// A regular expression that one of the agent's services must match.
   public var serviceFilter = ""
-  /// Regular expression for a tag that such a service has.
+  /// A regular expression that a tag of that service must match.
   public var tagFilter = ""
   public var version = 1
-  /// The Lamport time of its sending; 0 before.
+  /// The Lamport time at which it was sent; 0 until then.
   public var lamportTime: UInt64 = 0
 
   public init() {}
@@ -26,8 +26,8 @@ public struct UserEvent: Record {
     $0.field("LTime", \.lamportTime)
   }
 
-  /// The index of an answer whose newest event has this id: its two halves, one over the other. It says whether something
-  /// is new, not what came first.
+  /// The index of a response whose newest event has this id: the XOR of the id's halves. It detects changes but does
+  /// not order them.
   public static func index(ofID id: String) -> UInt64 {
     let digits = id.filter { $0 != "-" }
     guard digits.utf8.count == 32 else { return 0 }

@@ -11,28 +11,28 @@ import Synchronization
 
 /// # ControlPlane
 ///
-/// Brings proxies their configuration: follows what each one depends on, makes its snapshot anew when that changes, and sends
-/// Envoy what is different, over gRPC. It knows what every proxy was sent, has accepted or refused.
+/// Delivers configuration to proxies: watches the queries that each one depends on, rebuilds its snapshot when a result
+/// changes, and sends Envoy the differences over gRPC. Tracks what each proxy was sent, has accepted and has rejected.
 ///
-///     Followers ─▶ Computation (snapshot, Envoy's resources) ─▶ ProxyStream ─▶ ResourceDelivery ─▶ Envoy
-///         └──────▶ SharedEndpoints ─────────────────────────────────┘
+///     Watches ─▶ Computation (snapshot, Envoy's resources) ─▶ ProxyStream ─▶ ResourceDelivery ─▶ Envoy
+///        └─────▶ SharedEndpoints ─────────────────────────────────┘
 ///
-/// Answers and endpoints are shared by all proxies with the same token. A stream lives on the event loop of its connection;
-/// configurations are made off the event loops.
+/// Query results and endpoints are shared by all proxies with the same token. A stream runs on its connection's event
+/// loop; configurations are built off the event loops.
 package final class ControlPlane: Sendable {
   package struct Settings: Sendable {
     package var datacenter = ""
     /// The agent's own node.
     package var nodeName = ""
-    /// Of the cluster's DNS names, without a dot at its end.
+    /// The cluster's DNS domain, without a trailing dot.
     package var domain = "consul"
-    /// Whether services may connect where no intention says otherwise.
+    /// Whether connections are allowed when no intention matches.
     package var allowsByDefault = false
-    /// Whether proxies are served that are registered in the catalog only: on servers.
+    /// Whether to serve proxies that are registered only in the catalog. True on servers.
     package var servesCatalog = false
-    /// How many configurations are made per second, for all proxies together.
+    /// The limit on configurations built per second, across all proxies.
     package var updatesPerSecond = 250.0
-    /// How many proxies the datacenter has, and how many servers can serve them; nil where proxies stay wherever they are.
+    /// The number of proxies in the datacenter and of servers that can serve them; nil disables rebalancing.
     package var load: (@Sendable () -> (proxies: Int, servers: Int))?
     /// Nil admits any number of proxies.
     package var overload: Overload?
@@ -41,7 +41,7 @@ package final class ControlPlane: Sendable {
 
     package init() {}
 
-    /// A proxy with what the agent says about all of them.
+    /// A proxy's registration with the agent-wide settings.
     package func registration(of service: NodeService, on node: Node) -> ProxyRegistration {
       ProxyRegistration(
         node: node, service: service, datacenter: datacenter, allowsByDefault: allowsByDefault, domain: domain,
@@ -55,7 +55,7 @@ package final class ControlPlane: Sendable {
   let settings: Settings
   let resolver: any AuthorizerResolver
   let registrations: any LocalRegistrations
-  let followers: Followers
+  let watches: QueryWatches
   let endpoints: SharedEndpoints
   let pace: UpdatePace
   let logger: Logger
@@ -65,7 +65,7 @@ package final class ControlPlane: Sendable {
   let share = ServerShare()
   private let timer = Mutex<RepeatedTask?>(nil)
 
-  /// - Parameter loop: runs timers and takes answers.
+  /// - Parameter loop: runs timers and receives query results.
   package init(
     _ settings: Settings, cache: AgentCache, leaves: LeafCertificates, resolver: any AuthorizerResolver,
     registrations: any LocalRegistrations, on loop: any EventLoop, logger: Logger
@@ -75,8 +75,8 @@ package final class ControlPlane: Sendable {
     self.registrations = registrations
     self.loop = loop
     self.logger = logger
-    followers = Followers(cache: cache, leaves: leaves, on: loop)
-    endpoints = SharedEndpoints(followers)
+    watches = QueryWatches(cache: cache, leaves: leaves, on: loop)
+    endpoints = SharedEndpoints(watches)
     pace = UpdatePace(settings.updatesPerSecond, on: loop)
   }
 
@@ -105,7 +105,7 @@ package final class ControlPlane: Sendable {
     timer.withLock { $0 = task }
   }
 
-  /// Sends proxies away that other servers should serve, a few at a time.
+  /// Drains streams that other servers should take over, a few at a time.
   private func balance() {
     guard let load = settings.load?() else { return }
     for stream in share.update(proxies: load.proxies, servers: load.servers) {
@@ -117,10 +117,10 @@ package final class ControlPlane: Sendable {
   package func stop() {
     timer.withLock { $0 }?.cancel()
     for stream in openStreams { stream.end(GRPCStatus(.unavailable, "the agent is shutting down")) }
-    followers.stop()
+    watches.stop()
   }
 
-  /// For reloads of the configuration.
+  /// Can be changed by a configuration reload.
   package var updatesPerSecond: Double {
     get { pace.rate }
     set { pace.rate = newValue }
@@ -133,7 +133,7 @@ package final class ControlPlane: Sendable {
     statuses.filter { !$0.id.isEmpty }.sorted { ($0.node, $0.id) < ($1.node, $1.id) }
   }
 
-  /// Takes what a built-in proxy says of itself. The caller has made sure that it may act for its service.
+  /// Records the status that a built-in proxy reports. The caller has verified that it may act for its service.
   package func note(_ status: ConnectedProxy) {
     if reports.withLock({ $0.take(status, now: .now()) }) { countClosed() }
   }
@@ -156,11 +156,11 @@ package final class ControlPlane: Sendable {
     ControlPlaneMetrics.unauthenticated.set(anonymous)
   }
 
-  /// Whether a proxy that names this node, or none, is registered with the agent.
+  /// Whether the node name refers to this agent. An empty name does.
   func isOwn(_ node: String) -> Bool { node.isEmpty || node == settings.nodeName }
 
-  /// A proxy of another node, as the catalog has it.
-  func registration(of id: String, on node: String, from inputs: inout FollowedInputs) -> ProxyRegistration? {
+  /// The registration of a proxy on another node, from the catalog.
+  func registration(of id: String, on node: String, from inputs: inout WatchedInputs) -> ProxyRegistration? {
     guard settings.servesCatalog else { return nil }
     var query = CatalogNodeServices(node: node)
     query.mergesConfiguration = true
@@ -177,7 +177,7 @@ private final class RefusedStream: GRPCCallHandler {
 
 /// The services that are registered with the agent.
 package protocol LocalRegistrations: Sendable {
-  /// Tells at once what a service is, and again after each change; nil while there is none.
+  /// Reports a service's registration immediately and after each change; nil while it is not registered.
   ///
   /// - Parameter changed: runs on any thread and must not block.
   func observe(_ id: String, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void) -> any PendingQuery

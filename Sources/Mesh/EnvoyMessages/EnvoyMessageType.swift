@@ -1,6 +1,6 @@
 import Synchronization
 
-/// A type of message. Its fields are read from its descriptor when they are first asked for.
+/// A message type. Its fields are read from its descriptor on first use.
 package final class EnvoyMessageType: Sendable {
   /// With its package, such as `envoy.config.cluster.v3.Cluster`.
   package let name: String
@@ -19,7 +19,7 @@ package final class EnvoyMessageType: Sendable {
   /// In the order of their numbers.
   package var fields: [EnvoyField] { layout.fields }
 
-  /// The field of a camelCase or original name.
+  /// The field with this camelCase or original name.
   package func field(_ name: String) -> EnvoyField? {
     let layout = layout
     return layout.places[name].map { layout.fields[$0] }
@@ -29,7 +29,7 @@ package final class EnvoyMessageType: Sendable {
 /// The fields of a message.
 final class MessageLayout: Sendable {
   let fields: [EnvoyField]
-  /// The places of the fields by each of their names.
+  /// The index of each field by either of its names.
   let places: [String: Int]
 
   init(_ message: MessageDescriptor) {
@@ -60,7 +60,7 @@ final class MessageLayout: Sendable {
 package struct EnvoyField: Sendable {
   package enum Shape: Sendable, Equatable {
     case single, list
-    /// An object whose keys are texts, or numbers as texts.
+    /// An object whose keys are strings, or numbers written as strings.
     case map
   }
 
@@ -73,12 +73,12 @@ package struct EnvoyField: Sendable {
   /// In camelCase.
   package let name: String
   package let shape: Shape
-  /// What the field, or each value in it, is.
+  /// The type of the field, or of its elements.
   package let kind: Kind
   let number: UInt32
-  /// What the keys of a map are.
+  /// The type of a map's keys.
   let key: Kind
-  /// Only one field of a group may be set.
+  /// The oneof that the field belongs to.
   package let group: Int?
 
   fileprivate init(_ descriptor: FieldDescriptor) {
@@ -97,7 +97,7 @@ package struct EnvoyField: Sendable {
   }
 }
 
-/// The names of numbers.
+/// The values of a protobuf enum.
 package struct EnvoyEnumeration: Sendable {
   let values: [(name: String, number: Int32)]
 
@@ -107,7 +107,7 @@ package struct EnvoyEnumeration: Sendable {
   func name(_ number: Int32) -> String? { values.first { $0.number == number }?.name }
 }
 
-/// Which JSON a message is: most are objects of their fields (ProtoJSON).
+/// The JSON representation of a message. Most are objects of their fields (ProtoJSON).
 enum MessageForm {
   case fields, duration, timestamp, wrapper, structure, value, list, any, fieldMask
 

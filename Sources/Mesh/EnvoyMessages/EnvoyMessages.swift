@@ -2,21 +2,21 @@ import Model
 
 /// # EnvoyMessages
 ///
-/// The messages of Envoy's API, by their descriptors instead of generated code: a message is a `Dynamic` in the JSON form
-/// that Envoy documents, and `encode` turns it into protobuf. So users may write any resource, and extensions may change any
-/// field, also of filters that the control plane itself never sends.
+/// The messages of Envoy's API, driven by their descriptors instead of generated code. A message is a `Dynamic` in the
+/// JSON form that Envoy documents, and `encode` turns it into protobuf. Users can thus write any resource, and
+/// extensions can change any field, even in filters that the control plane never sends itself.
 package enum EnvoyMessages {
-  /// How deep messages may lie in each other: as deep as Envoy reads them.
+  /// The maximum nesting depth of messages, which is the same as Envoy's.
   static let depthLimit = 100
 
-  /// What is known of a type such as `envoy.config.cluster.v3.Cluster`, also with `type.googleapis.com/` before it; nil if there
-  /// is no such message.
+  /// The type with a name such as `envoy.config.cluster.v3.Cluster`, optionally prefixed with `type.googleapis.com/`;
+  /// nil if it is unknown.
   package static func type(_ name: String) -> EnvoyMessageType? { MessageTable.shared.type(name) }
 
-  /// A message in protobuf. Equal messages have equal bytes, whatever the order of their members.
+  /// Encodes a message as protobuf. Equal messages yield equal bytes, regardless of member order.
   ///
-  /// The form is that of ProtoJSON: fields under their camelCase or their original names, numbers also as text, enumerations by
-  /// name or number, durations as `1.5s`, bytes in base64. What is `null` counts as not there.
+  /// The input is ProtoJSON: camelCase or original field names, numbers also as strings, enums by name or number,
+  /// durations as `1.5s`, bytes in base64. `null` means absent.
   package static func encode(_ message: Dynamic, as type: String) throws(EnvoyMessageError) -> [UInt8] {
     var encoder = MessageEncoder()
     return try encoder.encode(message, as: try known(type))
@@ -43,7 +43,7 @@ package enum EnvoyMessages {
   }
 }
 
-/// Why a value is not the message that it should be.
+/// Why a value is not a valid message of the expected type.
 package struct EnvoyMessageError: Error, Equatable, CustomStringConvertible {
   /// Where in the message, such as `filterChains[0].filters[1]`; "" for the message itself.
   package private(set) var path = ""
@@ -52,10 +52,10 @@ package struct EnvoyMessageError: Error, Equatable, CustomStringConvertible {
   init(_ reason: String) { self.reason = reason }
 
   static var tooDeep: EnvoyMessageError {
-    EnvoyMessageError("more than \(EnvoyMessages.depthLimit) messages in each other")
+    EnvoyMessageError("more than \(EnvoyMessages.depthLimit) levels of nested messages")
   }
 
-  /// The same error, seen from the message or list that `place` is in.
+  /// The error with `place` prepended to its path.
   func within(_ place: String) -> EnvoyMessageError {
     var error = self
     error.path = path.isEmpty || path.hasPrefix("[") ? place + path : "\(place).\(path)"

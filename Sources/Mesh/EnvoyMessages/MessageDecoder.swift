@@ -1,6 +1,6 @@
 import Model
 
-/// Reads messages of protobuf as the JSON that `MessageEncoder` takes.
+/// Decodes protobuf messages into the JSON that `MessageEncoder` takes.
 enum MessageDecoder {
   static func message(_ reader: inout ProtobufReader, _ type: EnvoyMessageType, depth: Int) throws -> Dynamic {
     guard depth <= EnvoyMessages.depthLimit else { throw EnvoyMessageError.tooDeep }
@@ -29,7 +29,7 @@ enum MessageDecoder {
     var entries: [(key: String, value: Dynamic)] = []
   }
 
-  /// The fields that are there, in the order in which they came.
+  /// The fields that are present, in wire order.
   private static func fields(
     _ reader: inout ProtobufReader, _ layout: MessageLayout, depth: Int
   ) throws -> [(field: Int, value: Dynamic)] {
@@ -41,7 +41,7 @@ enum MessageDecoder {
       }
       let field = layout.fields[place]
       if let group = field.group {
-        // The last one counts.
+        // The last field of a oneof wins.
         contents.removeAll { $0.field != place && layout.fields[$0.field].group == group }
       }
       let index = contents.lastIndex { $0.field == place } ?? contents.count
@@ -82,7 +82,7 @@ enum MessageDecoder {
     return (key.string ?? key.json, try content ?? missing(field.kind, depth: depth))
   }
 
-  /// The value of an entry that has none: a message without fields, or zero.
+  /// The default for a map entry without a value: an empty message, or zero.
   private static func missing(_ kind: EnvoyField.Kind, depth: Int) throws -> Dynamic {
     guard case .message(let type) = kind else { return kind.zero }
     var empty = ProtobufReader(UnsafeRawBufferPointer(start: nil, count: 0))
@@ -110,7 +110,7 @@ enum MessageDecoder {
     case .uint64: return .string(String(try reader.varint()))
     case .double: return number(Double(bitPattern: try reader.fixed64()))
     case .float:
-      // By way of its text, so that 0.1 stays 0.1.
+      // Converted through a string, so that 0.1 stays 0.1.
       let value = Float(bitPattern: try reader.fixed32())
       return number(Double(value.description) ?? Double(value))
     case .null:
@@ -125,7 +125,7 @@ enum MessageDecoder {
     }
   }
 
-  /// JSON has no texts for these numbers.
+  /// JSON has no literals for NaN and the infinities.
   private static func number(_ value: Double) -> Dynamic {
     if value.isNaN { return "NaN" }
     if value.isInfinite { return value > 0 ? "Infinity" : "-Infinity" }
@@ -173,7 +173,7 @@ enum MessageDecoder {
 }
 
 extension EnvoyField.Kind {
-  /// What a field is that is not there.
+  /// The default value of an absent field.
   fileprivate var zero: Dynamic {
     switch self {
     case .text, .bytes: ""

@@ -3,7 +3,7 @@ import Model
 /// Writes messages in protobuf.
 struct MessageEncoder {
   private var writer = ProtobufWriter()
-  /// Of all messages that are being written, which member of the object is for which of the fields.
+  /// A stack that maps object members to fields, for all messages currently being written.
   private var members: [(field: Int, member: Int)] = []
   private var depth = 0
 
@@ -22,7 +22,7 @@ struct MessageEncoder {
     writer.end(place)
   }
 
-  /// - Parameter isTyped: whether `@type` stands among the fields.
+  /// - Parameter isTyped: whether the object contains `@type`.
   private mutating func content(
     _ value: Dynamic, _ type: EnvoyMessageType, isTyped: Bool = false
   ) throws(EnvoyMessageError) {
@@ -48,7 +48,7 @@ struct MessageEncoder {
       instant(time.unixSeconds, time.nanoseconds)
     case .fieldMask:
       guard case .string(let text) = value, !text.contains("_") else {
-        throw mismatch(value, "names of fields in camelCase with commas between them")
+        throw mismatch(value, "comma-separated camelCase field names")
       }
       for path in text.split(separator: ",") { writer.string(1, FieldName.original(path)) }
     }
@@ -65,7 +65,7 @@ struct MessageEncoder {
     return members
   }
 
-  /// A message with its type beside it.
+  /// Writes a `google.protobuf.Any`.
   private mutating func any(_ value: Dynamic, _ type: EnvoyMessageType) throws(EnvoyMessageError) {
     let object = try object(value, type)
     if object.isEmpty { return }
@@ -78,14 +78,14 @@ struct MessageEncoder {
       try content(value, type, isTyped: true)
     } else {
       guard object.count == 2, let inner = object["value"] else {
-        throw EnvoyMessageError("\(type.name) has to stand in \"value\", and nothing beside it")
+        throw EnvoyMessageError("\(type.name) must be in \"value\", with no other fields")
       }
       do { try content(inner, type) } catch { throw error.within("value") }
     }
     if writer.bytes.count > place + 1 { writer.end(place) } else { writer.cut(to: start) }
   }
 
-  /// A value of `google.protobuf.Value`: what it is decides which of its fields holds it.
+  /// Writes a `google.protobuf.Value`, choosing the field by the value's type.
   private mutating func anything(_ value: Dynamic, _ type: EnvoyMessageType) throws(EnvoyMessageError) {
     let place =
       switch value {
@@ -165,7 +165,7 @@ struct MessageEncoder {
       do throws(EnvoyMessageError) {
         if index > 0, !bytewiseLess(entries[index - 1].key, entry.key) { throw EnvoyMessageError("given twice") }
         if field.key.wireType != .bytes, Int64(entry.key).map(String.init) != entry.key {
-          throw EnvoyMessageError("the key has to be a whole number")
+          throw EnvoyMessageError("the key must be a whole number")
         }
         let place = writer.begin(field.number)
         try single(.string(entry.key), 1, field.key, keepsZero: true)
@@ -179,14 +179,14 @@ struct MessageEncoder {
 
   // MARK: Values
 
-  /// - Parameter keepsZero: whether the field says something also where it is zero or empty.
+  /// - Parameter keepsZero: whether to write the field even if it is zero or empty.
   private mutating func single(
     _ value: Dynamic, _ number: UInt32, _ kind: EnvoyField.Kind, keepsZero: Bool = false
   ) throws(EnvoyMessageError) {
     switch kind {
     case .message(let type): try message(value, number, type)
     case .text:
-      guard case .string(let text) = value else { throw mismatch(value, "a text") }
+      guard case .string(let text) = value else { throw mismatch(value, "a string") }
       if keepsZero || !text.isEmpty { writer.string(number, text) }
     case .bytes:
       guard case .string(let text) = value, let bytes = text.anyBase64 else { throw mismatch(value, "base64") }
@@ -207,7 +207,7 @@ struct MessageEncoder {
     }
   }
 
-  /// A number, flag or member of an enumeration as protobuf has it.
+  /// The wire value of a number, boolean or enum.
   private func bits(_ value: Dynamic, _ kind: EnvoyField.Kind) throws(EnvoyMessageError) -> UInt64 {
     switch kind {
     case .null:
@@ -227,10 +227,10 @@ struct MessageEncoder {
     case .double, .float:
       guard let number = value.floatingPoint else { throw mismatch(value, "a number") }
       if case .double = kind { return number.bitPattern }
-      guard Float(number).isFinite || !number.isFinite else { throw mismatch(value, "a number of 32 bits") }
+      guard Float(number).isFinite || !number.isFinite else { throw mismatch(value, "a 32-bit float") }
       return UInt64(Float(number).bitPattern)
     case .uint64:
-      guard let number = value.whole.uint else { throw mismatch(value, "a whole number from 0") }
+      guard let number = value.whole.uint else { throw mismatch(value, "a whole number of 0 or more") }
       return number
     case .uint32:
       guard let number = value.whole.uint, number <= UInt32.max else {
@@ -239,7 +239,7 @@ struct MessageEncoder {
       return number
     case .int32:
       guard let number = value.whole.int, Int32(exactly: number) != nil else {
-        throw mismatch(value, "a whole number of 32 bits")
+        throw mismatch(value, "a 32-bit integer")
       }
       return UInt64(bitPattern: number)
     default:
@@ -249,7 +249,7 @@ struct MessageEncoder {
   }
 
   private func mismatch(_ value: Dynamic, _ expected: String) -> EnvoyMessageError {
-    // Messages stand in logs, and a long text may be a key.
+    // Errors are logged, and a long string may be a private key.
     let shown =
       switch value {
       case .object: "an object"
@@ -261,7 +261,7 @@ struct MessageEncoder {
 }
 
 extension EnvoyField {
-  /// Whether `null` is a value of it instead of its absence.
+  /// Whether `null` is a value of the field rather than its absence.
   fileprivate var holdsNull: Bool {
     switch kind {
     case .null: true

@@ -1,11 +1,11 @@
 /// All messages and enumerations by name. The fields of a message are read when they are needed (`EnvoyMessageType`).
 struct MessageTable: Sendable {
-  /// Made when the first message is encoded: agents without proxies never touch the descriptors.
+  /// Built on first use, so agents without proxies never touch the descriptors.
   static let shared = MessageTable()
 
   private static let authority = "type.googleapis.com/"
 
-  /// By the texts with which an Any names its type.
+  /// By type URL.
   private var byAddress: [String: EnvoyMessageType] = [:]
   private var mapEntries: [String: EmbeddedDescriptor] = [:]
   private var enumerations: [String: EmbeddedDescriptor] = [:]
@@ -30,14 +30,14 @@ struct MessageTable: Sendable {
     }
   }
 
-  /// The type of a name, with or without the host before it.
+  /// The type for a name or a type URL.
   func type(_ name: String) -> EnvoyMessageType? {
     if let message = byAddress[name] { return message }
     let bare = name.utf8.lastIndex(of: UInt8(ascii: "/")).map { name[name.index(after: $0)...] } ?? name[...]
     return byAddress[Self.authority + bare]
   }
 
-  /// What the keys and the values of a field are; nil unless it is a map.
+  /// The key and value types of a map field; nil for other fields.
   func map(_ field: FieldDescriptor) -> (key: EnvoyField.Kind, value: EnvoyField.Kind)? {
     guard let entry = mapEntries[field.typeName] else { return nil }
     let kinds = MessageDescriptor(entry).fields.map { kind(FieldDescriptor($0)) }

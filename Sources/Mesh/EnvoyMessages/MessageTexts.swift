@@ -1,10 +1,10 @@
 import Model
 
-// Values that ProtoJSON writes as texts.
+// Values that ProtoJSON writes as strings.
 
-/// A length of time: whole seconds, and the rest of the same sign.
+/// A duration: whole seconds, and nanoseconds with the same sign.
 package struct EnvoyDuration {
-  /// Some 10,000 years, as far as messages go.
+  /// About 10,000 years, the limit of `google.protobuf.Duration`.
   static let limit: Int64 = 315_576_000_000
 
   var seconds: Int64 = 0
@@ -42,7 +42,7 @@ package struct EnvoyDuration {
     return "\(sign)\(seconds.magnitude)\(Self.fraction(nanoseconds.magnitude))s"
   }
 
-  /// The digits after the second: none, three, six or nine.
+  /// The fractional part, with zero, three, six or nine digits.
   static func fraction(_ nanoseconds: UInt32) -> String {
     if nanoseconds == 0 { return "" }
     var digits = String(String(1_000_000_000 + UInt64(nanoseconds)).dropFirst())
@@ -87,20 +87,23 @@ extension UInt8 {
 }
 
 extension String {
-  /// The bytes of base64 with either alphabet, with or without padding; nil if it is none.
+  /// Decodes base64 in either alphabet, with or without padding; nil if it is invalid.
   var anyBase64: [UInt8]? {
-    var text = String(
-      decoding: utf8.map {
-        $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0
-      },
-      as: UTF8.self)
+    let standard = utf8.map { byte in
+      switch byte {
+      case UInt8(ascii: "-"): UInt8(ascii: "+")
+      case UInt8(ascii: "_"): UInt8(ascii: "/")
+      default: byte
+      }
+    }
+    var text = String(decoding: standard, as: UTF8.self)
     while text.utf8.count % 4 != 0, text.utf8.count % 4 != 1 { text += "=" }
     return try? Base64.decode(text).get()
   }
 }
 
 extension Dynamic {
-  /// The number that a text writes; any other value as it is.
+  /// The number in a string; any other value unchanged.
   var whole: Dynamic {
     guard case .string(let text) = self else { return self }
     if let number = Int64(text) { return .int(number) }
@@ -108,7 +111,7 @@ extension Dynamic {
     return floatingPoint.map { .double($0) } ?? self
   }
 
-  /// A number, also as text.
+  /// A number, or a string that holds one.
   var floatingPoint: Double? {
     switch self {
     case .int(let number): return Double(number)

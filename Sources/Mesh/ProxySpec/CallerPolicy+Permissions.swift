@@ -1,33 +1,35 @@
 import Model
 
 extension CallerPolicy {
-  /// The permissions of an intention as every proxy applies them: the first whose request and token both fit decides.
+  /// The permissions of an intention as every proxy applies them: the first one that matches both request and JWT
+  /// decides.
   ///
-  /// A request that fits a permission must gain nothing by coming without the token. So what is allowed with a token is denied
-  /// without it, whatever follows; and where the default denies, so is what is denied with one.
+  /// A matching request must gain nothing by omitting its JWT. So a request that is allowed with a JWT is denied
+  /// without one, regardless of later permissions. Under default deny, a denial with a JWT also applies without one.
   package func permissions(of intention: Intention) -> [IntentionPermission] {
     intention.permissions.flatMap { permission -> [IntentionPermission] in
       guard permission.jwt?.providers.isEmpty == false else { return [permission] }
       var denial = permission
-      denial.action = Intention.deny
+      denial.action = IntentionAction.deny.rawValue
       denial.jwt = nil
-      if permission.action == Intention.allow { return [permission, denial] }
+      if permission.knownAction == .allow { return [permission, denial] }
       return [allowsByDefault ? permission : denial]
     }
   }
 
-  /// Whether any caller is judged by what it asks for.
-  package var judgesRequests: Bool { intentions.contains { !$0.permissions.isEmpty } }
+  /// Whether any intention has layer 7 permissions.
+  package var hasPermissions: Bool { intentions.contains { !$0.permissions.isEmpty } }
 }
 
 extension ListenerChain {
-  /// Whether the path of a request decides what it may reach: by intentions, or by the routes of a gateway.
+  /// Whether the request path affects access, through intentions or a gateway's routes.
   ///
-  /// Services disagree about `..;` and `..%2F`, so paths that have them after normalization are refused there.
-  package var goesByPaths: Bool { callers?.judgesRequests ?? (http?.normalization != nil) }
+  /// Services interpret `..;` and `..%2F` differently, so such chains reject paths that still contain them after
+  /// normalization.
+  package var goesByPaths: Bool { callers?.hasPermissions ?? (http?.normalization != nil) }
 }
 
 extension RequestNormalization {
-  /// Whether the mesh entry says in so many words that `%2F` separates nothing for its services.
+  /// Whether the mesh entry explicitly states that `%2F` is not a path separator.
   package var keepsEscapedSlashes: Bool { pathWithEscapedSlashesAction == "KEEP_UNCHANGED" }
 }

@@ -1,24 +1,24 @@
 import Basics
 import Model
 
-/// A proxy that gets its configuration from this agent, and how far it has followed.
+/// A proxy that gets its configuration from this agent, and its sync status.
 package struct ConnectedProxy: Record {
   package var id = ""
-  /// The node on which it is registered; "" for that of the agent.
+  /// The node on which it is registered; "" for the agent's own.
   package var node = ""
-  /// One of `ServiceKind`; "" while there is no such registration.
+  /// One of `ServiceKind`; "" while the proxy is not registered.
   package var kind = ""
-  /// The service behind a sidecar, a gateway itself.
+  /// A sidecar's destination service, or the gateway's own name.
   package var service = ""
   package var envoyVersion = ""
-  /// Whether it is the built-in proxy instead of an Envoy.
+  /// Whether it is the built-in proxy rather than Envoy.
   package var isBuiltIn = false
   package var connectedAt = Timestamp()
-  /// What has not been answered yet and is needed before the proxy gets anything.
+  /// The pending queries that hold up the proxy's configuration.
   package var waitsFor: [String] = []
-  /// Parts of its configuration that could not be made, with the reason.
+  /// The parts of its configuration that could not be built, with reasons.
   package var problems: [String] = []
-  /// Parts that take no traffic because they cannot be enforced, with the reason.
+  /// The parts that accept no traffic because they cannot be enforced, with reasons.
   package var closed: [String] = []
   package var resources: [DeliveredResources] = []
 
@@ -40,7 +40,7 @@ package struct ConnectedProxy: Record {
 }
 
 extension ConnectedProxy {
-  /// A built-in proxy that has just reported.
+  /// The status of a built-in proxy that has just reported.
   package init(id: String, of instance: NodeService, _ report: ProxyReport) {
     self.init()
     self.id = String(decoding: id.utf8.prefix(512), as: UTF8.self)
@@ -53,15 +53,15 @@ extension ConnectedProxy {
   }
 }
 
-/// What the built-in proxy tells its agent when it asks for its snapshot.
+/// The status that the built-in proxy sends with each request for its snapshot.
 package struct ProxyReport: Record {
-  /// As those of `ConnectedProxy`.
+  /// See `ConnectedProxy`.
   package var problems: [String] = []
   package var closed: [String] = []
 
   package init() {}
 
-  /// Short enough for a query parameter, and for the agent to keep.
+  /// Truncated to fit a query parameter and to bound the agent's memory.
   package var abridged: ProxyReport {
     func abridge(_ texts: [String]) -> [String] {
       let kept = texts.count > 6 ? Array(texts.prefix(5)) + ["and \(texts.count - 5) more"] : texts
@@ -79,7 +79,7 @@ package struct ProxyReport: Record {
   }
 }
 
-/// What a proxy has to do, as JSON, and a hash that is another after each change.
+/// A snapshot as JSON, with a hash that changes whenever it does.
 package struct HashedSnapshot: Sendable {
   package var json: [UInt8]
   package var hash: String
@@ -90,19 +90,19 @@ package struct HashedSnapshot: Sendable {
   }
 }
 
-/// One type of resources at one proxy.
+/// The delivery status of one resource type at one proxy.
 package struct DeliveredResources: Record {
   /// `clusters`, `endpoints`, `listeners`, `routes` or `secrets`
   package var type = ""
-  /// How many the proxy has.
+  /// The number of resources that the proxy has.
   package var count = 0
-  /// When something was sent last.
+  /// The time of the last response.
   package var sentAt = Timestamp()
-  /// When the proxy took something last.
+  /// The time of the last ACK.
   package var acceptedAt = Timestamp()
-  /// What the proxy does not take as it is now.
+  /// The resources whose current version the proxy rejects.
   package var refused: [String] = []
-  /// When the proxy refused something last, and its reason.
+  /// The time and reason of the last NACK.
   package var refusedAt = Timestamp()
   package var refusal = ""
 

@@ -1,32 +1,33 @@
 import Model
 
-/// Instances that are interchangeable, and how a proxy connects to them.
+/// A group of interchangeable endpoints, and how a proxy connects to them.
 package struct ProxyCluster: Record {
   package var name = ""
   package var role = ClusterRole.upstream
   package var discovery = ClusterDiscovery.followed
-  /// Whose instances these are, for `.followed`.
+  /// For `.followed`: where the endpoints come from.
   package var source: EndpointSource?
   /// For `.fixed` and `.dns`; for `.followed` after `ProxySnapshot.addEndpoints`.
   package var endpoints: [ProxyEndpoint] = []
-  /// For `.dns`: whether every address that DNS knows is an instance of its own, instead of one after the other being used.
+  /// For `.dns`: whether each resolved address is a separate endpoint (Envoy's `STRICT_DNS`), rather than one at a
+  /// time.
   package var usesEveryAddress = false
   /// For `.failover`: the names of other clusters, in the order in which they are tried.
   package var clusters: [String] = []
-  /// The service behind it, as its discovery chain has it; "" where there is none.
+  /// The service of the discovery chain's target; "" if there is none.
   package var service = ""
   /// `http2` and `grpc` need HTTP/2.
   package var `protocol` = ""
-  /// Zero leaves it to the proxy.
+  /// Zero keeps the proxy's default.
   package var connectTimeout = GoDuration.zero
-  /// Nil leaves it to the operating system.
+  /// Nil keeps the operating system's default.
   package var keepAlive: TCPKeepAlive?
   package var limits: UpstreamLimits?
   package var passiveHealthCheck: PassiveHealthCheck?
   package var loadBalancer: LoadBalancer?
   /// Nil for connections without TLS.
   package var tls: ClusterTLS?
-  /// What Envoy gets in place of this cluster, as JSON. `tls` still applies.
+  /// JSON that replaces this cluster in Envoy. `tls` still applies.
   package var envoyJSON = ""
 
   package init() {}
@@ -51,13 +52,13 @@ package struct ProxyCluster: Record {
   }
 }
 
-/// TCP keepalive. Zero leaves a value to the operating system.
+/// TCP keepalive settings. Zero keeps the operating system's default.
 package struct TCPKeepAlive: Record {
   /// Seconds until the first probe.
   package var time = 0
   /// Seconds between probes.
   package var interval = 0
-  /// How many may go unanswered.
+  /// The number of unanswered probes after which the connection is dropped.
   package var probes = 0
 
   package init() {}
@@ -75,32 +76,32 @@ package enum ClusterRole: String, FieldChoice {
   case upstream
   /// The service behind a sidecar.
   case local
-  /// What a mesh or terminating gateway passes connections on to.
+  /// A destination to which a mesh or terminating gateway forwards connections.
   case forwarded
 }
 
 /// How a proxy learns the addresses of a cluster.
 package enum ClusterDiscovery: String, FieldChoice {
-  /// From the catalog, and again whenever they change.
+  /// From the catalog, updated on every change.
   case followed
-  /// They stand in the cluster.
+  /// Listed in the cluster.
   case fixed
-  /// The cluster names a host, whose addresses DNS knows; with `usesEveryAddress` also several.
+  /// By resolving the cluster's host name, or several with `usesEveryAddress`.
   case dns
-  /// Each connection goes to the address that it had before it was redirected.
+  /// Each connection goes to its original destination.
   case original
   /// From other clusters: the first that has a healthy instance.
   case failover
 }
 
-/// How a proxy speaks TLS with the instances of a cluster.
+/// The TLS settings for connections to a cluster.
 package struct ClusterTLS: Record {
   package var versions = MeshDirectionalTLSConfig()
   /// The SNI.
   package var serverName = ""
-  /// The names of which the server's certificate must have one: SPIFFE URIs in the mesh, host names outside.
+  /// The server's certificate must have one of these names: SPIFFE ids in the mesh, host names outside.
   package var identities: [String] = []
-  /// Files instead of the identity and roots of the mesh, for services outside.
+  /// For external services: files that replace the mesh's certificate and roots.
   package var files: TLSFiles?
 
   package init() {}
@@ -113,7 +114,7 @@ package struct ClusterTLS: Record {
   }
 }
 
-/// Paths on the machine of the proxy.
+/// Paths on the proxy's host.
 package struct TLSFiles: Record {
   package var authorities = ""
   package var certificate = ""
@@ -159,23 +160,23 @@ package struct ProxyEndpoint: Record {
   }
 }
 
-/// Whose instances a cluster consists of. Clusters with equal sources have equal endpoints, whoever asks.
+/// Identifies the endpoints of a cluster. Equal sources yield equal endpoints for all proxies.
 package struct EndpointSource: Record, Hashable {
-  /// "" for the gateways themselves, where `gateways` names some.
+  /// "" selects the gateways themselves; see `gateways`.
   package var service = ""
   /// The name or id of a prepared query that finds the instances, instead of a service.
   package var query = ""
   /// Where the instances are; "" is the datacenter of the proxy.
   package var datacenter = ""
-  /// Another cluster that shares the service.
+  /// The peer from which the service is imported.
   package var peer = ""
-  /// Whether the service itself is reached, and not the proxies that speak for it.
+  /// Whether to connect to the service itself rather than to its proxies.
   package var isOutsideMesh = false
   /// Which instances belong to the subset; "" for all.
   package var filter = ""
   /// Whether an instance with a warning counts as unhealthy.
   package var onlyPassing = false
-  /// Through which gateways the way leads: those of the proxy's datacenter or of the other one.
+  /// Which mesh gateways to go through: those of the local or the remote datacenter.
   package var gateways = GatewaySide.none
 
   package init() {}
@@ -192,7 +193,7 @@ package struct EndpointSource: Record, Hashable {
   }
 }
 
-/// The side on which mesh gateways take traffic to another datacenter.
+/// Which datacenter's mesh gateways a proxy connects to.
 package enum GatewaySide: String, FieldChoice {
   case none = ""
   case local, remote

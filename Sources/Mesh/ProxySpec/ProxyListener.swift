@@ -1,6 +1,6 @@
 import Model
 
-/// A socket on which a proxy takes connections.
+/// A socket on which a proxy accepts connections.
 package struct ProxyListener: Record {
   package var name = ""
   /// An IP address; with `port`.
@@ -11,17 +11,17 @@ package struct ProxyListener: Record {
   /// The permissions of the socket, as an octal number; "" for the default.
   package var socketMode = ""
   package var direction = TrafficDirection.unspecified
-  /// The first whose match fits takes the connection.
+  /// The first matching chain handles the connection.
   package var chains: [ListenerChain] = []
-  /// Takes what fits no other; nil closes such connections.
+  /// Handles connections that match no other chain; nil closes them.
   package var defaultChain: ListenerChain?
   /// Whether connections are redirected here, and chains match their original destination.
   package var isRedirected = false
   /// Whether chains match the SNI.
   package var readsServerName = false
-  /// Whether the threads of the proxy share connections evenly.
+  /// Whether connections are balanced evenly across the proxy's threads.
   package var balancesConnections = false
-  /// What Envoy gets in place of this listener, as JSON. Security settings of the chains still apply.
+  /// JSON that replaces this listener in Envoy. The chains' security settings still apply.
   package var envoyJSON = ""
 
   package init() {}
@@ -42,28 +42,28 @@ package struct ProxyListener: Record {
   }
 }
 
-/// Whether connections come from others to the service, or from the service to others.
+/// Whether connections are to or from the local service.
 package enum TrafficDirection: String, FieldChoice {
   case unspecified = ""
   case inbound, outbound
 }
 
-/// What happens to the connections that match.
+/// A filter chain: how a listener handles matching connections.
 package struct ListenerChain: Record {
   package var match = ChainMatch()
   /// Nil for connections without TLS.
   package var tls: ListenerTLS?
-  /// Which callers are let in; nil does not ask.
+  /// The intentions to enforce; nil if the chain does not authorize callers.
   package var callers: CallerPolicy?
-  /// How many connections there may be at a time; 0 for any number.
+  /// The limit on concurrent connections; 0 for none.
   package var connectionsMax = 0
-  /// Names the traffic in statistics.
+  /// The prefix of the chain's statistics.
   package var label = ""
-  /// Where bytes go: the name of a cluster; nil for HTTP.
+  /// The cluster for TCP traffic; nil for HTTP.
   package var cluster: String?
-  /// Whether bytes go to the cluster that the SNI names.
+  /// Whether the SNI names the cluster.
   package var goesByServerName = false
-  /// Requests instead of bytes.
+  /// Nil for TCP.
   package var http: HTTPHandling?
 
   package init() {}
@@ -80,7 +80,7 @@ package struct ListenerChain: Record {
   }
 }
 
-/// Which connections a chain takes: all conditions that are given must match.
+/// The connections that a chain handles. All conditions that are set must match.
 package struct ChainMatch: Record {
   package var serverNames: [String] = []
   /// The original destination, as `address/bits`.
@@ -99,10 +99,10 @@ package struct ChainMatch: Record {
   }
 }
 
-/// How a listener speaks TLS. Without a certificate of its own it shows the identity of the proxy.
+/// The TLS settings of a listener. Without certificates of its own, it presents the proxy's mesh certificate.
 package struct ListenerTLS: Record {
   package var versions = MeshDirectionalTLSConfig()
-  /// Whether callers must show a certificate of the mesh.
+  /// Whether callers must present a mesh certificate.
   package var requiresCaller = false
   /// Names of `ProxySnapshot.certificates`.
   package var certificates: [String] = []
@@ -121,11 +121,11 @@ package struct ListenerTLS: Record {
 
 /// Which services may connect.
 package struct CallerPolicy: Record {
-  /// What holds where no intention fits.
+  /// The decision if no intention matches.
   package var allowsByDefault = false
-  /// In the order in which they are asked: the first that fits decides.
+  /// In order of precedence; the first match decides.
   package var intentions: [Intention] = []
-  /// The trust domains of other clusters that intentions name, by peer.
+  /// The trust domains of the peers that intentions name, by peer.
   package var peers = StringMap()
 
   package init() {}
@@ -138,7 +138,7 @@ package struct CallerPolicy: Record {
 }
 
 extension CallerPolicy {
-  /// Whose tokens intentions ask for, each once.
+  /// The distinct JWT providers that the intentions require.
   package var tokenProviderNames: [String] {
     var names: [String] = []
     for requirement in intentions.flatMap({ $0.permissions.map(\.jwt) + [$0.jwt] }) {
@@ -148,7 +148,7 @@ extension CallerPolicy {
   }
 }
 
-/// What a proxy does with requests.
+/// How a proxy handles HTTP requests.
 package struct HTTPHandling: Record {
   /// `http`, `http2` or `grpc`.
   package var `protocol` = ""
@@ -156,11 +156,11 @@ package struct HTTPHandling: Record {
   package var routes: RouteTable?
   /// One of `ProxySnapshot.routeTables`, which can change without closing connections.
   package var routeTable = ""
-  /// Whether the service learns from a header who calls (`x-forwarded-client-cert`).
+  /// Whether to pass the caller's identity to the service in `x-forwarded-client-cert`.
   package var tellsCaller = false
   /// How paths are normalized before intentions and routes are applied; nil leaves them as they are.
   package var normalization: RequestNormalization?
-  /// What Envoy gets as its tracing settings, as JSON.
+  /// Envoy's tracing configuration, as JSON.
   package var envoyTracingJSON = ""
   package var builtIn = BuiltInRequestOptions()
 

@@ -1,25 +1,21 @@
 import Model
 
-/// # ProxyConfiguration
+/// # ProxySpec
 ///
-/// What one proxy of the mesh has to do, as a value: where it listens, whom it lets in, where requests go, which instances are
-/// there, and who it is. Pure functions make it from the answers of the datacenter (`ProxyInputs`), for sidecars and for each
-/// kind of gateway. It knows neither Envoy nor sockets: Envoy's control plane, the built-in proxy, the command line and the web
-/// interface are readers of the same value.
-///
-///     registration, config entries, intentions, chains, certificates ──▶ ProxySnapshot
-///     instances of services ──▶ ClusterEndpoints, one value for all proxies that call them
+/// The configuration of one mesh proxy as a value: its listeners, intentions, routes, clusters and identity. The module
+/// `ProxyConfiguration` builds it. The xDS server, the built-in proxy, the command line and the web interface all read the same
+/// value. This module depends on neither the state store nor sockets.
 
-/// Everything that one proxy has to know, apart from the instances behind its clusters, which change more often.
+/// The complete configuration of one proxy, except for the endpoints of its clusters, which change more often.
 package struct ProxySnapshot: Record {
-  /// The id of the service instance that the proxy is.
+  /// The proxy's service id.
   package var id = ""
   /// One of `ServiceKind`.
   package var kind = ""
-  /// Whose identity the proxy has: the service behind a sidecar, a gateway itself.
+  /// The service whose identity the proxy presents: a sidecar's destination, or the gateway itself.
   package var service = ""
   package var datacenter = ""
-  /// Where in the datacenter the proxy is, if it or its node says so.
+  /// The locality of the proxy, or else of its node.
   package var locality: Locality?
   package var trustDomain = ""
   package var identity = ProxyIdentity()
@@ -27,26 +23,26 @@ package struct ProxySnapshot: Record {
   /// Routes that listeners refer to by name.
   package var routeTables: [RouteTable] = []
   package var clusters: [ProxyCluster] = []
-  /// Whose tokens callers may bring, for the intentions that ask for some.
+  /// The JWT providers that intentions refer to.
   package var tokenProviders: [JWTProvider] = []
   /// Certificates that listeners refer to by name.
   package var certificates: [ProxyCertificate] = []
   package var accessLogs = AccessLogsConfig()
-  /// Where Prometheus is answered, as `host:port`; "" for nowhere.
+  /// The `host:port` of the Prometheus endpoint; "" disables it.
   package var metricsAddress = ""
   /// Nil sends no spans.
   package var tracing: ProxyTracing?
-  /// How long the proxy waits for instances and routes that it has just heard of. Zero leaves it to the proxy.
+  /// How long the proxy waits for the endpoints and routes of a new resource. Zero keeps the proxy's default.
   package var fetchTimeout = GoDuration.zero
-  /// Changes to what Envoy is sent, for this proxy, in the order in which they apply.
+  /// Envoy extensions, in the order in which they apply.
   package var extensions: [ProxyExtension] = []
-  /// How paths are normalized in a public listener that a user wrote, whatever protocol the service is said to speak.
+  /// The path normalization for a user-supplied public listener, regardless of the service's declared protocol.
   package var normalization = RequestNormalization()
-  /// Parts that take no traffic because they cannot be enforced, with the reason, for people.
+  /// Descriptions of the parts that accept no traffic because they cannot be enforced.
   package var closed: [String] = []
-  /// Parts that are left out, with the reason, for people.
+  /// Descriptions of the parts that were omitted.
   package var problems: [String] = []
-  /// Whether services that the proxy calls are among them. What leads there goes on working if the proxy keeps what it has.
+  /// Whether upstreams were omitted. They continue to work if the proxy keeps its previous configuration for them.
   package var isIncomplete = false
 
   package init() {}
@@ -76,13 +72,13 @@ package struct ProxySnapshot: Record {
   }
 }
 
-/// Who the proxy is, and whom it trusts.
+/// The proxy's certificate and the roots that it trusts.
 package struct ProxyIdentity: Record {
-  /// PEM, with the certificates between it and a root.
+  /// PEM, including intermediates.
   package var certificate = ""
   /// PEM.
   package var privateKey = Secret()
-  /// PEM of each root: during a rotation, of both.
+  /// The PEM of each root. There are two during a rotation.
   package var roots: [String] = []
 
   package init() {}
@@ -94,7 +90,7 @@ package struct ProxyIdentity: Record {
   }
 }
 
-/// A certificate that is not of the mesh: its text or its files on the machine of the proxy.
+/// A certificate for a listener, either inline or in files on the proxy's host.
 package struct ProxyCertificate: Record {
   package var name = ""
   /// PEM.
@@ -121,10 +117,10 @@ package struct ProxyCertificate: Record {
   }
 }
 
-/// A modification of what Envoy is sent, and for whose sake it is there.
+/// An Envoy extension, and the service that configured it.
 package struct ProxyExtension: Record {
   package var settings = EnvoyExtension()
-  /// The upstream whose entry asks for it; "" for the service of the proxy.
+  /// The upstream whose config entry lists it; "" for the proxy's own service.
   package var upstream = ""
 
   package init() {}

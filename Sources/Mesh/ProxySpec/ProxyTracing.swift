@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulMeshRules
 
 /// Where a proxy sends the spans of requests.
 package struct ProxyTracing: Record {
@@ -11,11 +12,11 @@ package struct ProxyTracing: Record {
 
   package var format = Format.zipkin
   package var url = ""
-  /// Of requests to the collector.
+  /// Sent with each request to the collector.
   package var headers = StringMap()
-  /// Who signs the certificate of a collector with HTTPS: a file on the machine of the proxy.
+  /// The CA file for an HTTPS collector, on the proxy's host.
   package var authorities = ""
-  /// Of the requests that come without a trace, the fraction that begins one.
+  /// The fraction of untraced requests that start a trace.
   package var sampleRatio = 1.0
 
   package init() {}
@@ -30,7 +31,7 @@ package struct ProxyTracing: Record {
 
   package var collector: WebAddress? { WebAddress(url) }
 
-  /// The path of requests to the collector: that of the URL, or else the usual one of the format.
+  /// The path of the URL, or the format's standard path if it has none.
   package var path: String {
     if format == .otlpGRPC { return "/opentelemetry.proto.collector.trace.v1.TraceService/Export" }
     if let target = collector?.target, target.count > 1 { return target }
@@ -46,7 +47,7 @@ package struct ProxyTracing: Record {
     cluster.role = .local
     cluster.discovery = isName ? .dns : .fixed
     cluster.endpoints = [ProxyEndpoint(collector.host, collector.port)]
-    cluster.protocol = format == .otlpGRPC ? "grpc" : "http"
+    cluster.protocol = (format == .otlpGRPC ? ServiceProtocol.grpc : .http).rawValue
     if collector.isSecure {
       var tls = ClusterTLS()
       tls.serverName = isName ? collector.host : ""

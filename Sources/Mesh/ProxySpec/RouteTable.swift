@@ -1,10 +1,10 @@
 import Model
 
-/// Where requests go, by host and then by what else they are like.
+/// Routes requests by host, then by their other properties.
 package struct RouteTable: Record {
   package var name = ""
   package var hosts: [VirtualHost] = []
-  /// Whether a proxy refuses the table while a cluster is missing; nil leaves it to the proxy.
+  /// Whether a proxy rejects the table while one of its clusters is missing; nil keeps the proxy's default.
   package var validatesClusters: Bool?
 
   package init() {}
@@ -16,12 +16,12 @@ package struct RouteTable: Record {
   }
 }
 
-/// The routes of some host names.
+/// The routes for a set of host names.
 package struct VirtualHost: Record {
   package var name = ""
   /// `*` is any; `*.example.com` and `web.ingress.*` are patterns.
   package var domains: [String] = []
-  /// The first that matches counts.
+  /// The first match wins.
   package var routes: [ProxyRoute] = []
   package var requestHeaders: HTTPHeaderModifiers?
   package var responseHeaders: HTTPHeaderModifiers?
@@ -37,17 +37,17 @@ package struct VirtualHost: Record {
   }
 }
 
-/// Where the requests that match go.
+/// Sends matching requests to clusters.
 package struct ProxyRoute: Record {
   /// Nil matches everything.
   package var match: ServiceRouteHTTPMatch?
   /// One cluster, or several that share the requests.
   package var clusters: [WeightedCluster] = []
-  /// Timeouts, retries, another path, headers. Its `service` has no meaning here.
+  /// Timeouts, retries, path rewrites and header changes. Its `service` is unused.
   package var handling = ServiceRouteDestination()
-  /// Whether requests carry the host name of the instance that gets them.
+  /// Whether the `Host` header is rewritten to the endpoint's host name.
   package var rewritesHost = false
-  /// What of a request decides which instance gets it.
+  /// The parts of a request that select the endpoint.
   package var hashPolicies: [HashPolicy] = []
 
   package init() {}
@@ -64,7 +64,7 @@ package struct ProxyRoute: Record {
 /// A cluster and its share.
 package struct WeightedCluster: Record {
   package var name = ""
-  /// Hundredths of a percent; no meaning for the only one.
+  /// Hundredths of a percent; ignored if the route has only one cluster.
   package var weight = 0
   package var requestHeaders: HTTPHeaderModifiers?
   package var responseHeaders: HTTPHeaderModifiers?

@@ -25,7 +25,7 @@ extension HTTPHandling {
 }
 
 extension RouteTable {
-  /// The names of those that its routes lead to.
+  /// The names of the clusters that its routes lead to.
   package var clusters: [String] { hosts.flatMap(\.routes).flatMap(\.clusters).map(\.name) }
 
   /// A table for all host names.

@@ -1,10 +1,11 @@
 import Model
 
-/// # Mesh
+/// # MeshRules
 ///
 /// The semantics of config entries: validation of single entries (`Entries`) and of their dependencies (`EntryGraph`),
-/// discovery chains (`DiscoveryChain`), the binding of routes to API gateways (`Gateways`), and intentions (`Intentions`). Pure
-/// functions over the records of `Model`. This room does not know the state store, requests, sockets, clocks, or Envoy.
+/// discovery chains (`DiscoveryChain`), the binding of routes to API gateways (`Gateways`), intentions (`Intentions`),
+/// and the names that proxies use (`MeshNames`). Pure functions over the records of `Model`. This module does not know
+/// the state store, requests, sockets or clocks.
 
 /// The source of config entries.
 package protocol ConfigEntrySource {

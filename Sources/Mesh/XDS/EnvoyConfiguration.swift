@@ -2,31 +2,31 @@ import Model
 import ProconsulEnvoyMessages
 import ProconsulProxySpec
 
-/// The versions of resources that an Envoy refuses, with its reasons.
+/// The resource versions that an Envoy has rejected, with its reasons.
 package typealias Refusals = [String: String]
 
-/// Everything that one Envoy is sent, apart from the instances behind its clusters.
+/// All resources for one Envoy, except for endpoints.
 ///
-/// An Envoy keeps the predecessor of a resource that it refuses or does not get, with the intentions and certificates of that
-/// time. So such a resource is sent without its optional extensions, and closed where that does not help.
+/// If Envoy rejects a resource or does not receive it, it keeps the previous version with stale intentions and
+/// certificates. So such a resource is resent without its optional extensions, and closed if that does not help.
 package struct EnvoyConfiguration: Sendable {
   package private(set) var resources: [EnvoyResource] = []
-  /// The names of clusters whose instances Envoy asks for.
+  /// The names of the clusters that use EDS.
   package private(set) var followedClusters: Set<String> = []
-  /// Whether clusters or listeners are missing that could not be made: a proxy that has them has to keep them.
+  /// Whether some clusters or listeners could not be built. A proxy that already has them must keep them.
   package let isIncomplete: Bool
-  /// Parts that are left out, with the reason: those that the snapshot names, and what users wrote for Envoy.
+  /// The omitted parts with reasons: the snapshot's, and invalid user-supplied Envoy configuration.
   package private(set) var problems: [String]
-  /// Parts that take no traffic because they cannot be enforced, with the reason.
+  /// The parts that accept no traffic because they cannot be enforced, with reasons.
   package let closed: [String]
 
   /// - Parameter hasUpstreamRBAC: whether the Envoy has `envoy.filters.http.upstream_rbac`.
   package init(_ snapshot: ProxySnapshot, without refusals: Refusals = [:], hasUpstreamRBAC: Bool = true) {
     let translation = Translation(snapshot, hasUpstreamRBAC: hasUpstreamRBAC)
-    var closures = translation.closures
+    var closedParts = translation.closedParts
     var messages = translation.messages
     let failures = messages.apply(snapshot.extensions, proxyKind: snapshot.kind)
-    for (item, reason) in failures.indispensable { closures.add(item, of: snapshot, reason: reason) }
+    for (item, reason) in failures.indispensable { closedParts.add(item, of: snapshot, reason: reason) }
     var problems = snapshot.problems + translation.problems + failures.problems
 
     var plainMessages: [EnvoyMessage]?
@@ -39,21 +39,21 @@ package struct EnvoyConfiguration: Sendable {
     }
 
     var usable: [(message: EnvoyMessage, resource: EnvoyResource)] = []
-    for message in messages where !closures.covers(message) {
+    for message in messages where !closedParts.covers(message) {
       do {
         usable.append((message, try message.resource(unless: refusals)))
       } catch {
         if let plain = withoutOptionalExtensions(message), let resource = try? plain.resource(unless: refusals) {
           usable.append((plain, resource))
-          problems.append("\(message.type) \(message.name) goes without optional extensions: \(error)")
-        } else if !closures.add(message, reason: "\(error)") {
+          problems.append("\(message.type) \(message.name) was sent without its optional extensions: \(error)")
+        } else if !closedParts.add(message, reason: "\(error)") {
           problems.append("\(message.type) \(message.name): \(error)")
         }
       }
     }
 
     var remaining = snapshot
-    remaining.close(closures)
+    remaining.close(closedParts)
     self.problems = problems
     closed = remaining.closed
     isIncomplete = remaining.keepsFormerParts
@@ -65,17 +65,17 @@ package struct EnvoyConfiguration: Sendable {
       resources.append(resource)
       if message.followsEndpoints { followedClusters.insert(message.name) }
     }
-    for cluster in remaining.clusters where closures.clusters[cluster.name] != nil {
+    for cluster in remaining.clusters where closedParts.clusters[cluster.name] != nil {
       add(.cluster, translation.message(cluster))
     }
-    for table in remaining.routeTables where closures.routeTables[table.name] != nil { add(.routes, table.message) }
+    for table in remaining.routeTables where closedParts.routeTables[table.name] != nil { add(.routes, table.message) }
     var names: Set<String> = []
     for chain in remaining.listeners.flatMap(\.allChains) where names.insert(chain.label).inserted {
       for rules in translation.currentRules(of: chain) { add(.filter, rules) }
     }
   }
 
-  /// Adds a message that no extension changes.
+  /// Adds a message to which extensions do not apply.
   private mutating func add(_ type: EnvoyResourceType, _ message: Dynamic) {
     let name = message["name"]?.string ?? ""
     do {
@@ -86,20 +86,20 @@ package struct EnvoyConfiguration: Sendable {
   }
 }
 
-extension Closures {
+extension ClosedParts {
   fileprivate func covers(_ message: EnvoyMessage) -> Bool {
     guard let origin = message.origin, let part = Self.part(message.type) else { return false }
     return self[keyPath: part][origin] != nil
   }
 
-  /// - Returns: false for a message that stands for no part of the snapshot.
+  /// - Returns: false if the message corresponds to no part of the snapshot.
   fileprivate mutating func add(_ message: EnvoyMessage, reason: String) -> Bool {
     guard let origin = message.origin, let part = Self.part(message.type) else { return false }
     self[keyPath: part][origin] = reason
     return true
   }
 
-  private static func part(_ type: EnvoyResourceType) -> WritableKeyPath<Closures, [String: String]>? {
+  private static func part(_ type: EnvoyResourceType) -> WritableKeyPath<ClosedParts, [String: String]>? {
     switch type {
     case .listener: \.listeners
     case .cluster: \.clusters
@@ -114,14 +114,14 @@ private struct Refused: Error, CustomStringConvertible {
 }
 
 extension EnvoyMessage {
-  /// - Throws: where it cannot be encoded, and where Envoy has refused it.
+  /// - Throws: if the message cannot be encoded, or Envoy has rejected it.
   fileprivate func resource(unless refusals: Refusals) throws -> EnvoyResource {
     let resource = EnvoyResource(type, name, try EnvoyMessages.encode(message, as: type.rawValue))
     if let reason = refusals[resource.version] { throw Refused(description: reason) }
     return resource
   }
 
-  /// Extensions and users may have chosen another way than the snapshot. `EDS` is 3 where somebody writes the number.
+  /// Extensions and users may override the snapshot's discovery type. 3 is the numeric value of `EDS`.
   fileprivate var followsEndpoints: Bool {
     guard type == .cluster, let discovery = message["type"] else { return false }
     return discovery == "EDS" || discovery == 3

@@ -1,17 +1,17 @@
 import Model
 import ProconsulProxySpec
 
-/// A resource before it is encoded, when extensions may still change each of its fields.
+/// A resource before encoding, while extensions can still modify it.
 package struct EnvoyMessage: Sendable, Equatable {
   package var type: EnvoyResourceType
   package var name: String
   /// In the JSON form of Envoy's documentation, with camelCase names.
   package var message: Dynamic
-  /// The service that it leads to; "" for the service of the proxy itself, and for what leads to several.
+  /// The service that it leads to; "" for the proxy's own service, or if there are several.
   package var upstream: String
-  /// Whether it is for connections to the service of the proxy or for those that it makes.
+  /// Whether it handles inbound or outbound traffic.
   package var direction: TrafficDirection
-  /// The part of the snapshot that it stands for: the id of a listener, the name of a cluster or a route table; nil for none.
+  /// The part of the snapshot that it represents: a listener's id, or a cluster's or route table's name; nil if none.
   var origin: String?
 
   package init(

@@ -1,18 +1,18 @@
 import Basics
 import Crypto
 
-/// # Envoy
+/// # XDS
 ///
-/// What Envoy is sent: a `ProxySnapshot` as clusters, endpoints, listeners, routes and secrets, with the names and settings that
-/// Consul gives them. Pure functions; the control plane decides when to send what.
+/// Translates a `ProxySnapshot` into Envoy's clusters, endpoints, listeners, routes and secrets, with the names and
+/// settings that Consul gives them. Pure functions; the control plane decides when to send what.
 
-/// A part of the configuration that Envoy gets by name.
+/// A named, encoded xDS resource.
 package struct EnvoyResource: Sendable, Equatable {
   package var type: EnvoyResourceType
   package var name: String
   /// The message in protobuf, without its type.
   package var bytes: [UInt8]
-  /// Equal for equal bytes.
+  /// A hash of `bytes`.
   package var version: String
 
   package init(_ type: EnvoyResourceType, _ name: String, _ bytes: [UInt8], version: String) {
@@ -27,13 +27,13 @@ package struct EnvoyResource: Sendable, Equatable {
   }
 }
 
-/// The kinds of resources, in the order in which Envoy has to learn of them: what is referred to comes first.
+/// The resource types in delivery order: referenced resources come first.
 package enum EnvoyResourceType: String, Sendable, CaseIterable {
   case cluster = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
   case endpoints = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
   case listener = "type.googleapis.com/envoy.config.listener.v3.Listener"
   case routes = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"
   case secret = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"
-  /// The settings of a filter, which change under open connections, too.
+  /// A filter's configuration (ECDS), which also takes effect on open connections.
   case filter = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig"
 }

@@ -2,7 +2,7 @@ import Model
 import ProconsulEnvoyMessages
 import ProconsulProxySpec
 
-/// A snapshot as messages of Envoy.
+/// A snapshot translated into Envoy messages.
 struct Translation {
   let snapshot: ProxySnapshot
   /// Whether the Envoy has `envoy.filters.http.upstream_rbac`.
@@ -10,14 +10,14 @@ struct Translation {
   let identity: IdentityMessages
   private(set) var filterLog: Dynamic?
   private(set) var listenerLog: Dynamic?
-  /// What users wrote about traces, by its text: all listeners of a proxy share it.
+  /// User-supplied tracing configurations by their JSON, parsed once for all listeners.
   private(set) var tracing: [String: Dynamic] = [:]
 
   private(set) var messages: [EnvoyMessage] = []
-  /// What is left out, and why.
+  /// The omitted parts, with reasons.
   private(set) var problems: [String] = []
-  /// What users wrote in place of a listener or a cluster, and nobody can read.
-  private(set) var closures = Closures()
+  /// The listeners and clusters whose user-supplied JSON cannot be parsed.
+  private(set) var closedParts = ClosedParts()
 
   init(_ snapshot: ProxySnapshot, hasUpstreamRBAC: Bool = true) {
     self.hasUpstreamRBAC = hasUpstreamRBAC
@@ -50,7 +50,7 @@ struct Translation {
     for cluster in snapshot.clusters {
       var message = message(cluster)
       if !cluster.envoyJSON.isEmpty {
-        do { message = try custom(cluster) } catch { closures.clusters[cluster.name] = "\(error)" }
+        do { message = try custom(cluster) } catch { closedParts.clusters[cluster.name] = "\(error)" }
       }
       let isLocal = cluster.role == .local
       add(
@@ -65,7 +65,7 @@ struct Translation {
     let services = Dictionary(
       snapshot.clusters.lazy.filter { $0.role != .local }.map { ($0.name, $0.service) }, uniquingKeysWith: { $1 })
     let tables = Dictionary(snapshot.routeTables.lazy.map { ($0.name, $0) }, uniquingKeysWith: { $1 })
-    /// The service behind some clusters; "" for those of several.
+    /// The service behind the clusters; "" if there are several.
     func upstream(_ clusters: [String]) -> String {
       let found = Set(clusters.compactMap { services[$0] })
       return found.count == 1 ? found.first ?? "" : ""
@@ -82,7 +82,7 @@ struct Translation {
       }
       var message = message(listener)
       if !listener.envoyJSON.isEmpty {
-        do { message = try custom(listener) } catch { closures.listeners[listener.id] = "\(error)" }
+        do { message = try custom(listener) } catch { closedParts.listeners[listener.id] = "\(error)" }
       }
       add(.listener, message, for: listener.id, upstream: upstream(clusters), direction: listener.direction)
     }

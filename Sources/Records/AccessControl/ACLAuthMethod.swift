@@ -1,4 +1,4 @@
-/// A way to log in with an identity from elsewhere.
+/// A way to log in with an identity from an external system.
 public struct ACLAuthMethod: Record {
   public var maxTokenTTL = GoDuration.zero
   public var name = ""
@@ -27,7 +27,7 @@ public struct ACLAuthMethod: Record {
   }
 }
 
-/// An auth method as lists show it: without its settings.
+/// An auth method in a list response, without its configuration.
 public struct ACLAuthMethodListStub: Record {
   public var maxTokenTTL = GoDuration.zero
   public var name = ""
@@ -62,12 +62,12 @@ public struct ACLAuthMethodListStub: Record {
   }
 }
 
-/// What a login through an auth method is given.
+/// Maps the identity of a login to the roles, policies or identities of its token.
 public struct ACLBindingRule: Record {
   public var id = ""
   public var description = ""
   public var authMethod = ""
-  /// An expression of the filter language over what the identity is; "" fits all.
+  /// A filter expression over the identity's attributes; "" matches every login.
   public var selector = ""
   /// `service`, `role`, `node`, `policy`, `templated-policy`.
   public var bindType = ""

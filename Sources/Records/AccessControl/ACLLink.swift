@@ -1,4 +1,4 @@
-/// A policy or a role that a token or a role holds. The id counts; the name is that of the moment.
+/// A reference from a token or role to a policy or role. The id is authoritative; the name may change.
 public struct ACLLink: Record, Hashable {
   public var id = ""
   public var name = ""
@@ -15,10 +15,10 @@ public struct ACLLink: Record, Hashable {
   }
 }
 
-/// The rights that an instance of a service and its sidecar need.
+/// Grants the permissions that a service instance and its sidecar need.
 public struct ACLServiceIdentity: Record, Hashable {
   public var serviceName = ""
-  /// Where it is valid; empty means everywhere.
+  /// The datacenters in which it applies; empty for all.
   public var datacenters: [String] = []
 
   public init() {}
@@ -29,7 +29,7 @@ public struct ACLServiceIdentity: Record, Hashable {
   }
 }
 
-/// The rights that a node needs to register itself.
+/// Grants the permissions that a node needs to register itself.
 public struct ACLNodeIdentity: Record, Hashable {
   public var nodeName = ""
   public var datacenter = ""
@@ -42,13 +42,13 @@ public struct ACLNodeIdentity: Record, Hashable {
   }
 }
 
-/// A built-in template of rules with what is put into it.
+/// A built-in policy template and its variables.
 public struct ACLTemplatedPolicy: Record, Hashable {
   public var templateID = ""
   /// `builtin/service` and the like.
   public var templateName = ""
   public var templateVariables: ACLTemplatedPolicyVariables?
-  /// Where it is valid; empty means everywhere.
+  /// The datacenters in which it applies; empty for all.
   public var datacenters: [String] = []
 
   public init() {}
@@ -61,7 +61,7 @@ public struct ACLTemplatedPolicy: Record, Hashable {
   }
 }
 
-/// What templates can be given.
+/// The variables of a policy template.
 public struct ACLTemplatedPolicyVariables: Record, Hashable {
   public var name = ""
 

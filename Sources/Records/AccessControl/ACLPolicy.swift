@@ -1,4 +1,4 @@
-/// Rules under a name.
+/// A named set of ACL rules.
 public struct ACLPolicy: Record {
   public static let managementID = "00000000-0000-0000-0000-000000000001"
   public static let readOnlyID = "00000000-0000-0000-0000-000000000002"
@@ -6,11 +6,11 @@ public struct ACLPolicy: Record {
   public var id = ""
   public var name = ""
   public var description = ""
-  /// In the rule language, as it was written.
+  /// The source text, in HCL or JSON.
   public var rules = ""
-  /// Where it is valid; empty means everywhere.
+  /// The datacenters in which it applies; empty for all.
   public var datacenters: [String] = []
-  /// Of the rule language; only older releases have another one than 0: see `translateRules`.
+  /// The version of the rule syntax. Only older releases use a value other than 0; see `translateRules`.
   public var syntax = 0
   public var hash = Bytes()
   public var createIndex: UInt64 = 0
@@ -18,7 +18,7 @@ public struct ACLPolicy: Record {
 
   public init() {}
 
-  /// The digest of what the policy says.
+  /// The digest of the policy's content.
   public var contentHash: Bytes {
     var hash = BLAKE2b()
     for text in [name, description, rules] + datacenters { hash.update(text) }
@@ -41,7 +41,7 @@ public struct ACLPolicy: Record {
   }
 }
 
-/// A policy as lists show it: without its rules.
+/// A policy in a list response, without its rules.
 public struct ACLPolicyListStub: Record {
   public var id = ""
   public var name = ""
@@ -73,7 +73,7 @@ public struct ACLPolicyListStub: Record {
   }
 }
 
-/// Policies and identities under a name, for several tokens to hold.
+/// A named set of policies and identities that tokens can share.
 public struct ACLRole: Record {
   public var id = ""
   public var name = ""
@@ -88,7 +88,7 @@ public struct ACLRole: Record {
 
   public init() {}
 
-  /// The digest of what the role says.
+  /// The digest of the role's content.
   public var contentHash: Bytes {
     var hash = BLAKE2b()
     hash.update(name)

@@ -1,4 +1,4 @@
-/// The first token of a cluster, made once or again after a reset.
+/// Creates the first token of a cluster, initially or after a reset.
 public struct ACLTokenBootstrapRequest: Record {
   public var token = ACLToken()
   /// The index of the bootstrap that this one replaces; 0 for the first.
@@ -15,11 +15,11 @@ public struct ACLTokenBootstrapRequest: Record {
 /// Creates or changes tokens.
 public struct ACLTokenBatchSetRequest: Record {
   public var tokens: [ACLToken] = []
-  /// Only tokens whose `modifyIndex` is the stored one.
+  /// Writes only tokens whose `modifyIndex` equals the stored one.
   public var cas = false
   /// Keeps links to policies and roles that do not exist here (yet).
   public var allowMissingLinks = false
-  /// Leaves out tokens that were left without any rights.
+  /// Skips tokens that end up without any permissions.
   public var prohibitUnprivileged = false
   public var fromReplication = false
 

@@ -1,10 +1,10 @@
-/// A secret and what it may do.
+/// A secret and the permissions that it grants.
 public struct ACLToken: Record {
-  /// Of the token that stands for requests without one.
+  /// The accessor of the token used for requests that carry none.
   public static let anonymousAccessor = "00000000-0000-0000-0000-000000000002"
   public static let anonymousSecret = Secret("anonymous")
 
-  /// Whether a request with this secret has the anonymous token: by sending none, or by naming it.
+  /// Whether this secret selects the anonymous token, by being empty or by naming it.
   public static func isAnonymous(secret: String) -> Bool { secret.isEmpty || secret == anonymousSecret.revealed }
 
   /// The public id.
@@ -16,16 +16,16 @@ public struct ACLToken: Record {
   public var serviceIdentities: [ACLServiceIdentity] = []
   public var nodeIdentities: [ACLNodeIdentity] = []
   public var templatedPolicies: [ACLTemplatedPolicy] = []
-  /// Whether it is known in this datacenter only.
+  /// Whether the token exists only in this datacenter.
   public var local = false
-  /// The auth method that made it; "" for one that an operator made.
+  /// The auth method that created it; "" if an operator did.
   public var authMethod = ""
-  /// When it stops being valid; nil for never.
+  /// Nil if the token never expires.
   public var expirationTime: Timestamp?
-  /// How long it is to be valid: only in requests, which turn it into `expirationTime`.
+  /// The requested lifetime. Only set in requests; servers convert it to `expirationTime`.
   public var expirationTTL = GoDuration.zero
   public var createTime = Timestamp()
-  /// Rules of its own, which only tokens of older releases have: see `replaceOwnRules`.
+  /// Embedded rules, which only tokens of older releases have; see `replaceOwnRules`.
   public var ownRules = ""
   public var hash = Bytes()
   public var createIndex: UInt64 = 0
@@ -33,10 +33,10 @@ public struct ACLToken: Record {
 
   public init() {}
 
-  /// Whether the token is not valid any more at `now`.
+  /// Whether the token has expired at `now`.
   public func isExpired(at now: Timestamp) -> Bool { expirationTime.map { $0 <= now } ?? false }
 
-  /// The digest of what the token says of its rights.
+  /// The digest of the token's description and grants.
   public var contentHash: Bytes {
     var hash = BLAKE2b()
     hash.update(description)

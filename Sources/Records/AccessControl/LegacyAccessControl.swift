@@ -1,9 +1,9 @@
-// What older releases left behind. It may forbid something, so none of it is passed over: it becomes policies.
+// ACL data from older releases. It may contain deny rules, so none of it is skipped: it is converted to policies.
 
 extension ACLToken {
-  /// Puts a policy in the place of the token's own rules.
+  /// Moves the token's embedded rules into a policy.
   ///
-  /// - Returns: the policy, which the token names from now on; nil for a token without such rules.
+  /// - Returns: the policy, which the token now links to; nil if the token has no embedded rules.
   public mutating func replaceOwnRules() -> ACLPolicy? {
     if ownRules.isEmpty { return nil }
     var policy = ACLPolicy()
@@ -12,7 +12,8 @@ extension ACLToken {
     policy.description = "The rules that this token had of its own"
     policy.rules = LegacyRules.translated(ownRules)
     policy.hash = policy.contentHash
-    (policy.createIndex, policy.modifyIndex) = (createIndex, modifyIndex)
+    policy.createIndex = createIndex
+    policy.modifyIndex = modifyIndex
     ownRules = ""
     policies.removeAll { $0.id == policy.id }
     policies.append(ACLLink(id: policy.id, name: policy.name))
@@ -20,13 +21,13 @@ extension ACLToken {
     return policy
   }
 
-  /// Stands in for an accessor: a cluster that was upgraded to 1.4 took some minutes to give all tokens one. It tells nothing
-  /// of the secret.
+  /// An accessor for a token that has none: after an upgrade to 1.4, a cluster took some minutes to assign them all. It
+  /// reveals nothing about the secret.
   public var substituteAccessor: String { Identifier.derived(from: "token \(createIndex) \(description)") }
 }
 
 extension ACLPolicy {
-  /// Brings rules in the syntax of older releases into that of today.
+  /// Converts rules from the legacy syntax to the current one.
   public mutating func translateRules() {
     if syntax == 0 { return }
     rules = LegacyRules.translated(rules)
@@ -35,12 +36,12 @@ extension ACLPolicy {
   }
 }
 
-/// A token as archives of releases before 1.4 have it.
+/// A token in a snapshot of a release before 1.4.
 public struct LegacyACL: Record {
   /// The secret.
   public var id = Secret()
   public var name = ""
-  /// `management` for one that may do everything, otherwise `client`.
+  /// `management` for unrestricted access, otherwise `client`.
   public var type = ""
   public var rules = ""
   public var createIndex: UInt64 = 0
@@ -61,7 +62,8 @@ public struct LegacyACL: Record {
     var token = ACLToken()
     token.secretID = id
     token.description = name
-    (token.createIndex, token.modifyIndex) = (createIndex, modifyIndex)
+    token.createIndex = createIndex
+    token.modifyIndex = modifyIndex
     if id == ACLToken.anonymousSecret { token.accessorID = ACLToken.anonymousAccessor }
     if type == "management" {
       token.policies = [ACLLink(id: ACLPolicy.managementID, name: "global-management")]
@@ -72,7 +74,8 @@ public struct LegacyACL: Record {
   }
 }
 
-/// A change of such a token by the legacy ACL API (`/v1/acl/create`, `update`, `clone` and `destroy`), as Consul logs it up to 1.10.
+/// A change made through the legacy ACL API (`/v1/acl/create`, `update`, `clone` and `destroy`), as Consul writes it to
+/// the Raft log up to 1.10.
 public struct LegacyACLRequest: Record {
   public enum Operation: String, Sendable { case set, delete }
 

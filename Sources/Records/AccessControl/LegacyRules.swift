@@ -1,25 +1,25 @@
-/// Rules as tokens had them before Consul 1.4: the name in a rule stood for all names that begin with it (Consul documentation,
-/// "Migrate Legacy ACL Tokens").
+/// Translates ACL rules from before Consul 1.4, in which every name was a prefix (Consul documentation, "Migrate Legacy
+/// ACL Tokens").
 ///
-/// Only the words in question are changed, so that comments stay. What is neither HCL nor JSON before is neither afterwards.
+/// Only the resource keywords are rewritten, so comments survive. Input that is not valid HCL or JSON stays invalid.
 struct LegacyRules {
   private static let named: Set<String> = ["agent", "event", "key", "node", "query", "service", "session"]
   private static let quote = UInt8(ascii: "\"")
   private static let spaces = Set(" \t\r\n".utf8)
   private static let wordEnds = Set(" \t\r\n{}[]=:,\"#".utf8)
 
-  /// What the next word at the level of the rules is.
+  /// The role of the next word at rule level.
   private enum Place { case resource, name, value }
 
   private var rest: ArraySlice<UInt8>
   private var output: [UInt8] = []
   /// How many braces and brackets are open.
   private var depth = 0
-  /// In JSON the rules stand within an object.
+  /// In JSON, the rules are nested in an object.
   private let ruleDepth: Int
   private var place = Place.resource
 
-  /// The rules as policies have them: `key "a" { policy = "read" }` becomes `key_prefix "a" { policy = "read" }`.
+  /// The rules in policy syntax: `key "a" { policy = "read" }` becomes `key_prefix "a" { policy = "read" }`.
   static func translated(_ text: String) -> String {
     var rules = LegacyRules(text)
     while let byte = rules.rest.first { rules.take(byte) }
@@ -76,7 +76,7 @@ struct LegacyRules {
     }
   }
 
-  // MARK: Lengths of what comes next, in bytes
+  // MARK: Length of the next token, in bytes
 
   private var lineCount: Int { rest.prefix { $0 != UInt8(ascii: "\n") }.count }
 

@@ -1,25 +1,34 @@
 extension CheckType {
-  /// What is wrong with this check, in Consul's words; nil if an agent can run it.
+  /// Why this check is invalid; nil if an agent can run it.
   public var problemText: String? {
     let options = optionsInEffect
     let kinds = CheckKind.allCases.filter { $0.isNamed(by: options) }
     let needsInterval = kinds.contains(where: \.needsInterval)
-    if options.interval > .zero, options.ttl > .zero { return "Interval and TTL cannot both be specified" }
-    if needsInterval, options.interval <= .zero {
-      return "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks"
+    if options.interval > .zero, options.ttl > .zero {
+      return
+        "the check sets both Interval and TTL; use Interval for a check that the agent runs, TTL for one that reports in"
     }
-    if needsInterval, kinds.contains(.alias) { return "Interval cannot be set for Alias checks" }
-    if kinds.isEmpty { return "TTL must be > 0 for TTL checks" }
-    if outputMaxSize < 0 { return "MaxOutputMaxSize must be positive" }
+    if needsInterval, options.interval <= .zero {
+      return "the check has no positive Interval; set how often the agent should run it, such as \"10s\""
+    }
+    if needsInterval, kinds.contains(.alias) {
+      return "an alias check mirrors other checks and runs nothing itself; remove either the alias or the probe and "
+        + "its Interval"
+    }
+    if kinds.isEmpty {
+      return "the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a positive TTL"
+    }
+    if outputMaxSize < 0 { return "OutputMaxSize is negative; set a size in bytes, or omit it for the default" }
     if failuresBeforeWarning > failuresBeforeCritical {
-      return "FailuresBeforeWarning can't be higher than FailuresBeforeCritical"
+      return "FailuresBeforeWarning exceeds FailuresBeforeCritical, so the check would never warn; lower the former "
+        + "or raise the latter"
     }
     return nil
   }
 
-  /// What is wrong with the status that the check begins with. Consul reports it apart from the rest.
+  /// Why the check's initial status is invalid. Separate from `problemText` because the API reports it separately.
   public var statusProblem: String? {
     ["", "passing", "warning", "critical"].contains(status)
-      ? nil : "Status for checks must 'passing', 'warning', 'critical'"
+      ? nil : "unknown initial check status \(status.goQuoted); use passing, warning or critical"
   }
 }

@@ -1,7 +1,7 @@
 /// A check as a user describes it, inside a service definition.
 @dynamicMemberLookup
 public struct CheckType: Record {
-  /// What the check does. All of it can be reached as if it were declared here.
+  /// What the check does. Its fields are accessible as members of this type.
   public var options = CheckOptions()
   public var checkID = ""
   public var name = ""
@@ -49,7 +49,7 @@ public struct CheckType: Record {
 }
 
 extension CheckType {
-  /// What the check does when it runs: it asks where a sidecar exposes its target, if one does.
+  /// The options that the check runs with: if a sidecar exposes its target, it probes the sidecar instead.
   public var optionsInEffect: CheckOptions {
     var options = options
     if !proxyHTTP.isEmpty { options.http = proxyHTTP }
@@ -57,21 +57,21 @@ extension CheckType {
     return options
   }
 
-  /// A check that names nothing to look at waits for reports.
+  /// A check without a probe is a TTL check.
   public var kind: CheckKind { CheckKind(optionsInEffect) ?? .ttl }
 }
 
-/// A check as a user describes it on its own: for a node, or for a service named by id.
+/// A standalone check definition, for a node or for a service given by id.
 public struct CheckDefinition: Record {
   public var id = ""
   public var serviceID = ""
   public var token = ""
-  /// Everything else. Its own id is not used.
+  /// The remaining fields. Its own id is ignored.
   public var type = CheckType()
 
   public init() {}
 
-  /// The fields of `type` under their own names, beside those of the definition.
+  /// The fields of `type` are flattened into the definition.
   public static let schema = Schema<CheckDefinition>("structs.CheckDefinition") {
     $0.field("ID", \.id, .omitEmpty)
     $0.field("ServiceID", \.serviceID, .omitEmpty, aliases: ["service_id"])

@@ -1,12 +1,12 @@
-/// What a check does to learn about health. The raw value is the type that the API shows.
+/// How a check determines health. The raw value is the type shown by the API.
 ///
-/// The options below make it. What requests, files, the catalog and clients know of checks follows from these two types.
+/// The kind is derived from `CheckOptions`. Requests, files, the catalog and clients all build on these two types.
 public enum CheckKind: String, Sendable, CaseIterable {
-  // Of several kinds that a definition names, the first counts.
+  // If a definition configures several kinds, the first one wins.
   case http, grpc, ttl, tcp, udp, alias, docker, script, h2ping
   case osService = "os_service"
 
-  /// The kind of check that options make; nil when they name nothing to do.
+  /// The kind that the options configure; nil if they configure none.
   public init?(_ options: CheckOptions) {
     guard let kind = Self.allCases.first(where: { $0.isNamed(by: options) }) else { return nil }
     self = kind
@@ -27,11 +27,11 @@ public enum CheckKind: String, Sendable, CaseIterable {
     }
   }
 
-  /// Whether such a check looks again and again, instead of being told.
+  /// Whether the agent runs such a check periodically.
   var needsInterval: Bool { self != .ttl && self != .alias }
 }
 
-/// What a check does, as its definition and the catalog have it alike.
+/// What a check does: the fields shared by its definition and its catalog record.
 public struct CheckOptions: Record {
   public var http = ""
   public var tlsServerName = ""

@@ -1,4 +1,4 @@
-/// The health of a node or service, worst last.
+/// The health of a node or service, ordered from best to worst.
 public enum CheckStatus: String, Sendable, CaseIterable, Comparable {
   case passing, warning, critical, maintenance
 
@@ -14,23 +14,23 @@ public enum CheckStatus: String, Sendable, CaseIterable, Comparable {
   public static func < (a: CheckStatus, b: CheckStatus) -> Bool { a.rank < b.rank }
 }
 
-/// Ids that checks carry by convention.
+/// Well-known check ids.
 public enum CheckID {
-  /// The check that says whether the agent of a node answers.
+  /// The check that reports whether a node's agent is alive in gossip.
   public static let serfHealth = "serfHealth"
   public static let nodeMaintenance = "_node_maintenance"
   public static let serviceMaintenancePrefix = "_service_maintenance:"
 }
 
 extension CheckStatus {
-  /// The worst of the checks of an instance: its own and those of its node. Maintenance is worse than critical.
+  /// The worst status among an instance's checks and its node's. Maintenance is worse than critical.
   public static func aggregate(_ checks: [HealthCheck]) -> CheckStatus {
     checks.map { $0.isMaintenance ? .maintenance : $0.health }.max() ?? .passing
   }
 }
 
 extension HealthCheck {
-  /// The status, which is text, as one that counts: whatever Consul does not know is critical.
+  /// The parsed status. Unknown values count as critical.
   public var health: CheckStatus { min(CheckStatus(rawValue: status) ?? .critical, .critical) }
 
   fileprivate var isMaintenance: Bool {
@@ -39,9 +39,9 @@ extension HealthCheck {
 }
 
 extension [Row<HealthCheck>] {
-  /// Whether an instance with these checks is given to those who look for the service: none of them is critical, or all pass.
+  /// Whether discovery returns an instance with these checks: none is critical or, with `onlyPassing`, all pass.
   ///
-  /// - Parameter ignored: ids of checks that do not count.
+  /// - Parameter ignored: the ids of checks to disregard.
   public func areHealthy(onlyPassing: Bool, ignoring ignored: [String] = []) -> Bool {
     allSatisfy { check in
       let status = check.value.status

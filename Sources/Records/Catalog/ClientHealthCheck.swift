@@ -1,15 +1,15 @@
-/// A check as Consul's client library has it: handlers of watches get this form, and an agent shows the health of its own
-/// services in it.
+/// A check in the format of Consul's client library. Watch handlers receive it, and an agent uses it to report the
+/// health of its local services.
 public struct ClientHealthCheck: Record {
   private var row = HealthCheck()
   private var definition = ClientCheckDefinition()
-  /// Both are only known to agents of Consul Enterprise.
+  /// Namespaces and partitions are not supported; the fields exist for compatibility.
   private var namespace = ""
   private var partition = ""
 
   public init() {}
 
-  /// What an agent says of its own check, which is nothing about what the check does.
+  /// An agent's view of a local check, which omits the definition.
   public init(ofAgent check: HealthCheck) {
     row = check
     row.type = ""
@@ -32,7 +32,7 @@ public struct ClientHealthCheck: Record {
   }
 }
 
-/// What a check does, as far as the library knows it.
+/// The subset of a check definition that the client library has.
 struct ClientCheckDefinition: Record {
   private var options = CheckOptions()
 

@@ -1,4 +1,4 @@
-/// A position in the network's latency space (Vivaldi): distances between two of them estimate round-trip times.
+/// A network coordinate (Vivaldi). The distance between two coordinates estimates the round-trip time.
 public struct Coordinate: Record {
   /// Euclidean part, in seconds.
   public var vec: [Double] = []

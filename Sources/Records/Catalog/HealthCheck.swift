@@ -1,9 +1,9 @@
-/// The state of one check, as the catalog knows it.
+/// The state of a check in the catalog.
 public struct HealthCheck: Record {
   public var node = ""
   public var checkID = ""
   public var name = ""
-  /// Text rather than `CheckStatus`: the catalog accepts any.
+  /// A string rather than a `CheckStatus`, because the catalog accepts any value.
   public var status = ""
   public var notes = ""
   public var output = ""
@@ -21,7 +21,7 @@ public struct HealthCheck: Record {
 
   public init() {}
 
-  /// The type of checks that pass while the session that their definition names lives.
+  /// The type of checks that pass while the session named in their definition exists.
   public static let sessionType = "session"
 
   public var followsSession: Bool { type == Self.sessionType }
@@ -47,10 +47,10 @@ public struct HealthCheck: Record {
   }
 }
 
-/// What a check does, as far as the catalog keeps it.
+/// The part of a check's definition that the catalog stores.
 @dynamicMemberLookup
 public struct HealthCheckDefinition: Record {
-  /// What the definitions of agents have, too. All of it can be reached as if it were declared here.
+  /// The fields shared with agent-side definitions. They are accessible as members of this type.
   public var options = CheckOptions()
   public var h2pingUseTLS = false
   public var outputMaxSize: UInt64 = 0
@@ -66,7 +66,7 @@ public struct HealthCheckDefinition: Record {
 
   public static let schema = Schema<HealthCheckDefinition>("structs.HealthCheckDefinition") {
     $0.embed(\.options)
-    // The names that files use are not for the catalog.
+    // The catalog does not accept the aliases of configuration files.
     $0.adapt { $0.aliases = [] }
     $0.field("H2PingUseTLS", \.h2pingUseTLS, .omitEmpty)
     $0.field("OutputMaxSize", \.outputMaxSize, .omitEmpty)
@@ -77,20 +77,20 @@ public struct HealthCheckDefinition: Record {
     ])
   }
 
-  /// The type of check that this describes, as `HealthCheck.type` names it; "" for none.
+  /// The value for `HealthCheck.type`; "" if the definition configures nothing.
   public var kind: String {
     if let kind = Self.kinds.first(where: names) { return kind.rawValue }
     if !sessionName.isEmpty { return HealthCheck.sessionType }
     return names(.ttl) ? CheckKind.ttl.rawValue : ""
   }
 
-  /// Of several that a definition names, the first counts. Agents, which run what they are told, have another order.
+  /// If a definition configures several kinds, the first one wins. Agents use a different order.
   private static let kinds: [CheckKind] = [
     .http, .grpc, .tcp, .udp, .h2ping, .osService, .alias, .docker, .script,
   ]
 
   private func names(_ kind: CheckKind) -> Bool {
-    // A container says enough: nobody runs the command here.
+    // A container id is sufficient, since the catalog never runs the command.
     kind == .docker ? !options.dockerContainerID.isEmpty : kind.isNamed(by: options)
   }
 }

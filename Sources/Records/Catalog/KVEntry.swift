@@ -1,6 +1,6 @@
 /// A key of the key-value store with its value and lock.
 public struct KVEntry: Record {
-  /// How often the key was locked.
+  /// How many times the key has been locked.
   public var lockIndex: UInt64 = 0
   public var key = ""
   /// Opaque to the store; clients use it to mark kinds of values.
@@ -25,8 +25,8 @@ public struct KVEntry: Record {
 }
 
 extension KVEntry {
-  /// The member that holds the bytes of a key that is not UTF-8, of which JSON shows others as U+FFFD. Clients that do not know
-  /// it pass over it.
+  /// The JSON member with the raw bytes of a key that is not valid UTF-8, since `Key` shows invalid bytes as U+FFFD.
+  /// Clients that do not know the member ignore it.
   public static let keyBytesMember = "KeyBase64"
 }
 

@@ -1,4 +1,4 @@
-/// A proxy that the agent runs itself beside a service: `connect { proxy { … } }`, as releases up to 1.5 had it.
+/// A proxy that the agent launches next to a service: `connect { proxy { … } }` in releases up to 1.5.
 public struct ManagedProxy: Record {
   /// `daemon` or `script`; "" runs the built-in proxy.
   public var execMode = ""

@@ -5,19 +5,19 @@ public enum MetadataRules {
   public static let keyLimit = 128
   public static let valueLimit = 512
 
-  /// What is wrong with these pairs, in Consul's words; nil if they may be used.
+  /// Why these pairs are invalid; nil if they are valid.
   ///
   /// - Parameters:
-  ///   - kind: of the service that they belong to.
-  ///   - allowsReserved: whether the keys that agents set themselves are allowed, as in a search.
+  ///   - kind: the kind of the service that they belong to.
+  ///   - allowsReserved: whether to accept the keys that agents set themselves, as a search does.
   public static func problem(_ pairs: StringMap, kind: String = "", allowsReserved: Bool = false) -> String? {
-    if pairs.count > pairLimit { return "Node metadata cannot contain more than \(pairLimit) key/value pairs" }
-    // Malformed keys first: what is merely too long or reserved matters less.
+    if pairs.count > pairLimit { return "the metadata has \(pairs.count) pairs; reduce them to \(pairLimit) or fewer" }
+    // Malformed keys are reported before overlong or reserved ones.
     for rule in [keyProblem, limitProblem] {
       for pair in pairs {
         let isOpen = allowsReserved || kind == ServiceKind.meshGateway && pair.key == "consul-wan-federation"
         if let reason = rule(pair.key, pair.value, isOpen) {
-          return "Couldn't load metadata pair ('\(pair.key)', '\(pair.value)'): \(reason)"
+          return "invalid metadata pair ('\(pair.key)', '\(pair.value)'): \(reason)"
         }
       }
     }
@@ -25,14 +25,16 @@ public enum MetadataRules {
   }
 
   private static func keyProblem(_ key: String, _ value: String, _ allowsReserved: Bool) -> String? {
-    if key.isEmpty { return "Key cannot be blank" }
-    return key.utf8.allSatisfy(isKeyByte) ? nil : "Key contains invalid characters"
+    if key.isEmpty { return "the key is empty" }
+    return key.utf8.allSatisfy(isKeyByte) ? nil : "a key may contain only letters, digits, '-' and '_'"
   }
 
   private static func limitProblem(_ key: String, _ value: String, _ allowsReserved: Bool) -> String? {
-    if key.utf8.count > keyLimit { return "Key is too long (limit: \(keyLimit) characters)" }
-    if !allowsReserved, key.hasPrefix("consul-") { return "Key prefix 'consul-' is reserved for internal use" }
-    return value.utf8.count > valueLimit ? "Value is too long (limit: \(valueLimit) characters)" : nil
+    if key.utf8.count > keyLimit { return "the key is longer than \(keyLimit) bytes" }
+    if !allowsReserved, key.hasPrefix("consul-") {
+      return "keys that start with 'consul-' belong to the agent; choose another prefix"
+    }
+    return value.utf8.count > valueLimit ? "the value is longer than \(valueLimit) bytes" : nil
   }
 
   private static func isKeyByte(_ byte: UInt8) -> Bool {

@@ -1,4 +1,4 @@
-/// A machine of the catalog: where services and checks live.
+/// A machine in the catalog, which hosts services and checks.
 public struct Node: Record {
   public var id = ""
   public var node = ""
@@ -42,7 +42,7 @@ public struct Locality: Record {
   }
 }
 
-/// An address and port under which a service is known in one network.
+/// The address and port of a service in one network.
 public struct ServiceAddress: Record, Hashable {
   public var address = ""
   public var port = 0
@@ -59,7 +59,7 @@ public struct ServiceAddress: Record, Hashable {
   }
 }
 
-/// The weight of an instance in SRV answers, by health.
+/// The weight of an instance in SRV records, by health.
 public struct Weights: Record, Hashable {
   public var passing = 1
   public var warning = 1

@@ -1,24 +1,26 @@
 extension NodeService {
-  /// What is wrong with this instance by the rules of its kind, in Consul's words; empty when nothing is.
+  /// The rules of its kind that this instance violates; empty if it is valid.
   public var problems: [String] {
     var problems: [String] = []
-    if kind == ServiceKind.connectProxy { problems += proxyProblems }
-    if [ServiceKind.meshGateway, ServiceKind.terminatingGateway].contains(kind) {
-      if port == 0 { problems.append("Port must be non-zero for a \(kind)") }
+    switch proxyKind {
+    case .sidecar: problems += proxyProblems
+    case .meshGateway, .terminatingGateway:
+      if port == 0 { problems.append("the \(kind) has no Port; set the port on which it accepts connections") }
       problems += gatewayProblems
+    case .ingressGateway, .apiGateway: problems += gatewayProblems
+    case nil: break
     }
-    if [ServiceKind.ingressGateway, ServiceKind.apiGateway].contains(kind) { problems += gatewayProblems }
     if connect.value.native, port == 0, socketPath.isEmpty {
-      problems.append("Port or SocketPath must be set for a Connect native service.")
+      problems.append("the mesh cannot reach this native service; give it a Port or a SocketPath")
     }
     if let sidecar = connect.value.sidecarService?.value { problems += sidecarProblems(sidecar) }
     return problems
   }
 
-  /// `problems` as Consul lists them, or nil.
+  /// `problems` as one error message; nil if there are none.
   public var problemText: String? { Self.list(problems) }
 
-  /// A numbered heading and a bullet each.
+  /// A heading with the count, followed by one bullet per problem.
   public static func list(_ problems: [String]) -> String? {
     guard !problems.isEmpty else { return nil }
     let heading = problems.count == 1 ? "1 error occurred" : "\(problems.count) errors occurred"
@@ -29,13 +31,18 @@ extension NodeService {
     let proxy = proxy.value
     var problems: [String] = []
     if proxy.destinationServiceName.isEmpty {
-      problems.append("Proxy.DestinationServiceName must be non-empty for Connect proxy services")
+      problems.append("Proxy.DestinationServiceName is missing; name the service that this proxy represents")
     }
     if proxy.destinationServiceName == "*" {
-      problems.append("Proxy.DestinationServiceName must not be a wildcard for Connect proxy services")
+      problems.append(
+        "Proxy.DestinationServiceName is \"*\", but a proxy represents a single service; name that service")
     }
-    if port == 0, socketPath.isEmpty { problems.insert("Port or SocketPath must be set for a connect-proxy", at: 0) }
-    if connect.value.native { problems.append("A Proxy cannot also be Connect Native, only typical services") }
+    if port == 0, socketPath.isEmpty {
+      problems.insert("the mesh cannot reach this connect-proxy; give it a Port or a SocketPath", at: 0)
+    }
+    if connect.value.native {
+      problems.append("Connect.Native is set on a proxy; remove it, or register the service without Kind")
+    }
     return problems + upstreamProblems(proxy.upstreams) + exposeProblems(proxy.expose)
   }
 
@@ -51,16 +58,16 @@ extension NodeService {
       let address = upstream.bindAddress
       if !address.isEmpty, !addresses.insert(address).inserted {
         problems.append(
-          "upstreams cannot contain duplicates by local bind address and port or unix path; \"\(address)\" is specified twice"
+          "two upstreams listen on \"\(address)\"; give each its own local port or socket path"
         )
       }
-      let type = upstream.destinationType.isEmpty ? "service" : upstream.destinationType
+      let type = upstream.destinationType.isEmpty ? UpstreamType.service.rawValue : upstream.destinationType
       let destination =
         "[type=\"\(type)\", name=\"\(upstream.destinationName)\", partition=\"\(upstream.destinationPartition)\", "
         + "namespace=\"\(upstream.destinationNamespace)\", peer=\"\(upstream.destinationPeer)\", "
         + "datacenter=\"\(upstream.datacenter)\"]"
       if !destinations.insert(destination).inserted {
-        problems.append("upstreams cannot contain duplicates of \(destination)")
+        problems.append("the upstream \(destination) is listed twice; remove one")
       }
     }
     return problems
@@ -70,13 +77,13 @@ extension NodeService {
     var problems: [String] = []
     var paths: Set<String> = []
     for path in expose.paths {
-      if path.path.isEmpty { problems.append("expose.paths.path must be non-empty") }
-      if !paths.insert(path.path).inserted { problems.append("duplicate paths exposed: \(path.path)") }
+      if path.path.isEmpty { problems.append("an exposed path has no Path; set one, such as \"/health\"") }
+      if !paths.insert(path.path).inserted { problems.append("the path \(path.path) is exposed twice; remove one") }
       if path.listenerPort <= 0 || path.listenerPort > 65535 {
-        problems.append("invalid listener port: \(path.listenerPort)")
+        problems.append("ListenerPort \(path.listenerPort) is out of range; use 1 to 65535")
       }
       if !["", "http", "http2"].contains(path.protocol) {
-        problems.append("protocol '\(path.protocol)' not supported for path: \(path.path), must be in: [http http2]")
+        problems.append("cannot expose \(path.path) over '\(path.protocol)'; use http or http2")
       }
     }
     return problems
@@ -84,7 +91,7 @@ extension NodeService {
 
   private var gatewayProblems: [String] {
     let proxy = proxy.value
-    func invalid(_ name: String) -> String { "The Proxy.\(name) configuration is invalid for a \(kind)" }
+    func invalid(_ name: String) -> String { "Proxy.\(name) applies only to sidecars; remove it from this \(kind)" }
     var problems: [String] = []
     if !proxy.destinationServiceName.isEmpty { problems.append(invalid("DestinationServiceName")) }
     if !proxy.destinationServiceID.isEmpty { problems.append(invalid("DestinationServiceID")) }
@@ -95,32 +102,36 @@ extension NodeService {
   }
 
   private func sidecarProblems(_ sidecar: ServiceDefinition) -> [String] {
-    if kind != ServiceKind.typical { return ["A \(kind) cannot have a sidecar service defined"] }
+    if kind != ServiceKind.typical { return ["a \(kind) needs no sidecar; remove Connect.SidecarService"] }
     var problems: [String] = []
     if !sidecar.id.isEmpty {
-      problems.append("A SidecarService cannot specify an ID as this is managed by the agent")
+      problems.append("the agent derives a sidecar's ID from its service; remove SidecarService.ID")
     }
     if sidecar.connect?.value.sidecarService != nil {
-      problems.append("A SidecarService cannot have a nested SidecarService")
+      problems.append("sidecars cannot be nested; remove the inner SidecarService")
     }
     return problems
   }
 }
 
 extension Upstream {
-  /// What is wrong with this upstream by itself.
+  /// Why this upstream is invalid, regardless of the others.
   var problem: String? {
-    if !["", "service", "prepared_query"].contains(destinationType) {
-      return "unknown upstream destination type: \"\(destinationType)\""
+    if knownType == nil {
+      return "unknown upstream DestinationType \"\(destinationType)\"; use service or prepared_query"
     }
-    if destinationName.isEmpty { return "upstream destination name cannot be empty" }
-    if destinationName == "*", !centrallyConfigured { return "upstream destination name cannot be a wildcard" }
+    if destinationName.isEmpty {
+      return "an upstream has no DestinationName; name the service or query that it leads to"
+    }
+    if destinationName == "*", !centrallyConfigured {
+      return "an upstream's DestinationName is \"*\"; name a single service"
+    }
     if centrallyConfigured { return nil }
     if localBindPort == 0, localBindSocketPath.isEmpty {
-      return "upstream local bind port or local socket path must be defined and nonzero"
+      return "an upstream has nowhere to listen; set LocalBindPort or LocalBindSocketPath"
     }
     if localBindPort != 0, !localBindSocketPath.isEmpty {
-      return "only one of upstream local bind port or local socket path can be defined and nonzero"
+      return "an upstream sets both LocalBindPort and LocalBindSocketPath; keep one"
     }
     return nil
   }

@@ -27,7 +27,7 @@ public struct NodeService: Record {
   public var proxy = Boxed<ConnectProxyConfig>()
   public var connect = Boxed<ServiceConnect>()
   public var locality: Locality?
-  /// Whether the agent made this instance up from a `sidecar_service` block.
+  /// Whether the agent generated this instance from a `sidecar_service` block.
   public var locallyRegisteredAsSidecar = false
   public var peerName = ""
   public var createIndex: UInt64 = 0
@@ -74,9 +74,9 @@ public struct ServiceConnect: Record {
   public var native = false
   /// A sidecar proxy to be registered along with the service.
   public var sidecarService: Boxed<ServiceDefinition>?
-  /// A proxy that the agent is to run itself. Only part of definitions; the catalog never sees it.
+  /// A proxy for the agent to launch. Only definitions have it; it never reaches the catalog.
   public var proxy: Boxed<ManagedProxy>?
-  /// What an imported service says of itself.
+  /// Set on services imported from a peer.
   public var peerMeta: Boxed<PeeringServiceMeta>?
 
   public init() {}
@@ -89,7 +89,7 @@ public struct ServiceConnect: Record {
   }
 }
 
-/// Under which names the proxies of a service that a peer shares are reached and trusted.
+/// The SNIs and SPIFFE ids of the proxies of a service imported from a peer.
 public struct PeeringServiceMeta: Record {
   public var sni: [String] = []
   public var spiffeID: [String] = []
@@ -105,7 +105,7 @@ public struct PeeringServiceMeta: Record {
   }
 }
 
-/// What a mesh proxy stands for and how it does its work.
+/// The configuration of a mesh proxy, including the service that it represents.
 public struct ConnectProxyConfig: Record {
   public var destinationServiceName = ""
   public var destinationServiceID = ""
@@ -157,7 +157,7 @@ public struct Upstream: Record {
   public var config = DynamicMap()
   public var meshGateway = MeshGatewayConfig()
   public var ingressHosts: [String] = []
-  /// Whether only config entries name this upstream; such ones have no place to listen.
+  /// Whether this upstream comes only from config entries. Such an upstream has no listener.
   public var centrallyConfigured = false
 
   public init() {}
@@ -180,7 +180,7 @@ public struct Upstream: Record {
   }
 }
 
-/// Through which gateways traffic to other datacenters goes: `""`, `none`, `local` or `remote`.
+/// Which mesh gateways carry traffic to other datacenters: `""`, `none`, `local` or `remote`.
 public struct MeshGatewayConfig: Record {
   public var mode = ""
 
@@ -257,7 +257,7 @@ public struct AccessLogsConfig: Record {
   }
 }
 
-/// A modification of the Envoy configuration that a proxy gets.
+/// An extension that modifies a proxy's Envoy configuration.
 public struct EnvoyExtension: Record {
   public var name = ""
   public var required = false
@@ -277,8 +277,8 @@ public struct EnvoyExtension: Record {
 }
 
 extension NodeService {
-  /// The service whose identity a proxy has, and whose rights it needs: the one behind a sidecar, a gateway itself. Nil for
-  /// services that are no proxies.
+  /// The service whose identity a proxy presents and whose permissions it needs: a sidecar's destination, or a gateway
+  /// itself. Nil if this is not a proxy.
   package var representedService: String? {
     switch kind {
     case ServiceKind.typical: nil

@@ -1,10 +1,11 @@
-/// How many parts one registration may have. Far above what services have, and low enough that whatever looks at all of them,
-/// such as a query by tag, stays quick.
+/// Limits on the size of a registration. They are far above real use, yet low enough to keep full scans, such as a
+/// query by tag, fast.
 public enum PartLimits {
-  /// Of each kind: tags, metadata pairs, tagged addresses, upstreams of a service; checks of a registration.
+  /// The limit for each of tags, metadata pairs, tagged addresses and upstreams of a service, and checks of a
+  /// registration.
   public static let count = 4096
 
-  /// What is too much about a service; nil if nothing is.
+  /// The limit that a service exceeds; nil if none.
   public static func problem(_ service: NodeService) -> String? {
     problem("service \(service.id.goQuoted)", "tags", service.tags.count)
       ?? problem("service \(service.id.goQuoted)", "metadata pairs", service.meta.count)
@@ -12,7 +13,7 @@ public enum PartLimits {
       ?? problem("service \(service.id.goQuoted)", "upstreams", service.proxy.value.upstreams.count)
   }
 
-  /// What is too much about a registration; nil if nothing is.
+  /// The limit that a registration exceeds; nil if none.
   public static func problem(_ request: RegisterRequest) -> String? {
     problem("node \(request.node.goQuoted)", "metadata pairs", request.nodeMeta.count)
       ?? problem("node \(request.node.goQuoted)", "tagged addresses", request.taggedAddresses.count)
@@ -20,7 +21,7 @@ public enum PartLimits {
       ?? request.service.flatMap { problem($0) }
   }
 
-  /// - Parameter whole: what the parts belong to.
+  /// - Parameter whole: describes the owner of the parts.
   public static func problem(_ whole: @autoclosure () -> String, _ parts: String, _ count: Int) -> String? {
     count > Self.count ? "\(whole()) has too many \(parts) (\(count) > \(Self.count))" : nil
   }

@@ -1,4 +1,4 @@
-/// Puts a node, a service and checks into the catalog in one step.
+/// Registers a node, a service and checks in the catalog atomically.
 public struct RegisterRequest: Record {
   public var datacenter = ""
   public var id = ""
@@ -38,7 +38,7 @@ public struct RegisterRequest: Record {
   }
 }
 
-/// Removes a service, a check, or a node with all it has: the first that is named.
+/// Removes a service, else a check, else a node with everything on it, depending on which fields are set.
 public struct DeregisterRequest: Record {
   public var datacenter = ""
   public var node = ""
@@ -108,7 +108,7 @@ public struct SessionRequest: Record {
   }
 }
 
-/// Forgets tombstones up to an index.
+/// Reaps tombstones up to an index.
 public struct TombstoneRequest: Record {
   public var datacenter = ""
   public var op = ""

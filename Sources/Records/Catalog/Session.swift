@@ -1,17 +1,17 @@
-/// A lease on behalf of a node, which holds locks and ends when the node, a check or its time does.
+/// A lease tied to a node. It holds locks, and ends when the node is removed, a check fails or its TTL expires.
 public struct Session: Record {
   public var id = ""
   public var name = ""
   public var node = ""
-  /// How long nobody may take a lock after this session was invalidated.
+  /// How long its locks stay unavailable after the session is invalidated.
   public var lockDelay = GoDuration.zero
   public var behavior = SessionBehavior.release
-  /// Text as the client gave it; "" means no limit.
+  /// The duration string as the client sent it; "" for no expiry.
   public var ttl = ""
   /// Node checks whose critical state ends the session.
   public var nodeChecks: [String] = []
   public var serviceChecks: [SessionServiceCheck] = []
-  /// The form of releases before 1.7, still on the wire.
+  /// The field used before release 1.7, which is still part of the wire format.
   public var checks: [String] = []
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -33,7 +33,7 @@ public struct Session: Record {
   }
 }
 
-/// What becomes of the keys that a session holds when it ends.
+/// What happens to a session's keys when it ends.
 public enum SessionBehavior {
   public static let release = "release"
   public static let delete = "delete"

@@ -1,4 +1,4 @@
-/// Operations of which either all or none take effect.
+/// Operations that are applied atomically.
 public struct TxnRequest: Record {
   public var datacenter = ""
   public var ops: [TxnOp] = []
@@ -13,7 +13,7 @@ public struct TxnRequest: Record {
   }
 }
 
-/// One operation of a transaction: the first of these that is there.
+/// One operation of a transaction. The first field that is set applies.
 public struct TxnOp: Record {
   public var kv: TxnKVOp?
   public var node: Boxed<TxnNodeOp>?
@@ -34,7 +34,7 @@ public struct TxnOp: Record {
     $0.field("Intention", \.intention)
   }
 
-  /// Whether the operation has to go through the log. Verbs of keys that are not known change nothing.
+  /// Whether the operation must go through the Raft log. Unknown KV verbs change nothing.
   public var isWrite: Bool {
     if let kv { return KVVerb(rawValue: kv.verb)?.isWrite ?? false }
     if let node { return node.value.verb != CatalogVerb.get.rawValue }
@@ -151,11 +151,11 @@ public struct TxnSessionOp: Record {
   }
 }
 
-/// What became of a transaction: its results, or why it was rolled back.
+/// The outcome of a transaction: its results, or why it was rolled back.
 public struct TxnResponse: Record {
-  /// In the order of the operations. Not all have one, and some have several.
+  /// In operation order. An operation may yield no result, one, or several.
   public var results: [TxnResult] = []
-  /// The operations that failed; nothing has changed then.
+  /// The operations that failed. If there are any, nothing was changed.
   public var errors: [TxnError] = []
 
   public init() {}
@@ -168,7 +168,7 @@ public struct TxnResponse: Record {
   }
 }
 
-/// What an operation found or left behind: one of these.
+/// The result of an operation. Exactly one field is set.
 public struct TxnResult: Record {
   public var kv: KVEntry?
   public var node: Boxed<Node>?
@@ -181,7 +181,7 @@ public struct TxnResult: Record {
   public init(_ service: NodeService) { self.service = Boxed(service) }
   public init(_ check: HealthCheck) { self.check = Boxed(check) }
 
-  /// Unlike the catalog's own answers, these show empty lists as null.
+  /// Unlike catalog responses, these encode empty lists as null.
   public static let schema = Schema<TxnResult>("structs.TxnResult") {
     $0.field("KV", \.kv, .omitEmpty)
     $0.field("Node", \.node, .omitEmpty)
@@ -192,7 +192,7 @@ public struct TxnResult: Record {
 
 /// Why an operation failed.
 public struct TxnError: Record {
-  /// The place of the operation in the transaction, from 0.
+  /// The zero-based position of the operation in the transaction.
   public var opIndex = 0
   public var what = ""
 

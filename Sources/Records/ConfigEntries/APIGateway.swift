@@ -1,4 +1,4 @@
-/// The ports of an API gateway.
+/// The listeners of an API gateway.
 public struct APIGateway: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.apiGateway
 
@@ -17,7 +17,13 @@ public struct APIGateway: ConfigEntryRecord {
   }
 }
 
-/// One port of an API gateway.
+extension APIGateway: ConfigEntryDefinition, StatusRecord {
+  package static let traits = ConfigEntryTraits(since: (1, 15), read: .service, write: .mesh, acceptsSnakeCase: false)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// A listener of an API gateway.
 public struct APIGatewayListener: Record {
   public var name = ""
   public var hostname = ""
@@ -41,7 +47,7 @@ public struct APIGatewayListener: Record {
   }
 }
 
-/// Certificates and limits of a port.
+/// The certificates, TLS versions and cipher suites of a listener.
 public struct APIGatewayTLS: Record {
   public var certificates: [ResourceReference] = []
   public var maxVersion = ""
@@ -58,7 +64,7 @@ public struct APIGatewayTLS: Record {
   }
 }
 
-/// What requests must bring.
+/// Requirements for requests on a listener.
 public struct APIGatewayPolicy: Record {
   public var jwt: GatewayJWTRequirement?
 
@@ -69,14 +75,14 @@ public struct APIGatewayPolicy: Record {
   }
 }
 
-/// The commercial edition checks tokens at gateways; here nothing can be asked for.
+/// JWT verification at gateways is not supported, so this record has no fields.
 public struct GatewayJWTRequirement: Record {
   public init() {}
 
   public static let schema = Schema<GatewayJWTRequirement>("structs.APIGatewayJWTRequirement") { _ in }
 }
 
-/// A config entry, or a part of it, that another one means.
+/// A reference to a config entry, or to a section of one.
 public struct ResourceReference: Record {
   public var kind = ""
   public var name = ""
@@ -91,7 +97,7 @@ public struct ResourceReference: Record {
   }
 }
 
-/// What became of an entry.
+/// The status that the servers report for an entry.
 public struct GatewayStatus: Record {
   public var conditions: [GatewayCondition] = []
 
@@ -102,7 +108,7 @@ public struct GatewayStatus: Record {
   }
 }
 
-/// One thing that holds of an entry, or does not.
+/// One condition in an entry's status.
 public struct GatewayCondition: Record {
   /// `Accepted`, `Bound`, `Conflicted` or `ResolvedRefs`.
   public var type = ""
@@ -125,7 +131,7 @@ public struct GatewayCondition: Record {
   }
 }
 
-/// What of an API gateway is in effect: made by the servers, from the gateway and what is attached to it.
+/// The effective state of an API gateway, derived by the servers from the gateway and its attached routes.
 public struct BoundAPIGateway: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.boundAPIGateway
 
@@ -145,7 +151,14 @@ public struct BoundAPIGateway: ConfigEntryRecord {
   }
 }
 
-/// One port and what is attached to it.
+extension BoundAPIGateway: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(
+    since: (1, 15), read: .service, write: .mesh, acceptsSnakeCase: false, isServerManaged: true)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// A listener with its attached routes and certificates.
 public struct BoundAPIGatewayListener: Record {
   public var name = ""
   public var routes: [ResourceReference] = []
@@ -160,7 +173,7 @@ public struct BoundAPIGatewayListener: Record {
   }
 }
 
-/// A certificate with its key, kept by the servers.
+/// A certificate and its key, stored on the servers.
 public struct InlineCertificate: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.inlineCertificate
 
@@ -181,7 +194,13 @@ public struct InlineCertificate: ConfigEntryRecord {
   }
 }
 
-/// A certificate with its key, in files of the gateway.
+extension InlineCertificate: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// A certificate and its key, in files on the gateway's host.
 public struct FileSystemCertificate: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.fileSystemCertificate
 
@@ -200,4 +219,10 @@ public struct FileSystemCertificate: ConfigEntryRecord {
     $0.field("PrivateKey", \.privateKey)
     $0.history(\.common)
   }
+}
+
+extension FileSystemCertificate: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 19), read: .mesh, write: .mesh, acceptsSnakeCase: false)
+
+  package var referencedServices: [String] { [] }
 }

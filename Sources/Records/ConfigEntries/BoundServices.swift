@@ -1,6 +1,6 @@
 /// Which routes of an API gateway lead to which services.
 public struct BoundServices: Sendable, Equatable {
-  /// In byte order of their names.
+  /// Sorted bytewise by service name.
   public private(set) var routes: [(service: String, routes: [ResourceReference])] = []
 
   public init() {}

@@ -1,4 +1,7 @@
-/// The kinds of config entries, by the names that the API gives them.
+/// The kinds of config entries. The raw values are their names in the API.
+///
+/// A new kind needs its record (a `ConfigEntryDefinition`), its rules (`EntryRules` in `ProconsulMeshRules`), and a
+/// case here.
 public enum ConfigEntryKind: String, Sendable, CaseIterable {
   case serviceDefaults = "service-defaults"
   case proxyDefaults = "proxy-defaults"
@@ -19,7 +22,11 @@ public enum ConfigEntryKind: String, Sendable, CaseIterable {
   case tcpRoute = "tcp-route"
   case jwtProvider = "jwt-provider"
 
-  public var type: any ConfigEntryRecord.Type {
+  public var type: any ConfigEntryRecord.Type { definition }
+
+  package var traits: ConfigEntryTraits { definition.traits }
+
+  private var definition: any ConfigEntryDefinition.Type {
     switch self {
     case .serviceDefaults: ServiceDefaults.self
     case .proxyDefaults: ProxyDefaults.self
@@ -42,22 +49,16 @@ public enum ConfigEntryKind: String, Sendable, CaseIterable {
     }
   }
 
-  /// The only name that an entry of the kind can have; nil where names are free.
-  public var onlyName: String? {
-    switch self {
-    case .proxyDefaults: "global"
-    case .mesh: "mesh"
-    default: nil
-    }
-  }
+  /// The only name that an entry of this kind may have; nil if any name is allowed.
+  public var onlyName: String? { traits.onlyName }
 }
 
-/// What config entries of all kinds have in common.
+/// The fields that config entries of all kinds share.
 public struct ConfigEntryFields: Sendable, Equatable {
   public var kind = ""
   public var name = ""
   public var meta = StringMap()
-  /// Of the content: equal entries have equal ones.
+  /// The hash of the content.
   public var hash: UInt64 = 0
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -81,7 +82,7 @@ extension ConfigEntryRecord {
   }
   public var meta: StringMap { common.meta }
 
-  /// An entry with nothing but a name.
+  /// An empty entry with the given name.
   public init(name: String) {
     self.init()
     common.name = name
@@ -107,7 +108,7 @@ extension SchemaBuilder where Root: ConfigEntryRecord {
     field("ModifyIndex", common.appending(path: \.modifyIndex), .readOnly)
   }
 
-  /// What stands at the end of most kinds.
+  /// The trailing fields of most kinds.
   mutating func history(_ common: WritableKeyPath<Root, ConfigEntryFields>) {
     meta(common)
     indexes(common)
@@ -126,32 +127,21 @@ public struct ConfigEntry: Sendable {
 
   public func `as`<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> Kind? { record as? Kind }
 
-  /// The entry with the hash of its content, which neither its history nor its status is part of. What servers make
-  /// themselves has none.
+  /// The entry with the hash of its content, which excludes indexes and status. Server-managed entries have no hash.
   public func hashed() -> ConfigEntry {
-    if kind == .boundAPIGateway { return self }
+    if kind.traits.isServerManaged { return self }
     var ignored: Set = ["Hash", "CreateIndex", "ModifyIndex", "Status"]
-    // Consul's structures of these kinds do not hold their kind.
-    if [.mesh, .exportedServices, .samenessGroup].contains(kind) { ignored.insert("Kind") }
+    if !kind.traits.hashesKind { ignored.insert("Kind") }
     var result = self
     result.record.common.hash = StructureHash(record, except: ignored).value
     return result
   }
 
-  /// Forgets what became of the entry: that is for the servers to say.
+  /// Clears the status, which only the servers may set.
   public mutating func forgetStatus() {
-    switch record {
-    case var gateway as APIGateway:
-      gateway.status = GatewayStatus()
-      record = gateway
-    case var route as HTTPRoute:
-      route.status = GatewayStatus()
-      record = route
-    case var route as TCPRoute:
-      route.status = GatewayStatus()
-      record = route
-    default: break
-    }
+    guard var cleared = record as? any StatusRecord else { return }
+    cleared.status = GatewayStatus()
+    record = cleared
   }
 }
 
@@ -165,7 +155,7 @@ extension ConfigEntry: Equatable {
 // MARK: MessagePack (wire/messagepack.md, "Wrapped types")
 
 extension ConfigEntry {
-  /// Writes the fields; readers have to know the kind.
+  /// Writes the fields without the kind, which the reader must know.
   public func encodeFields(_ writer: inout MessagePackWriter) {
     if kind == .proxyDefaults {
       Bytes(record.messagePack).encode(&writer)
@@ -187,7 +177,7 @@ extension ConfigEntry {
     self.record = record
   }
 
-  /// Reads a kind and the fields of an entry; nil for the kind of what does not exist.
+  /// Reads a kind followed by the fields of an entry; nil if the kind is empty, which means that there is no entry.
   public static func read(_ reader: inout MessagePackReader) throws(MessagePackError) -> ConfigEntry? {
     let name = try reader.string()
     if name.isEmpty { return nil }
@@ -195,7 +185,8 @@ extension ConfigEntry {
     return try read(kind, &reader)
   }
 
-  /// Reads an entry of an answer. Secondary datacenters store it and proxies act on it, so no field may be lost.
+  /// Reads an entry from an RPC response. Secondary datacenters store it and proxies act on it, so no field may be
+  /// lost.
   public static func read(
     _ kind: ConfigEntryKind, _ reader: inout MessagePackReader
   ) throws(MessagePackError) -> ConfigEntry {
@@ -203,7 +194,8 @@ extension ConfigEntry {
   }
 }
 
-/// A list of entries shows them as the API does.
+// MARK: JSON
+
 extension ConfigEntry {
   public func encodeJSON(_ writer: inout JSONWriter) { record.encodeJSON(&writer, []) }
 }

@@ -1,6 +1,6 @@
-/// Writes or deletes a config entry. Of an entry that is to be deleted only kind, name and modify index count.
+/// Writes or deletes a config entry. A deletion uses only the entry's kind, name and modify index.
 ///
-/// Travels as a raw string that holds the kind of the entry and then the fields (wire/messagepack.md, "Wrapped types").
+/// Encoded as a raw string that holds the entry's kind followed by the fields (wire/messagepack.md, "Wrapped types").
 public struct ConfigEntryRequest: Record {
   public var datacenter = ""
   public var op = ""
@@ -63,11 +63,11 @@ public struct ConfigEntryRequest: Record {
 
 public enum ConfigEntryOp: String, Sendable, CaseIterable {
   case upsert
-  /// Only if the modify index is that of the entry, or 0 and there is none.
+  /// Only if the modify index matches the stored entry's, or is 0 and no entry exists.
   case upsertIfUnchanged = "upsert-cas"
-  /// As before, by the controllers of gateways: only they write what became of an entry.
+  /// Like `upsertIfUnchanged`, but also writes the status. Used only by the gateway controller.
   case upsertStatusIfUnchanged = "upsert-with-status-cas"
   case delete
-  /// Only if the modify index is that of the entry.
+  /// Only if the modify index matches the stored entry's.
   case deleteIfUnchanged = "delete-cas"
 }

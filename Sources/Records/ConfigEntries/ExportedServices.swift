@@ -1,4 +1,4 @@
-/// Which services others may use.
+/// The services that other clusters may use.
 public struct ExportedServices: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.exportedServices
 
@@ -15,7 +15,14 @@ public struct ExportedServices: ConfigEntryRecord {
   }
 }
 
-/// One service and who may use it.
+extension ExportedServices: ConfigEntryDefinition {
+  // Release 1.13 introduced cluster peering; before that, the open-source edition had no use for the kind.
+  package static let traits = ConfigEntryTraits(since: (1, 13), read: .mesh, write: .mesh, hashesKind: false)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// An exported service and its consumers.
 public struct ExportedService: Record {
   /// `*` is every service.
   public var name = ""
@@ -31,7 +38,7 @@ public struct ExportedService: Record {
   }
 }
 
-/// Who may use a service.
+/// A consumer of an exported service.
 public struct ServiceConsumer: Record {
   public var partition = ""
   public var peer = ""

@@ -1,4 +1,4 @@
-/// Which requests at API gateways go to which services.
+/// Routes HTTP requests from API gateways to services.
 public struct HTTPRoute: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.httpRoute
 
@@ -22,6 +22,12 @@ public struct HTTPRoute: ConfigEntryRecord {
   }
 }
 
+extension HTTPRoute: ConfigEntryDefinition, StatusRecord {
+  package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
+
+  package var referencedServices: [String] { [] }
+}
+
 /// One rule of a route.
 public struct HTTPRouteRule: Record {
   public var filters = HTTPFilters()
@@ -39,7 +45,7 @@ public struct HTTPRouteRule: Record {
   }
 }
 
-/// What a request must be like.
+/// The conditions that a request must meet.
 public struct HTTPMatch: Record {
   public var headers: [HTTPHeaderMatch] = []
   public var method = ""
@@ -56,7 +62,7 @@ public struct HTTPMatch: Record {
   }
 }
 
-/// What a header must be like.
+/// A condition on a header.
 public struct HTTPHeaderMatch: Record {
   /// `exact`, `prefix`, `present`, `regex` or `suffix`.
   public var match = ""
@@ -72,7 +78,7 @@ public struct HTTPHeaderMatch: Record {
   }
 }
 
-/// What the path must be like.
+/// A condition on the path.
 public struct HTTPPathMatch: Record {
   /// `exact`, `prefix` or `regex`.
   public var match = ""
@@ -86,7 +92,7 @@ public struct HTTPPathMatch: Record {
   }
 }
 
-/// What a parameter of the query must be like.
+/// A condition on a query parameter.
 public struct HTTPQueryMatch: Record {
   /// `exact`, `present` or `regex`.
   public var match = ""
@@ -102,7 +108,7 @@ public struct HTTPQueryMatch: Record {
   }
 }
 
-/// What is done to requests.
+/// The filters applied to requests.
 public struct HTTPFilters: Record {
   public var headers: [HTTPHeaderFilter] = []
   public var urlRewrite: URLRewrite?
@@ -121,7 +127,7 @@ public struct HTTPFilters: Record {
   }
 }
 
-/// What is done to answers.
+/// The filters applied to responses.
 public struct HTTPResponseFilters: Record {
   public var headers: [HTTPHeaderFilter] = []
 
@@ -132,7 +138,7 @@ public struct HTTPResponseFilters: Record {
   }
 }
 
-/// Headers that are added, taken away and replaced.
+/// Headers to add, remove and replace.
 public struct HTTPHeaderFilter: Record {
   public var add = StringMap()
   public var remove: [String] = []
@@ -147,7 +153,7 @@ public struct HTTPHeaderFilter: Record {
   }
 }
 
-/// Another path.
+/// Replaces the path of a request.
 public struct URLRewrite: Record {
   public var path = ""
 
@@ -158,7 +164,7 @@ public struct URLRewrite: Record {
   }
 }
 
-/// When a request is tried again.
+/// The retry policy of a rule.
 public struct RetryFilter: Record {
   public var numRetries: UInt32 = 0
   public var retryOn: [String] = []
@@ -175,7 +181,7 @@ public struct RetryFilter: Record {
   }
 }
 
-/// How long a request may take.
+/// The timeouts of a rule.
 public struct TimeoutFilter: Record {
   public var requestTimeout = GoDuration.zero
   public var idleTimeout = GoDuration.zero
@@ -188,7 +194,7 @@ public struct TimeoutFilter: Record {
   }
 }
 
-/// One of the services that a rule divides its requests among.
+/// A weighted backend of a rule.
 public struct HTTPService: Record {
   public var name = ""
   public var weight = 0
@@ -205,7 +211,7 @@ public struct HTTPService: Record {
   }
 }
 
-/// Which connections at API gateways go to which services.
+/// Routes TCP connections from API gateways to a service.
 public struct TCPRoute: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.tcpRoute
 
@@ -225,6 +231,12 @@ public struct TCPRoute: ConfigEntryRecord {
     $0.field("Status", \.status)
     $0.indexes(\.common)
   }
+}
+
+extension TCPRoute: ConfigEntryDefinition, StatusRecord {
+  package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
+
+  package var referencedServices: [String] { [] }
 }
 
 /// The service that a route leads to.

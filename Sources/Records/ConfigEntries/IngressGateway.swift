@@ -19,7 +19,13 @@ public struct IngressGateway: ConfigEntryRecord {
   }
 }
 
-/// TLS towards those outside.
+extension IngressGateway: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 8), read: .service, write: .mesh)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// TLS toward clients outside the mesh.
 public struct GatewayTLSConfig: Record {
   public var enabled = false
   public var sds: GatewayTLSSDSConfig?
@@ -38,7 +44,7 @@ public struct GatewayTLSConfig: Record {
   }
 }
 
-/// Where Envoy gets a certificate.
+/// The SDS server and resource from which Envoy gets a certificate.
 public struct GatewayTLSSDSConfig: Record {
   public var clusterName = ""
   public var certResource = ""
@@ -51,7 +57,7 @@ public struct GatewayTLSSDSConfig: Record {
   }
 }
 
-/// One port of an ingress gateway.
+/// A listener of an ingress gateway.
 public struct IngressListener: Record {
   public var port = 0
   public var `protocol` = ""
@@ -68,7 +74,7 @@ public struct IngressListener: Record {
   }
 }
 
-/// One service behind a port.
+/// A service behind a listener.
 public struct IngressService: Record {
   /// `*` is every service with the protocol of the listener.
   public var name = ""
@@ -98,7 +104,7 @@ public struct IngressService: Record {
   }
 }
 
-/// TLS of one service.
+/// The TLS settings of one service.
 public struct GatewayServiceTLSConfig: Record {
   public var sds: GatewayTLSSDSConfig?
 
@@ -109,7 +115,7 @@ public struct GatewayServiceTLSConfig: Record {
   }
 }
 
-/// What holds for the services of a gateway that say nothing else.
+/// The defaults for all services of a gateway.
 public struct IngressServiceConfig: Record {
   public var maxConnections: UInt32 = 0
   public var maxPendingRequests: UInt32 = 0

@@ -1,4 +1,4 @@
-/// Whose tokens count, and where proxies find them and the keys.
+/// A trusted issuer of JWTs, and where proxies find its tokens and keys.
 public struct JWTProvider: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.jwtProvider
 
@@ -28,7 +28,13 @@ public struct JWTProvider: ConfigEntryRecord {
   }
 }
 
-/// Where the keys are: with the provider or here.
+extension JWTProvider: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 16), read: .mesh, write: .mesh)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// The source of a provider's keys: local or remote.
 public struct JSONWebKeySet: Record {
   public var local: LocalJWKS?
   public var remote: RemoteJWKS?
@@ -41,9 +47,9 @@ public struct JSONWebKeySet: Record {
   }
 }
 
-/// Keys that are known beforehand.
+/// A key set given inline or in a file.
 public struct LocalJWKS: Record {
-  /// Base64 of the set.
+  /// The key set in base64.
   public var jwks = ""
   public var filename = ""
 
@@ -55,7 +61,7 @@ public struct LocalJWKS: Record {
   }
 }
 
-/// Where proxies fetch the keys.
+/// A key set that proxies fetch from a URL.
 public struct RemoteJWKS: Record {
   public var uri = ""
   /// Milliseconds.
@@ -94,7 +100,7 @@ public struct JWKSCluster: Record {
   }
 }
 
-/// Whom proxies trust when they connect to the provider.
+/// The CAs that proxies trust when they connect to the provider.
 public struct JWKSTLSCertificate: Record {
   public var caCertificateProviderInstance: JWKSTLSCertificateProvider?
   public var trustedCA: JWKSTLSTrustedCA?
@@ -107,7 +113,7 @@ public struct JWKSTLSCertificate: Record {
   }
 }
 
-/// A certificate that Envoy has.
+/// A certificate provider instance configured in Envoy.
 public struct JWKSTLSCertificateProvider: Record {
   public var instanceName = ""
   public var certificateName = ""
@@ -120,7 +126,7 @@ public struct JWKSTLSCertificateProvider: Record {
   }
 }
 
-/// Certificates of authorities.
+/// The source of the trusted CA certificates.
 public struct JWKSTLSTrustedCA: Record {
   public var filename = ""
   public var environmentVariable = ""
@@ -137,7 +143,7 @@ public struct JWKSTLSTrustedCA: Record {
   }
 }
 
-/// When a failed fetch is tried again.
+/// The retry policy for fetching keys.
 public struct JWKSRetryPolicy: Record {
   public var numRetries = 0
   public var retryPolicyBackOff: RetryBackOff?
@@ -150,7 +156,7 @@ public struct JWKSRetryPolicy: Record {
   }
 }
 
-/// How long to wait in between.
+/// The back-off between retries.
 public struct RetryBackOff: Record {
   public var baseInterval = GoDuration.zero
   public var maxInterval = GoDuration.zero
@@ -163,7 +169,7 @@ public struct RetryBackOff: Record {
   }
 }
 
-/// One place of a request in which a token may be.
+/// A place in a request where proxies look for a token.
 public struct JWTLocation: Record {
   public var header: JWTLocationHeader?
   public var queryParam: JWTLocationQueryParam?
@@ -193,7 +199,7 @@ public struct JWTLocationHeader: Record {
   }
 }
 
-/// A parameter of the query.
+/// A query parameter.
 public struct JWTLocationQueryParam: Record {
   public var name = ""
 
@@ -215,7 +221,7 @@ public struct JWTLocationCookie: Record {
   }
 }
 
-/// What of a token the service behind gets to see.
+/// How a token's payload is forwarded to the service.
 public struct JWTForwardingConfig: Record {
   public var headerName = ""
   public var padForwardPayloadHeader = false
@@ -228,7 +234,7 @@ public struct JWTForwardingConfig: Record {
   }
 }
 
-/// How many tokens a proxy remembers.
+/// The size of a proxy's cache of verified tokens.
 public struct JWTCacheConfig: Record {
   public var size = 0
 

@@ -1,4 +1,4 @@
-/// What holds for the whole mesh. The only one is called `mesh`.
+/// Mesh-wide settings. The single entry of this kind is named `mesh`.
 public struct MeshDefaults: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.mesh
 
@@ -24,9 +24,16 @@ public struct MeshDefaults: ConfigEntryRecord {
   }
 }
 
-/// What transparent proxies let through.
+extension MeshDefaults: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(
+    since: (1, 10), read: .unrestricted, write: .mesh, onlyName: "mesh", hashesKind: false)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// Mesh-wide settings of transparent proxies.
 public struct TransparentProxyMeshConfig: Record {
-  /// Nothing to whom is not in the mesh.
+  /// Blocks traffic to destinations outside the mesh.
   public var meshDestinationsOnly = false
 
   public init() {}
@@ -49,7 +56,7 @@ public struct MeshTLSConfig: Record {
   }
 }
 
-/// TLS between proxies, seen from one end.
+/// TLS settings for one direction of traffic between proxies.
 public struct MeshDirectionalTLSConfig: Record {
   public var tlsMinVersion = ""
   public var tlsMaxVersion = ""
@@ -77,7 +84,7 @@ public struct MeshHTTPConfig: Record {
   }
 }
 
-/// How proxies treat the requests that come in.
+/// How proxies treat incoming requests.
 public struct MeshDirectionalHTTPConfig: Record {
   public var requestNormalization: RequestNormalization?
 
@@ -88,7 +95,7 @@ public struct MeshDirectionalHTTPConfig: Record {
   }
 }
 
-/// How the path of a request is put into one form before it is compared with intentions.
+/// How requests are normalized before intentions are applied.
 public struct RequestNormalization: Record {
   public var insecureDisablePathNormalization = false
   public var mergeSlashes = false
@@ -105,7 +112,7 @@ public struct RequestNormalization: Record {
   }
 }
 
-/// How clusters that trust each other connect.
+/// How peered clusters connect.
 public struct PeeringMeshConfig: Record {
   public var peerThroughMeshGateways = false
 

@@ -1,9 +1,9 @@
-/// What holds for all proxies of the mesh. The only one is called `global`.
+/// Defaults for all proxies. The single entry of this kind is named `global`.
 public struct ProxyDefaults: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.proxyDefaults
 
   public var common = ConfigEntryFields(kind)
-  /// What proxies are told beside what has a name of its own.
+  /// Opaque proxy options.
   public var config = DynamicMap()
   public var mode = ""
   public var transparentProxy = TransparentProxyConfig()
@@ -34,4 +34,10 @@ public struct ProxyDefaults: ConfigEntryRecord {
     $0.field("Protocol", \.protocol, .hiddenInJSON)
     $0.history(\.common)
   }
+}
+
+extension ProxyDefaults: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 5), read: .unrestricted, write: .mesh, onlyName: "global")
+
+  package var referencedServices: [String] { [] }
 }

@@ -1,4 +1,4 @@
-/// Clusters whose services of the same name are the same.
+/// Clusters in which services with the same name are interchangeable.
 public struct SamenessGroup: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.samenessGroup
 
@@ -19,7 +19,13 @@ public struct SamenessGroup: ConfigEntryRecord {
   }
 }
 
-/// One of the clusters.
+extension SamenessGroup: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 16), read: .mesh, write: .mesh, hashesKind: false)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// A cluster in a sameness group.
 public struct SamenessGroupMember: Record {
   public var partition = ""
   public var peer = ""

@@ -1,9 +1,9 @@
-/// What holds for every instance of a service in the mesh, whoever calls it.
+/// Defaults for all instances of a service in the mesh.
 public struct ServiceDefaults: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.serviceDefaults
 
   public var common = ConfigEntryFields(kind)
-  /// `tcp`, `http`, `http2` or `grpc`; "" is what the global defaults say, else `tcp`.
+  /// `tcp`, `http`, `http2` or `grpc`; "" falls back to the proxy defaults, then to `tcp`.
   public var `protocol` = ""
   /// "", `direct` or `transparent`.
   public var mode = ""
@@ -12,9 +12,9 @@ public struct ServiceDefaults: ConfigEntryRecord {
   public var mutualTLSMode = ""
   public var meshGateway = MeshGatewayConfig()
   public var expose = ExposeConfig()
-  /// What callers name when they begin TLS with a service outside the mesh.
+  /// The SNI that callers send to a service outside the mesh.
   public var externalSNI = ""
-  /// What holds for those that the service calls.
+  /// Settings for the service's upstreams.
   public var upstreamConfig: UpstreamConfiguration?
   /// Where a service outside the mesh is reached through a terminating gateway.
   public var destination: DestinationConfig?
@@ -52,7 +52,13 @@ public struct ServiceDefaults: ConfigEntryRecord {
   }
 }
 
-/// What holds for the upstreams of a service: for all of them, and for single ones.
+extension ServiceDefaults: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 5), read: .service, write: .service)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// Default and per-upstream settings for the upstreams of a service.
 public struct UpstreamConfiguration: Record {
   public var overrides: [UpstreamConfig] = []
   public var defaults: UpstreamConfig?
@@ -97,7 +103,7 @@ public struct UpstreamConfig: Record {
   }
 }
 
-/// How much a proxy asks of one upstream at a time. Nil leaves it to the proxy; 0 forbids.
+/// Circuit breaker limits for one upstream. Nil keeps the proxy's default; 0 allows nothing.
 public struct UpstreamLimits: Record {
   public var maxConnections: Int?
   public var maxPendingRequests: Int?
@@ -112,7 +118,7 @@ public struct UpstreamLimits: Record {
   }
 }
 
-/// When a proxy stops using an instance that answers with errors.
+/// Outlier detection: when a proxy ejects an instance that returns errors.
 public struct PassiveHealthCheck: Record {
   public var interval = GoDuration.zero
   public var maxFailures: UInt32 = 0
@@ -133,7 +139,7 @@ public struct PassiveHealthCheck: Record {
   }
 }
 
-/// Where a service outside the mesh is.
+/// The addresses of a service outside the mesh.
 public struct DestinationConfig: Record {
   /// Host names or IP addresses.
   public var addresses: [String] = []
@@ -147,7 +153,7 @@ public struct DestinationConfig: Record {
   }
 }
 
-/// How many requests an instance takes.
+/// The request rate limits of a service.
 public struct RateLimits: Record {
   public var instanceLevel = InstanceLevelRateLimits()
 
@@ -158,7 +164,7 @@ public struct RateLimits: Record {
   }
 }
 
-/// How many requests one instance takes, for all paths and for single ones.
+/// Per-instance rate limits, overall and for individual paths.
 public struct InstanceLevelRateLimits: Record {
   public var requestsPerSecond = 0
   public var requestsMaxBurst = 0
@@ -173,7 +179,7 @@ public struct InstanceLevelRateLimits: Record {
   }
 }
 
-/// How many requests one instance takes for the paths that match.
+/// A per-instance rate limit for matching paths.
 public struct InstanceLevelRouteRateLimits: Record {
   public var pathExact = ""
   public var pathPrefix = ""

@@ -17,16 +17,22 @@ public struct ServiceIntentions: ConfigEntryRecord {
   }
 }
 
-/// What holds for one source.
+extension ServiceIntentions: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 9), read: .intention, write: .intention)
+
+  package var referencedServices: [String] { [] }
+}
+
+/// The intention for one source.
 public struct SourceIntention: Record {
   /// The service; `*` is any.
   public var name = ""
   /// `allow` or `deny`; "" where there are permissions.
   public var action = ""
   public var permissions: [IntentionPermission] = []
-  /// How exact source and destination are named: the higher is asked first.
+  /// Higher for more specific sources and destinations. Intentions are evaluated in descending order.
   public var precedence = 0
-  /// The id of an intention that was written by the older endpoints.
+  /// The id of an intention created through the legacy endpoints.
   public var legacyID = ""
   /// `consul`.
   public var type = ""
@@ -55,7 +61,7 @@ public struct SourceIntention: Record {
   }
 }
 
-/// What is allowed or denied to requests that match.
+/// Allows or denies matching requests.
 public struct IntentionPermission: Record {
   public var action = ""
   public var http: IntentionHTTPPermission?
@@ -70,7 +76,7 @@ public struct IntentionPermission: Record {
   }
 }
 
-/// What a request must be like.
+/// The conditions that a request must meet.
 public struct IntentionHTTPPermission: Record {
   public var pathExact = ""
   public var pathPrefix = ""
@@ -89,7 +95,7 @@ public struct IntentionHTTPPermission: Record {
   }
 }
 
-/// What a header must be like.
+/// A condition on a header.
 public struct IntentionHTTPHeaderPermission: Record {
   public var name = ""
   public var present = false
@@ -116,7 +122,7 @@ public struct IntentionHTTPHeaderPermission: Record {
   }
 }
 
-/// Whose tokens a caller must bring.
+/// The providers from which a caller must present a JWT.
 public struct IntentionJWTRequirement: Record {
   public var providers: [IntentionJWTProvider] = []
 
@@ -127,7 +133,7 @@ public struct IntentionJWTRequirement: Record {
   }
 }
 
-/// What a token of one provider must say.
+/// The claims required of one provider's tokens.
 public struct IntentionJWTProvider: Record {
   public var name = ""
   public var verifyClaims: [IntentionJWTClaimVerification] = []
@@ -140,7 +146,7 @@ public struct IntentionJWTProvider: Record {
   }
 }
 
-/// What one claim must be.
+/// The required value of a claim.
 public struct IntentionJWTClaimVerification: Record {
   public var path: [String] = []
   public var value = ""

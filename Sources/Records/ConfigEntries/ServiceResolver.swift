@@ -1,4 +1,4 @@
-/// Which instances stand for a service: subsets, redirection, failover, balancing.
+/// Resolves a service to instances: subsets, redirects, failover and load balancing.
 public struct ServiceResolver: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.serviceResolver
 
@@ -31,6 +31,19 @@ public struct ServiceResolver: ConfigEntryRecord {
   }
 }
 
+extension ServiceResolver: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
+
+  package var referencedServices: [String] {
+    var names = [redirect?.service ?? ""]
+    for failover in failover.values {
+      names.append(failover.service)
+      names += failover.targets.filter(\.peer.isEmpty).map(\.service)
+    }
+    return names
+  }
+}
+
 /// Instances that a filter selects.
 public struct ServiceResolverSubset: Record {
   public var filter = ""
@@ -44,7 +57,7 @@ public struct ServiceResolverSubset: Record {
   }
 }
 
-/// Another service that stands for this one.
+/// Redirects traffic for a service to another target.
 public struct ServiceResolverRedirect: Record {
   public var service = ""
   public var serviceSubset = ""
@@ -67,7 +80,7 @@ public struct ServiceResolverRedirect: Record {
   }
 }
 
-/// Where to go when no instance is healthy.
+/// Where traffic goes when no instance is healthy.
 public struct ServiceResolverFailover: Record {
   public var service = ""
   public var serviceSubset = ""
@@ -90,7 +103,7 @@ public struct ServiceResolverFailover: Record {
   }
 }
 
-/// One place to go when no instance is healthy.
+/// One failover target.
 public struct ServiceResolverFailoverTarget: Record {
   public var service = ""
   public var serviceSubset = ""
@@ -111,7 +124,7 @@ public struct ServiceResolverFailoverTarget: Record {
   }
 }
 
-/// In which order the places of a failover are tried.
+/// The order in which failover targets are tried.
 public struct FailoverPolicy: Record {
   /// "", `sequential` or `order-by-locality`.
   public var mode = ""
@@ -125,7 +138,7 @@ public struct FailoverPolicy: Record {
   }
 }
 
-/// Whether near instances come first.
+/// Whether nearby instances are preferred.
 public struct LocalityPreference: Record {
   /// "", `none` or `failover`.
   public var mode = ""
@@ -178,14 +191,14 @@ public struct LeastRequestConfig: Record {
   }
 }
 
-/// What of a request decides which instance gets it.
+/// The part of a request that is hashed to select an instance.
 public struct HashPolicy: Record {
-  /// `header`, `cookie` or `query_parameter`; "" where `sourceIP` counts.
+  /// `header`, `cookie` or `query_parameter`; "" if `sourceIP` is set.
   public var field = ""
   public var fieldValue = ""
   public var cookieConfig: CookieConfig?
   public var sourceIP = false
-  /// Whether the policies behind this one are left out when it has an answer.
+  /// Whether later policies are skipped once this one yields a hash.
   public var terminal = false
 
   public init() {}
@@ -199,7 +212,7 @@ public struct HashPolicy: Record {
   }
 }
 
-/// The cookie that a proxy sets for those who come without.
+/// The cookie that a proxy sets for clients that send none.
 public struct CookieConfig: Record {
   public var session = false
   public var ttl = GoDuration.zero

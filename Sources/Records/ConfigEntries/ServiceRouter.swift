@@ -1,9 +1,9 @@
-/// Which requests to a service go where.
+/// Routes the requests for a service by their properties.
 public struct ServiceRouter: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.serviceRouter
 
   public var common = ConfigEntryFields(kind)
-  /// The first that matches counts; the service itself takes the rest.
+  /// The first match wins; unmatched requests go to the service itself.
   public var routes: [ServiceRoute] = []
 
   public init() {}
@@ -14,6 +14,12 @@ public struct ServiceRouter: ConfigEntryRecord {
     $0.field("Routes", \.routes, .nullWhenEmpty)
     $0.history(\.common)
   }
+}
+
+extension ServiceRouter: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
+
+  package var referencedServices: [String] { routes.compactMap { $0.destination?.service } }
 }
 
 /// One rule of a router.
@@ -40,7 +46,7 @@ public struct ServiceRouteMatch: Record {
   }
 }
 
-/// What a request must be like, in every respect that is given.
+/// The conditions that a request must meet. All that are set must match.
 public struct ServiceRouteHTTPMatch: Record {
   public var pathExact = ""
   public var pathPrefix = ""
@@ -63,7 +69,7 @@ public struct ServiceRouteHTTPMatch: Record {
   }
 }
 
-/// What a header must be like.
+/// A condition on a header.
 public struct ServiceRouteHTTPMatchHeader: Record {
   public var name = ""
   public var present = false
@@ -86,7 +92,7 @@ public struct ServiceRouteHTTPMatchHeader: Record {
   }
 }
 
-/// What a parameter of the query must be like.
+/// A condition on a query parameter.
 public struct ServiceRouteHTTPMatchQueryParam: Record {
   public var name = ""
   public var present = false
@@ -139,7 +145,7 @@ public struct ServiceRouteDestination: Record {
   }
 }
 
-/// Headers that a proxy adds, replaces and takes away.
+/// Headers that a proxy adds, replaces and removes.
 public struct HTTPHeaderModifiers: Record {
   public var add = StringMap()
   public var set = StringMap()

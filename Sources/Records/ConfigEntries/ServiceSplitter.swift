@@ -1,4 +1,4 @@
-/// Among which services the requests to one are divided.
+/// Splits the requests for a service by weight.
 public struct ServiceSplitter: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.serviceSplitter
 
@@ -15,7 +15,13 @@ public struct ServiceSplitter: ConfigEntryRecord {
   }
 }
 
-/// One part of the requests.
+extension ServiceSplitter: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
+
+  package var referencedServices: [String] { splits.map(\.service) }
+}
+
+/// One share of the requests.
 public struct ServiceSplit: Record {
   /// Percent, in steps of 0.01.
   public var weight: Float = 0

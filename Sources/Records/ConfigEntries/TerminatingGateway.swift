@@ -1,4 +1,4 @@
-/// Which services outside the mesh a terminating gateway stands for.
+/// The services outside the mesh that a terminating gateway represents.
 public struct TerminatingGateway: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.terminatingGateway
 
@@ -13,6 +13,12 @@ public struct TerminatingGateway: ConfigEntryRecord {
     $0.field("Services", \.services, .nullWhenEmpty)
     $0.history(\.common)
   }
+}
+
+extension TerminatingGateway: ConfigEntryDefinition {
+  package static let traits = ConfigEntryTraits(since: (1, 8), read: .service, write: .mesh)
+
+  package var referencedServices: [String] { [] }
 }
 
 /// One service outside the mesh.

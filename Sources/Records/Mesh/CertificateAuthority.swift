@@ -1,6 +1,7 @@
-// The records of the cluster's certificate authority, which certifies services, agents and servers (`/v1/connect/ca`).
+// The records of the cluster's certificate authority, which issues certificates to services, agents and servers
+// (`/v1/connect/ca`).
 
-/// A root certificate of the authority. One is active; others are on their way out.
+/// A root certificate. One root is active; the others are being rotated out.
 public struct CARoot: Record {
   /// The SHA-1 of the certificate, in hexadecimal pairs.
   public var id = ""
@@ -14,13 +15,13 @@ public struct CARoot: Record {
   public var notAfter = Timestamp()
   /// PEM.
   public var rootCert = ""
-  /// What stands between the root and the certificates that it signs, or links it to the root before; PEM.
+  /// The intermediates between the root and its leaves, and the cross-signed link to the previous root; PEM.
   public var intermediateCerts: [String] = []
   /// PEM; never set by the built-in provider, which keeps them in its own state.
   public var signingCert = ""
   public var signingKey = Secret()
   public var active = false
-  /// When another root took its place.
+  /// When another root replaced it.
   public var rotatedOutAt = Timestamp()
   /// `ec` or `rsa`.
   public var privateKeyType = ""
@@ -51,17 +52,17 @@ public struct CARoot: Record {
   }
 }
 
-/// What an operator wants of the authority.
+/// The operator's configuration of the CA.
 public struct CAConfiguration: Record {
-  /// Made with the authority and kept through all rotations: the first part of the trust domain.
+  /// Generated once and kept across rotations: the first label of the trust domain.
   public var clusterID = ""
   /// `consul` for the built-in one.
   public var provider = ""
   /// The provider's options, such as `LeafCertTTL`.
   public var config = DynamicMap()
-  /// What a provider that is not built in remembers.
+  /// The persistent state of an external provider.
   public var state = StringMap()
-  /// A new root is put into force although the old one did not certify it.
+  /// Activates a new root even if the old one cannot cross-sign it.
   public var forceWithoutCrossSigning = false
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -79,7 +80,7 @@ public struct CAConfiguration: Record {
   }
 }
 
-/// What the built-in provider keeps for one configuration of itself.
+/// The state of the built-in provider for one configuration.
 public struct CAProviderState: Record {
   public var id = ""
   /// PEM.
@@ -101,9 +102,9 @@ public struct CAProviderState: Record {
   }
 }
 
-/// A change of the authority as it is logged, and the request to configure it.
+/// A CA command in the Raft log, and the request that configures the CA.
 public struct CARequest: Record {
-  /// What is changed, by the words of the log.
+  /// The raw values are those in the Raft log.
   public enum Operation: String, Sendable, CaseIterable {
     case setRoots = "set-roots"
     case setConfiguration = "set-config"
@@ -137,7 +138,7 @@ public struct CARequest: Record {
   }
 }
 
-/// Gives a new certificate its index.
+/// Obtains a Raft index for a new leaf certificate.
 public struct CALeafRequest: Record {
   public static let incrementIndex = "increment-index"
 
@@ -159,13 +160,13 @@ public struct CALeafRequest: Record {
   }
 }
 
-/// A certificate that the authority made.
+/// A certificate issued by the CA.
 public struct IssuedCertificate: Record {
   /// Hexadecimal pairs.
   public var serialNumber = ""
-  /// PEM, with the certificates between it and a root that is trusted already.
+  /// PEM, including the intermediates that lead to an already trusted root.
   public var certPEM = ""
-  /// PEM; empty where the one who asked made the key itself.
+  /// PEM; empty if the requester generated the key.
   public var privateKeyPEM = Secret()
   public var service = ""
   public var serviceURI = ""

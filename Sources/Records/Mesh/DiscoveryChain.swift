@@ -1,13 +1,13 @@
-/// How the requests to a service find instances: routes, splits and resolvers, compiled from the config entries that say so.
+/// The routes, splits and resolvers that lead from a service name to instances, compiled from config entries.
 public struct CompiledDiscoveryChain: Record {
   public var serviceName = ""
   public var namespace = "default"
   public var partition = "default"
-  /// Where the chain is evaluated: what names no datacenter is meant to be there.
+  /// The datacenter in which the chain is evaluated, and the default for its targets.
   public var datacenter = ""
-  /// Differs between chains of a service that were compiled with other overrides; empty where these changed nothing.
+  /// Distinguishes chains of one service compiled with different overrides; empty if the overrides had no effect.
   public var customizationHash = ""
-  /// Whether the chain is what a service without any entries has.
+  /// Whether this is the chain of a service without config entries.
   public var isDefault = false
   public var `protocol` = ""
   public var serviceMeta = StringMap()
@@ -15,7 +15,7 @@ public struct CompiledDiscoveryChain: Record {
   /// A key of `nodes`.
   public var startNode = ""
   public var nodes: [String: DiscoveryGraphNode] = [:]
-  /// By their ids.
+  /// By target id.
   public var targets: [String: DiscoveryTarget] = [:]
   public var autoVirtualIPs = DiscoveryVirtualIPs()
   public var manualVirtualIPs = DiscoveryVirtualIPs()
@@ -40,7 +40,7 @@ public struct CompiledDiscoveryChain: Record {
   }
 }
 
-/// The virtual addresses of a service. A service that has none yet differs from one that has, but none of this sort.
+/// The virtual IPs of a service. An empty list differs from nil: the service has addresses, but none of this type.
 public struct DiscoveryVirtualIPs: Sendable, Equatable, FieldValue {
   /// Nil for a service without virtual addresses.
   public var addresses: [String]?
@@ -67,7 +67,7 @@ public struct DiscoveryVirtualIPs: Sendable, Equatable, FieldValue {
   public static var shape: Shape { .strings }
 }
 
-/// One step on the way of a request. One of `routes`, `splits` and `resolver` is used: `type` says which.
+/// A node of a discovery chain. `type` selects one of `routes`, `splits` and `resolver`.
 public struct DiscoveryGraphNode: Record {
   public static let router = "router"
   public static let splitter = "splitter"
@@ -75,7 +75,7 @@ public struct DiscoveryGraphNode: Record {
 
   public var type = ""
   public var name = ""
-  /// The first that matches counts; the last matches everything.
+  /// The first match wins; the last route matches everything.
   public var routes: [DiscoveryRoute] = []
   public var splits: [DiscoverySplit] = []
   public var resolver: DiscoveryResolver?
@@ -97,7 +97,7 @@ public struct DiscoveryGraphNode: Record {
   }
 }
 
-/// Requests that match go on to a node.
+/// Sends matching requests to another node.
 public struct DiscoveryRoute: Record {
   public var definition: ServiceRoute?
   public var nextNode = ""
@@ -110,7 +110,7 @@ public struct DiscoveryRoute: Record {
   }
 }
 
-/// A part of the requests goes on to a node.
+/// Sends a share of the requests to another node.
 public struct DiscoverySplit: Record {
   public var definition: ServiceSplit?
   /// Percent. Less than in `definition` where splits were nested.
@@ -126,12 +126,12 @@ public struct DiscoverySplit: Record {
   }
 }
 
-/// Requests arrive at a target, or at the next when none of its instances is healthy.
+/// Sends requests to a target, or to its failover targets if none of its instances is healthy.
 public struct DiscoveryResolver: Record {
   public var connectTimeout = GoDuration.zero
-  /// 0 leaves it to the proxy.
+  /// 0 keeps the proxy's default.
   public var requestTimeout = GoDuration.zero
-  /// Whether no entry says anything about the service.
+  /// Whether no resolver entry customizes the service.
   public var isDefault = false
   /// The id of a target.
   public var target = ""
@@ -148,7 +148,7 @@ public struct DiscoveryResolver: Record {
   }
 }
 
-/// Where to go when no instance of a target is healthy.
+/// Where traffic goes when a target has no healthy instance.
 public struct DiscoveryFailover: Record {
   /// Ids of targets, in the order in which they are tried.
   public var targets: [String] = []
@@ -164,7 +164,7 @@ public struct DiscoveryFailover: Record {
   }
 }
 
-/// Instances of a service, or of a subset of it, in one place.
+/// The instances of a service or subset in one datacenter or peer.
 public struct DiscoveryTarget: Record {
   public var connectTimeout = GoDuration.zero
   public var id = ""
@@ -181,9 +181,9 @@ public struct DiscoveryTarget: Record {
   public var transparentProxy = TransparentProxyConfig()
   /// Whether the service is outside the mesh.
   public var external = false
-  /// What callers name when they begin TLS.
+  /// The SNI that callers send.
   public var sni = ""
-  /// What the instances are called in the configuration of proxies.
+  /// The name of the target's cluster in proxies.
   public var name = ""
   public var prioritizeByLocality: LocalityPreference?
 
@@ -209,13 +209,13 @@ public struct DiscoveryTarget: Record {
   }
 }
 
-/// What one caller wants to be different in a chain.
+/// A caller's overrides for a discovery chain.
 public struct DiscoveryChainOverrides: Record {
   /// With the mode "" each target keeps its own.
   public var meshGateway = MeshGatewayConfig()
-  /// "" keeps that of the service.
+  /// "" keeps the service's protocol.
   public var `protocol` = ""
-  /// Zero keeps those of the resolvers.
+  /// Zero keeps the resolvers' timeouts.
   public var connectTimeout = GoDuration.zero
 
   public init() {}

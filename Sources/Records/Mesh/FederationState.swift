@@ -1,9 +1,9 @@
-/// What a datacenter tells all others of itself: the mesh gateways through which it is reached.
+/// The mesh gateways through which a datacenter is reached, as published to all other datacenters.
 public struct FederationState: Record {
   public var datacenter = ""
   public var meshGateways: [CheckServiceNode] = []
   public var updatedAt = Timestamp()
-  /// The index of the last change in the primary datacenter, where all of them are written.
+  /// The index of the last change in the primary datacenter, which handles all writes.
   public var primaryModifyIndex: UInt64 = 0
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -20,7 +20,7 @@ public struct FederationState: Record {
   }
 }
 
-/// Puts the state of a datacenter in, or takes it out.
+/// Writes or deletes the federation state of a datacenter.
 public struct FederationStateRequest: Record {
   public enum Operation: String, Sendable { case upsert, delete }
 

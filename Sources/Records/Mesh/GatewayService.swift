@@ -1,4 +1,4 @@
-/// A service behind an ingress or a terminating gateway, as the gateway's config entry says it.
+/// A service linked to an ingress or terminating gateway by the gateway's config entry.
 public struct GatewayService: Record {
   public var gateway = ServiceName()
   public var service = ServiceName()
@@ -8,14 +8,14 @@ public struct GatewayService: Record {
   public var port = 0
   public var `protocol` = ""
   public var hosts: [String] = []
-  /// How a terminating gateway speaks TLS with the service.
+  /// The TLS settings with which a terminating gateway connects to the service.
   public var caFile = ""
   public var certFile = ""
   public var keyFile = ""
   public var sni = ""
-  /// Whether the entry names all services instead of this one.
+  /// Whether the entry links the service through a wildcard.
   public var isFromWildcard = false
-  /// `service` for one of the catalog, `destination` for an address outside; "" for one that is not there.
+  /// `service` if it is in the catalog, `destination` for an external address; "" if it does not exist.
   public var serviceKind = ""
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0

@@ -1,9 +1,9 @@
-/// Who may call a service: one source of a `ServiceIntentions` entry, in the form of its own that the API gives it.
+/// One source of a `ServiceIntentions` entry, in the standalone form of the intentions API.
 public struct Intention: Record {
-  public static let allow = "allow"
-  public static let deny = "deny"
+  public static let allow = IntentionAction.allow.rawValue
+  public static let deny = IntentionAction.deny.rawValue
 
-  /// "" for those that were not made by the older endpoints.
+  /// "" unless the intention was created through the legacy endpoints.
   public var id = ""
   public var description = ""
   public var sourcePartition = ""
@@ -57,13 +57,13 @@ public struct Intention: Record {
   }
 }
 
-/// Changes one source of a service's intentions, whatever the others are by then.
+/// Changes one source of a service's intentions without affecting concurrent changes to the others.
 public struct IntentionRequest: Record {
   public var datacenter = ""
   public var op = ""
-  /// What the older endpoints ask for.
+  /// The request of the legacy endpoints.
   public var intention: Intention?
-  /// What is logged: the change of the config entry.
+  /// The change of the config entry, as written to the Raft log.
   public var mutation: IntentionMutation?
   public var token = ""
 
@@ -80,17 +80,17 @@ public struct IntentionRequest: Record {
 
 public enum IntentionOp: String, Sendable, CaseIterable {
   case create, update, delete, upsert
-  /// Of migrations of old clusters.
+  /// Used when old clusters migrate their intentions.
   case deleteAll = "delete-all"
 }
 
 /// A change of the config entry of one destination.
 public struct IntentionMutation: Record {
-  /// The intention with this id; "" goes by destination and source.
+  /// Selects the intention by id; "" selects it by destination and source.
   public var id = ""
   public var destination = ServiceName()
   public var source = ServiceName()
-  /// What the source becomes; nil deletes.
+  /// The new value of the source; nil deletes it.
   public var value: SourceIntention?
 
   public init() {}

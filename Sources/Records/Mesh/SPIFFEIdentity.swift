@@ -1,6 +1,6 @@
 import Basics
 
-/// Who the holder of a certificate of the mesh is: the URI that stands in it (SPIFFE-ID, section 2).
+/// The identity in a mesh certificate: its URI SAN (SPIFFE-ID, section 2).
 public struct SPIFFEIdentity: Sendable, Hashable {
   public enum Kind: Sendable, Hashable {
     case service(namespace: String, datacenter: String, name: String)
@@ -13,9 +13,9 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     case authority
   }
 
-  /// Of an agent that does not know the cluster's yet.
+  /// Used by an agent that has not learned the cluster's trust domain yet.
   public static let unknownTrustDomain = "unknown.consul"
-  /// Characters of an identity (SPIFFE-ID, section 2.3).
+  /// The maximum length in bytes (SPIFFE-ID, section 2.3).
   static let sizeMax = 2048
 
   public var trustDomain: String
@@ -26,7 +26,7 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     self.kind = kind
   }
 
-  /// Nil for what is no such URI.
+  /// Nil if the URI is not a mesh identity.
   public init?(uri: String) {
     guard uri.utf8.count <= Self.sizeMax, uri.utf8.starts(with: "spiffe://".utf8) else { return nil }
     let rest = uri.dropFirst(9)

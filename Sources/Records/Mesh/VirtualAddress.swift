@@ -1,44 +1,9 @@
-/// A service and, unless it is a local one, the peer that it was imported from.
-public struct PeeredServiceName: Record {
-  public var peer = ""
-  public var serviceName = ServiceName()
-  /// Where releases before 1.13 keep the name in snapshots.
-  var formerName = ""
-
-  public init() {}
-  public init(_ name: String, peer: String = "") {
-    self.peer = peer
-    serviceName.name = name
-  }
-
-  public static let schema = Schema<PeeredServiceName>("structs.PeeredServiceName") {
-    $0.field("Peer", \.peer)
-    $0.field("ServiceName", \.serviceName)
-    $0.field("Name", \.formerName, [.hiddenInJSON, .omitEmptyOnWire, .notSelectable])
-  }
-
-  /// The same with the name in its place.
-  public var normalized: PeeredServiceName {
-    formerName.isEmpty ? self : PeeredServiceName(formerName, peer: peer)
-  }
-}
-
-/// The name of a service where the commercial edition has a namespace and a partition as well.
-public struct ServiceName: Record {
-  public var name = ""
-
-  public init() {}
-  public init(_ name: String) { self.name = name }
-
-  public static let schema = Schema<ServiceName>("structs.ServiceName") { $0.field("Name", \.name) }
-}
-
-/// The address under which transparent proxies reach a service of the mesh.
+/// The address at which transparent proxies reach a mesh service.
 public struct ServiceVirtualIP: Record {
   public var service = PeeredServiceName()
-  /// An IPv4 address in its IPv6-mapped form: the distance from 240.0.0.0.
+  /// The offset from 240.0.0.0, as an IPv4-mapped IPv6 address.
   public var ip = Bytes()
-  /// Further addresses, given by users.
+  /// Additional addresses assigned by users.
   public var manualIPs: [String] = []
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -54,11 +19,11 @@ public struct ServiceVirtualIP: Record {
   }
 }
 
-/// What became of addresses that a user gave to a service.
+/// The result of assigning addresses to a service manually.
 public struct ManualAddressOutcome: Record {
-  /// Whether the service has a place in the mesh; nothing changes where it has none.
+  /// Whether the service is in the mesh. If not, nothing changes.
   public var isFound = false
-  /// The services that had some of the addresses before.
+  /// The services from which some of the addresses were taken.
   public var losers: [PeeredServiceName] = []
 
   public init() {}
@@ -69,7 +34,7 @@ public struct ManualAddressOutcome: Record {
   }
 }
 
-/// An address that was given back, or (`isCounter`) the highest one that was ever handed out.
+/// A released address or, with `isCounter`, the highest one ever allocated.
 public struct FreeVirtualIP: Record {
   public var ip = Bytes()
   public var isCounter = false
@@ -82,7 +47,7 @@ public struct FreeVirtualIP: Record {
   }
 }
 
-/// Positions in 240.0.0.0/4, the block that virtual addresses are taken from.
+/// An offset in 240.0.0.0/4, the block from which virtual IPs are allocated.
 public struct VirtualAddressOffset: Hashable, Comparable, Sendable {
   private static let base: UInt32 = 0xF000_0000
   /// 255.255.255.255 is the broadcast address.
@@ -90,13 +55,13 @@ public struct VirtualAddressOffset: Hashable, Comparable, Sendable {
 
   public let value: UInt32
 
-  /// - Returns: nil where the block ends.
+  /// - Returns: nil if the offset is outside the block.
   public init?(_ value: UInt32) {
     guard value >= 1, value <= Self.highest else { return nil }
     self.value = value
   }
 
-  /// From the form in which records hold it.
+  /// Reads the IPv4-mapped form that records store.
   public init?(_ mapped: Bytes) {
     guard mapped.count == 16, mapped.bytes.prefix(10).allSatisfy({ $0 == 0 }), mapped.bytes[10] == 0xFF,
       mapped.bytes[11] == 0xFF

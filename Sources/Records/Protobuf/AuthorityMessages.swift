@@ -1,5 +1,5 @@
-// The records of the certificate authority as messages (wire/protobuf.md, `hashicorp.consul.internal.connect`). Private keys
-// have fields there, too, but nobody sends them.
+// Protobuf layouts of the CA records (wire/protobuf.md, `hashicorp.consul.internal.connect`). The messages also define
+// fields for private keys, which are never sent.
 
 extension CARoot: ProtobufMessage {
   public static let layout = ProtobufLayout<CARoot> {
@@ -49,7 +49,8 @@ extension Timestamp: ProtobufValue {
 
   public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
     var inner = try reader.message()
-    var (seconds, rest): (Int64, Int) = (0, 0)
+    var seconds: Int64 = 0
+    var rest = 0
     while try inner.next() {
       switch inner.number {
       case 1: seconds = Int64(bitPattern: try inner.varint())

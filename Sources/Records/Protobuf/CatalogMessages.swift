@@ -1,4 +1,4 @@
-// The records of the catalog as messages of `hashicorp.consul.internal.service` and `.common` (wire/protobuf.md).
+// Protobuf layouts of the catalog records: `hashicorp.consul.internal.service` and `.common` (wire/protobuf.md).
 
 extension Node: ProtobufMessage {
   public static let layout = ProtobufLayout<Node> {
@@ -32,7 +32,7 @@ extension ServiceAddress: ProtobufMessage, ProtobufMapValue {
   public mutating func readValue(_ reader: inout ProtobufReader) throws(ProtobufError) { try read(&reader) }
 }
 
-/// A message tells every weight: one that it leaves out is 0.
+/// A weight that the message omits is 0, not the default of 1.
 extension Weights: ProtobufMessage {
   public static let layout = ProtobufLayout<Weights> {
     $0.field(1, \.passing)
@@ -40,7 +40,8 @@ extension Weights: ProtobufMessage {
   }
 
   public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
-    (passing, warning) = (0, 0)
+    passing = 0
+    warning = 0
     var inner = try reader.message()
     try merge(&inner)
   }
@@ -54,7 +55,7 @@ extension CheckServiceNode: ProtobufMessage {
   }
 }
 
-// Services and their parts have the numbers in their schemas.
+// Services and their parts declare their field numbers in their schemas.
 
 extension NodeService: ProtobufMessage { public static let layout = schema.message }
 extension ServiceDefinition: ProtobufMessage { public static let layout = schema.message }

@@ -1,4 +1,4 @@
-// What protobuf messages carry of checks; numbers as in wire/protobuf.md.
+// Protobuf layouts of checks (wire/protobuf.md).
 
 extension HealthCheck: ProtobufMessage {
   public static let layout = ProtobufLayout<HealthCheck> {

@@ -2,6 +2,7 @@ import Model
 import ProconsulAuthorization
 import ProconsulCertificates
 import ProconsulKernel
+import ProconsulMeshRules
 
 /// What somebody wants the authority to certify, read and checked against the rules. Pure.
 package struct LeafSigningRequest: Sendable {
@@ -90,7 +91,7 @@ package struct LeafSigningRequest: Sendable {
 
   /// Servers show other clusters a certificate for this name.
   private static func peeringName(_ datacenter: String, _ trustDomain: String) -> String {
-    "server.\(datacenter).peering.\(trustDomain)"
+    MeshNames(trustDomain: trustDomain).peeringServerName(datacenter: datacenter)
   }
 
   private func isPeeringName(_ name: String, _ trustDomain: String) -> Bool {

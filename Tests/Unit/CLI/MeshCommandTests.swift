@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("Name = \"x\"", "Payload does not contain a kind/Kind key at the top level"),
+    ("Name = \"x\"", "the config entry has no Kind; add one, such as \"service-defaults\""),
     ("Kind = \"strange\"", "invalid config entry kind: strange"),
     ("Kind = \"service-defaults\" Name = \"x\" Bogus = 1", "1 error occurred:\n\t* invalid config key \"Bogus\"\n\n"),
     ("Kind = ", "Failed to decode config entry input: "),

@@ -3,7 +3,7 @@ import Testing
 @testable import Model
 @testable import ProconsulCodec
 
-/// The forms of checks that others read: files of an agent, answers, the log, messages between servers.
+/// The external formats of checks: an agent's files, API responses, the Raft log and RPC messages.
 @Suite struct CheckFormatTests {
   /// With something in every field.
   private static var definition: CheckType {

@@ -19,7 +19,9 @@ private func definition(_ change: (inout CheckType) -> Void) -> CheckType {
       },
     ])
   func withoutATargetACheckNeedsATTL(definition: CheckType) {
-    #expect(definition.problemText == "TTL must be > 0 for TTL checks")
+    #expect(
+      definition.problemText
+        == "the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a positive TTL")
   }
 
   @Test(
@@ -36,7 +38,8 @@ private func definition(_ change: (inout CheckType) -> Void) -> CheckType {
     ])
   func aProbeNeedsAnInterval(definition: CheckType) {
     #expect(
-      definition.problemText == "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks")
+      definition.problemText
+        == "the check has no positive Interval; set how often the agent should run it, such as \"10s\"")
     var complete = definition
     complete.interval = .seconds(1)
     #expect(complete.problemText == nil)
@@ -48,18 +51,24 @@ private func definition(_ change: (inout CheckType) -> Void) -> CheckType {
       $0.interval = .seconds(1)
       $0.ttl = .seconds(1)
     }
-    #expect(both.problemText == "Interval and TTL cannot both be specified")
+    #expect(
+      both.problemText
+        == "the check sets both Interval and TTL; use Interval for a check that the agent runs, TTL for one that "
+        + "reports in")
   }
 
   @Test func limitsAreChecked() {
     let ttl = definition { $0.ttl = .seconds(10) }
     var negative = ttl
     negative.outputMaxSize = -1
-    #expect(negative.problemText == "MaxOutputMaxSize must be positive")
+    #expect(negative.problemText == "OutputMaxSize is negative; set a size in bytes, or omit it for the default")
     var swapped = ttl
     swapped.failuresBeforeWarning = 5
     swapped.failuresBeforeCritical = 2
-    #expect(swapped.problemText == "FailuresBeforeWarning can't be higher than FailuresBeforeCritical")
+    #expect(
+      swapped.problemText
+        == "FailuresBeforeWarning exceeds FailuresBeforeCritical, so the check would never warn; lower the former "
+        + "or raise the latter")
     var odd = ttl
     odd.successBeforePassing = -1
     #expect(odd.problemText == nil)
@@ -132,7 +141,10 @@ private func definition(_ change: (inout CheckType) -> Void) -> CheckType {
     #expect(alias.problemText == nil)
     #expect(alias.kind == .alias)
     alias.tcp = "h:1"
-    #expect(alias.problemText == "Interval cannot be set for Alias checks")
+    #expect(
+      alias.problemText
+        == "an alias check mirrors other checks and runs nothing itself; remove either the alias or the probe and "
+        + "its Interval")
   }
 
   @Test func aCheckBeginsWithAStatusOrWithoutOne() {
@@ -141,7 +153,8 @@ private func definition(_ change: (inout CheckType) -> Void) -> CheckType {
     }
     for status in ["maintenance", "Passing", "odd"] {
       #expect(
-        definition { $0.status = status }.statusProblem == "Status for checks must 'passing', 'warning', 'critical'")
+        definition { $0.status = status }.statusProblem
+          == "unknown initial check status \"\(status)\"; use passing, warning or critical")
     }
   }
 }

@@ -1,21 +1,21 @@
 import Model
 import ProconsulXDS
 
-// The messages of delta discovery (envoy.service.discovery.v3), as far as they have a meaning here.
+// The delta xDS messages (envoy.service.discovery.v3), limited to the fields used here.
 
-/// A subscription, an acknowledgement or a refusal, or several of them.
+/// A subscription change, an ACK or a NACK, or a combination.
 struct DeltaDiscoveryRequest: ProtobufMessage {
   /// Only in the first request of a stream.
   var node: EnvoyNode?
-  /// The URL of a type of resources.
+  /// The type URL of the resources.
   var type = ""
   var subscribe: [String] = []
   var unsubscribe: [String] = []
-  /// What Envoy has already, by name, in the first request for a type.
+  /// The versions that Envoy already has, by name. Only in the first request for a type.
   var initialVersions = StringMap()
-  /// Of the response that this acknowledges or refuses; "" for neither.
+  /// The nonce of the response being ACKed or NACKed; "" otherwise.
   var nonce = ""
-  /// Why the response is refused.
+  /// Set in a NACK.
   var error: DiscoveryError?
 
   static let layout = ProtobufLayout<DeltaDiscoveryRequest> {
@@ -42,12 +42,12 @@ struct DiscoveryError: ProtobufMessage {
 
 /// Identifies an Envoy (envoy.config.core.v3.Node).
 struct EnvoyNode: ProtobufMessage {
-  /// The id of the service instance that the proxy is.
+  /// The proxy's service id.
   var id = ""
   var cluster = ""
   var metadata = NodeMetadata()
   var build: EnvoyBuild?
-  /// What it was built with.
+  /// The extensions compiled into it.
   var extensions: [Extension] = []
 
   struct Extension: ProtobufMessage {
@@ -64,14 +64,14 @@ struct EnvoyNode: ProtobufMessage {
     $0.field(9, \.extensions)
   }
 
-  /// A client that lists no extensions is taken for a current Envoy.
+  /// A client that lists no extensions is assumed to be a current Envoy.
   func has(_ name: String) -> Bool { extensions.isEmpty || extensions.contains { $0.name == name } }
 
-  /// The node of the catalog on which the proxy is registered; "" for that of the agent.
+  /// The catalog node on which the proxy is registered; "" for the agent's own.
   var nodeName: String { metadata.members.last { $0.key == "node_name" }?.value.text ?? "" }
 }
 
-/// `google.protobuf.Struct`, of which only texts count.
+/// `google.protobuf.Struct`, of which only strings are read.
 struct NodeMetadata: ProtobufMessage {
   var members: [Member] = []
 
@@ -127,7 +127,7 @@ struct EnvoyVersion: ProtobufMessage, Comparable, CustomStringConvertible {
   var description: String { "\(major).\(minor).\(patch)" }
 }
 
-/// A resource as it stands in responses, with its name and version: encoded once for all proxies that get it.
+/// A resource with its name and version, encoded once for all proxies that receive it.
 struct EncodedResource: Sendable {
   var version: String
   /// `envoy.service.discovery.v3.Resource`

@@ -1,14 +1,14 @@
 import ProconsulXDS
 
-/// Brings one Envoy from the configuration that it has to the one that it is to have, without a gap in between: delta ADS as a
-/// value that takes requests and gives responses.
+/// Moves one Envoy from its current to its desired configuration without dropping traffic. A pure state machine for
+/// delta ADS that takes requests and returns responses.
 ///
 ///     clusters ─▶ their endpoints ─▶ listeners ─▶ routes ─▶ removal of clusters
 ///
-/// What is referred to comes first, and goes last. Each type has one response on its way at most; what changes meanwhile goes
-/// out together with the next one, so that a slow proxy gets fewer and larger responses.
+/// A resource is added before anything refers to it, and removed after. Each type has at most one response in flight.
+/// Changes in the meantime are batched into the next one, so a slow proxy gets fewer, larger responses.
 struct ResourceDelivery: Sendable {
-  /// The names of resources of one type, some of them new or changed, the others gone.
+  /// The names of the added or changed resources of one type, and of the removed ones.
   struct Response: Sendable, Equatable {
     var type: EnvoyResourceType
     var nonce: String
@@ -16,7 +16,7 @@ struct ResourceDelivery: Sendable {
     var removed: [String]
   }
 
-  /// What an answer of Envoy says of a response.
+  /// Envoy's ACK or NACK of a response.
   enum Verdict: Sendable, Equatable {
     case accepted(EnvoyResourceType)
     case refused(EnvoyResourceType, names: [String], reason: String)
@@ -27,15 +27,15 @@ struct ResourceDelivery: Sendable {
   private var listeners = TypeProgress()
   private var routes = TypeProgress()
   private var secrets = TypeProgress()
-  /// Connections of a listener that is gone still ask for its rules, and must not be served by the last ones.
+  /// The connections of a removed listener still subscribe to its rules, and must not continue with stale ones.
   private var filters = TypeProgress(isWithdrawn: true)
   private var nonces: UInt64 = 0
-  /// Whether it is known what the proxy is to have.
+  /// Whether the desired configuration is known.
   private(set) var isReady = false
-  /// Whether the proxy keeps what it has beside that, because something could not be made.
+  /// Whether the proxy keeps resources that are no longer desired, because the configuration is incomplete.
   private var keepsOthers = false
-  /// Whether to go on without requests that Envoy should have made.
-  private var isImpatient = false
+  /// Whether to continue without subscriptions that Envoy should have sent.
+  private var hasStoppedWaiting = false
 
   subscript(type: EnvoyResourceType) -> TypeProgress {
     get {
@@ -62,14 +62,14 @@ struct ResourceDelivery: Sendable {
 
   // MARK: Events
 
-  /// The proxy is to have these resources.
+  /// Sets the desired resources.
   ///
-  /// - Parameter keepsOthers: whether it keeps others that it has.
+  /// - Parameter keepsOthers: whether the proxy keeps the other resources that it has.
   mutating func want(_ versions: [EnvoyResourceType: ResourceVersions], keepsOthers: Bool = false) {
     for type in EnvoyResourceType.allCases { self[type].want(versions[type] ?? [:]) }
     self.keepsOthers = keepsOthers
     isReady = true
-    isImpatient = false
+    hasStoppedWaiting = false
   }
 
   mutating func received(_ request: DeltaDiscoveryRequest) -> Verdict? {
@@ -90,40 +90,42 @@ struct ResourceDelivery: Sendable {
     return verdict
   }
 
-  /// What Envoy refused is sent once more: a port may be free now that was taken, or a disk no longer full.
+  /// Resends what Envoy rejected: a port may have become free, or a disk may have space again.
   mutating func retry() { for type in EnvoyResourceType.allCases { self[type].retry() } }
 
-  /// Envoy has not asked for a while for what the next step waits for.
-  mutating func stopWaiting() { isImpatient = true }
+  /// Gives up on the subscription that the next step is waiting for.
+  mutating func stopWaiting() { hasStoppedWaiting = true }
 
   // MARK: Steps
 
-  /// Whether Envoy has asked for everything and has all of it that it takes.
+  /// Whether Envoy has subscribed to everything and has every resource that it accepts.
   var isSettled: Bool {
-    isReady && EnvoyResourceType.allCases.allSatisfy { self[$0].isSettled } && hasAsked
+    isReady && EnvoyResourceType.allCases.allSatisfy { self[$0].isSettled } && hasSubscribed
       && (keepsOthers || (clusters.leftovers.isEmpty && listeners.leftovers.isEmpty))
   }
 
-  /// Whether Envoy has asked for all listeners, and for the routes to which they refer.
-  private var hasAsked: Bool { listeners.isAsked && routes.wanted.keys.allSatisfy { routes.names.contains($0) } }
+  /// Whether Envoy has subscribed to listeners and to all routes that they refer to.
+  private var hasSubscribed: Bool {
+    listeners.isSubscribed && routes.wanted.keys.allSatisfy { routes.names.contains($0) }
+  }
 
-  /// Whether a response is on its way.
-  var awaitsAnswer: Bool { EnvoyResourceType.allCases.contains { self[$0].flight != nil } }
+  /// Whether a response is in flight.
+  var awaitsAck: Bool { EnvoyResourceType.allCases.contains { self[$0].flight != nil } }
 
   /// Whether something other than endpoints is to be sent, now or later.
   var needsResources: Bool { EnvoyResourceType.allCases.contains { $0 != .endpoints && self[$0].hasChanges } }
 
-  /// What to send now. Ask again after each event.
+  /// The responses to send now. Call again after each event.
   mutating func responses() -> [Response] {
     guard isReady else { return [] }
     var responses: [Response] = []
-    // A denial waits for nothing.
+    // Intention changes are sent without waiting for anything else.
     send(.filter, removesLeftovers: true, &responses)
     send(.secret, &responses)
     send(.cluster, removesLeftovers: canRemoveClusters, &responses)
     send(.endpoints, &responses)
     guard hasClusters else { return responses }
-    // In one response with the new ones: two listeners cannot have the same address.
+    // Removals go in the same response as additions, since two listeners cannot share an address.
     send(.listener, removesLeftovers: !keepsOthers, &responses)
     send(.routes, &responses)
     return responses
@@ -132,20 +134,20 @@ struct ResourceDelivery: Sendable {
   /// Whether Envoy has all clusters, with their endpoints, that listeners and routes may refer to.
   private var hasClusters: Bool {
     guard clusters.isSettled, !endpoints.isWaiting else { return false }
-    return isImpatient
+    return hasStoppedWaiting
       || endpoints.wanted.keys.allSatisfy { cluster in
         endpoints.names.contains(cluster) || clusters.known[cluster] == nil || clusters.refused[cluster] != nil
       }
   }
 
-  /// Whether no listener or route refers any more to clusters that are to go. Where Envoy refuses new ones, the old ones stay
-  /// in use.
+  /// Whether listeners and routes no longer refer to obsolete clusters. If Envoy rejected an update, its old version is
+  /// still in use.
   private var canRemoveClusters: Bool {
     guard !keepsOthers, hasClusters, listeners.isSettled, listeners.leftovers.isEmpty, routes.isSettled else {
       return false
     }
     guard listeners.refused.isEmpty, routes.refused.isEmpty else { return false }
-    return isImpatient || hasAsked
+    return hasStoppedWaiting || hasSubscribed
   }
 
   private mutating func send(
@@ -155,7 +157,7 @@ struct ResourceDelivery: Sendable {
     guard let next = self[type].next(nonce: nonce, removesLeftovers: removesLeftovers) else { return }
     nonces += 1
     if type == .cluster {
-      // Envoy warms a changed cluster anew and waits for its endpoints, although they are the same.
+      // Envoy warms a changed cluster again and waits for its endpoints, even if they are unchanged.
       for name in next.resources { endpoints.forget(name) }
     }
     responses.append(Response(type: type, nonce: nonce, resources: next.resources, removed: next.removed))

@@ -3,33 +3,33 @@ import ProconsulXDS
 /// Names of resources and their versions.
 typealias ResourceVersions = [String: String]
 
-/// What an Envoy has of one type of resources, and what it is to have.
+/// The current and desired resources of one type at one Envoy.
 struct TypeProgress: Sendable {
-  /// A response that Envoy has not answered yet.
+  /// A response that Envoy has not acknowledged yet.
   struct Flight: Sendable {
     var nonce: String
-    /// What Envoy had before, for each resource that was sent; nil for nothing.
+    /// The version that Envoy had of each resource before; nil if it had none.
     var before: [String: String?]
   }
 
-  /// The version of what does not exist, once Envoy knows that.
+  /// The version of a resource that Envoy knows does not exist.
   static let absent = ""
-  /// Envoy refused several resources together, and may have taken some of them.
+  /// Envoy rejected several resources together, and may have applied some of them.
   private static let uncertain = "?"
 
-  /// Whether Envoy has to be told to give up even what it asks for by name.
+  /// Whether resources must be removed explicitly even if Envoy subscribes to them by name.
   private let isWithdrawn: Bool
-  private(set) var isAsked = false
+  private(set) var isSubscribed = false
   private var isWildcard = false
-  /// Whether Envoy has got a response: it waits for the first one, even where there is nothing to tell.
+  /// Whether Envoy has received a response. It waits for the first one, even an empty one.
   private var hasResponded = false
   private(set) var names: Set<String> = []
   private(set) var wanted: ResourceVersions = [:]
-  /// What Envoy has or gets with the response on its way.
+  /// The versions that Envoy has, including those in flight.
   private(set) var known: ResourceVersions = [:]
-  /// The versions that Envoy does not take. They are not sent again before `retry`.
+  /// The versions that Envoy rejected. They are not resent until `retry`.
   private(set) var refused: ResourceVersions = [:]
-  /// The resources of a refused response: each is sent alone, to find the one that is meant.
+  /// The resources of a rejected response. Each is resent alone to find the culprit.
   private var suspects: Set<String> = []
   private(set) var flight: Flight?
 
@@ -37,7 +37,7 @@ struct TypeProgress: Sendable {
 
   private func covers(_ name: String) -> Bool { isWildcard || names.contains(name) }
 
-  /// Whether there is nothing to send and nothing on its way.
+  /// Whether nothing is pending or in flight.
   var isSettled: Bool { flight == nil && !hasChanges }
 
   /// Whether Envoy lacks something that it asked for.
@@ -58,13 +58,13 @@ struct TypeProgress: Sendable {
     return changed.first { suspects.contains($0) }.map { [$0] } ?? changed
   }
 
-  /// What Envoy has and is not to have any more. Of what it asks for by name, it gives up itself what it does not need.
+  /// The resources that Envoy has but should not. It drops those subscribed by name on its own.
   var leftovers: [String] {
     guard isWildcard || isWithdrawn else { return [] }
     return known.filter { $0.value != Self.absent && wanted[$0.key] == nil }.map(\.key).sorted()
   }
 
-  /// What Envoy waits for in vain.
+  /// The subscribed resources that do not exist.
   private var missing: [String] { names.filter { known[$0] == nil && wanted[$0] == nil }.sorted() }
 
   // MARK: Changes
@@ -77,12 +77,13 @@ struct TypeProgress: Sendable {
     wanted = versions
   }
 
-  /// Takes in what Envoy asks for, or no longer.
+  /// Applies the subscription changes of a request.
   ///
-  /// - Parameter listsAll: whether a first request without names asks for everything, as it does for clusters and listeners.
+  /// - Parameter listsAll: whether a first request without names is a wildcard subscription, as for clusters and
+  ///   listeners.
   mutating func subscribe(_ request: DeltaDiscoveryRequest, listsAll: Bool) {
-    if !isAsked, request.subscribe.isEmpty, listsAll { isWildcard = true }
-    isAsked = true
+    if !isSubscribed, request.subscribe.isEmpty, listsAll { isWildcard = true }
+    isSubscribed = true
     for name in request.unsubscribe {
       if name == "*" {
         isWildcard = false
@@ -97,7 +98,7 @@ struct TypeProgress: Sendable {
         isWildcard = true
       } else {
         names.insert(name)
-        // Who asks again has lost what it had.
+        // A repeated subscription means that Envoy has lost the resource.
         known[name] = nil
       }
     }
@@ -107,7 +108,7 @@ struct TypeProgress: Sendable {
     }
   }
 
-  /// Envoy has answered the response on its way.
+  /// Handles the ACK or NACK of the response in flight.
   mutating func answered(isRefused: Bool) {
     guard let flight else { return }
     self.flight = nil
@@ -129,7 +130,7 @@ struct TypeProgress: Sendable {
     }
   }
 
-  /// What was refused is sent once more, each resource alone.
+  /// Resends the rejected resources, one at a time.
   mutating func retry() {
     suspects.formUnion(refused.keys)
     refused = [:]
@@ -138,10 +139,11 @@ struct TypeProgress: Sendable {
   /// Envoy has forgotten a resource.
   mutating func forget(_ name: String) { known[name] = nil }
 
-  /// What to send now; nil for nothing, or while a response is on its way.
+  /// The next response; nil if there is nothing to send or one is in flight.
   mutating func next(nonce: String, removesLeftovers: Bool) -> (resources: [String], removed: [String])? {
-    guard flight == nil, isAsked else { return nil }
-    let (resources, removed) = (changes, (removesLeftovers ? leftovers : []) + missing)
+    guard flight == nil, isSubscribed else { return nil }
+    let resources = changes
+    let removed = (removesLeftovers ? leftovers : []) + missing
     if resources.isEmpty, removed.isEmpty, hasResponded || !isWildcard { return nil }
     hasResponded = true
     var flight = Flight(nonce: nonce, before: [:])

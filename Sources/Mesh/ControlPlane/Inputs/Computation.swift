@@ -1,46 +1,46 @@
 import NIOPosix
 import Synchronization
 
-/// Makes a value from followed answers, and makes it anew when one of them has changed: off the event loops, one run at a time.
-/// What changes during a run leads to one more.
+/// Computes a value from watched queries, and recomputes it when a result changes: off the event loops, one run at a
+/// time. A change during a run triggers one more run.
 final class Computation<Value: Sendable>: Dependent {
   private struct State {
     var isRunning = false
     /// Whether something changed since the run began.
     var isOutdated = false
-    var isOver = false
-    var used: [ObjectIdentifier: any AnyFollower] = [:]
+    var isStopped = false
+    var used: [ObjectIdentifier: any AnyQueryWatch] = [:]
   }
 
-  private let followers: Followers
+  private let watches: QueryWatches
   private let token: String
-  /// Spreads runs over time; nil runs at once.
+  /// Rate-limits runs; nil runs immediately.
   private let pace: UpdatePace?
-  private let make: @Sendable (inout FollowedInputs) -> Value
+  private let make: @Sendable (inout WatchedInputs) -> Value
   private let made: @Sendable (Value) -> Void
   private let state = Mutex(State())
 
   /// - Parameters:
-  ///   - made: takes each result, in order, on any thread.
+  ///   - made: receives each result, in order, on any thread.
   init(
-    _ followers: Followers, token: String, pace: UpdatePace? = nil,
-    _ make: @escaping @Sendable (inout FollowedInputs) -> Value, made: @escaping @Sendable (Value) -> Void
+    _ watches: QueryWatches, token: String, pace: UpdatePace? = nil,
+    _ make: @escaping @Sendable (inout WatchedInputs) -> Value, made: @escaping @Sendable (Value) -> Void
   ) {
-    self.followers = followers
+    self.watches = watches
     self.token = token
     self.pace = pace
     self.make = make
     self.made = made
   }
 
-  /// Runs for the first time, or once more.
+  /// Starts a run, bypassing the rate limit.
   func run() { begin(after: nil) }
 
   func inputChanged() { begin(after: pace) }
 
   private func begin(after pace: UpdatePace?) {
     let begins = state.withLock { state in
-      if state.isOver { return false }
+      if state.isStopped { return false }
       if state.isRunning { state.isOutdated = true }
       defer { state.isRunning = true }
       return !state.isRunning
@@ -54,37 +54,37 @@ final class Computation<Value: Sendable>: Dependent {
   }
 
   private func runOnce() {
-    // Changes before this point are in the answers that are read now.
-    let isOver = state.withLock { state in
+    // Changes before this point are reflected in the results read below.
+    let isStopped = state.withLock { state in
       state.isOutdated = false
-      return state.isOver
+      return state.isStopped
     }
-    if isOver { return }
-    var inputs = FollowedInputs(followers, token: token, for: self)
+    if isStopped { return }
+    var inputs = WatchedInputs(watches, token: token, for: self)
     let value = make(&inputs)
     let used = inputs.used
-    let (released, goesOn) = state.withLock { state in
-      if state.isOver { return (Array(used.values), false) }
+    let (released, continues) = state.withLock { state in
+      if state.isStopped { return (Array(used.values), false) }
       defer { state.used = used }
       return (state.used.filter { used[$0.key] == nil }.map(\.value), true)
     }
-    followers.release(released, self)
-    guard goesOn else { return }
+    watches.release(released, self)
+    guard continues else { return }
     made(value)
     let isOutdated = state.withLock { state in
-      state.isRunning = state.isOutdated && !state.isOver
+      state.isRunning = state.isOutdated && !state.isStopped
       return state.isRunning
     }
     if isOutdated { schedule(pace) }
   }
 
-  /// Ends it; what it depended on is released.
+  /// Stops the computation and releases its watches.
   func stop() {
     let used = state.withLock { state in
-      state.isOver = true
+      state.isStopped = true
       defer { state.used = [:] }
       return Array(state.used.values)
     }
-    followers.release(used, self)
+    watches.release(used, self)
   }
 }

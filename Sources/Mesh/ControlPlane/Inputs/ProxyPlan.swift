@@ -4,19 +4,19 @@ import ProconsulProxyConfiguration
 import ProconsulProxySpec
 import ProconsulXDS
 
-/// Everything that one Envoy is to get, but for the instances of its clusters.
+/// The complete configuration of one Envoy, except for endpoints.
 struct ProxyPlan: Sendable {
   /// By type and name; no endpoints.
   var resources: [EnvoyResourceType: [String: EncodedResource]] = [:]
-  /// Whose instances each cluster consists of, for clusters that follow them.
+  /// The source of endpoints for each EDS cluster.
   var endpoints: [String: EndpointSource] = [:]
   var kind = ""
   var service = ""
-  /// Parts that could not be made, with the reason.
+  /// The parts that could not be built, with reasons.
   var problems: [String] = []
-  /// Parts that take no traffic because they cannot be enforced, with the reason.
+  /// The parts that accept no traffic because they cannot be enforced, with reasons.
   var closed: [String] = []
-  /// Whether the proxy has to keep what it has beside `resources`.
+  /// Whether the proxy must keep its resources that are not in `resources`.
   var isIncomplete = false
 
   init(_ snapshot: ProxySnapshot, without refusals: Refusals, hasUpstreamRBAC: Bool = true) {
@@ -35,27 +35,27 @@ struct ProxyPlan: Sendable {
   }
 }
 
-/// What came of making the configuration of a proxy.
+/// The outcome of building a proxy's configuration.
 enum PlanResult: Sendable {
   /// There is no such proxy.
   case unknown
-  /// Nothing is made before it is certain that the caller has this right.
+  /// Nothing is built until the caller is known to have this permission.
   case needs(Permission)
-  /// Some answers have not come yet.
+  /// Some queries are still pending.
   case waiting(for: Set<String>)
   case made(ProxyPlan)
 }
 
 extension ProxyRegistration {
-  /// The right that a proxy needs to get its configuration; nil for services that are no proxies.
+  /// The permission that a proxy needs to get its configuration; nil if the service is not a proxy.
   var permission: Permission? { service.representedService.map { .serviceWrite($0) } }
 }
 
 extension PlanResult {
-  /// - Parameter allowed: the right that the caller is known to have.
+  /// - Parameter allowed: the permission that the caller is known to have.
   static func make(
     _ registration: ProxyRegistration?, allowed: Permission?, without refusals: Refusals, hasUpstreamRBAC: Bool,
-    from inputs: inout FollowedInputs
+    from inputs: inout WatchedInputs
   ) -> PlanResult {
     guard let registration, let permission = registration.permission else {
       return inputs.missing.isEmpty ? .unknown : .waiting(for: inputs.missing)
@@ -63,7 +63,7 @@ extension PlanResult {
     guard permission == allowed else { return .needs(permission) }
     let snapshot = ProxySnapshot.make(for: registration, from: &inputs)
     guard inputs.missing.isEmpty else { return .waiting(for: inputs.missing) }
-    // The token has just lost its right, and the stream is about to end.
+    // The token has just lost its permission, and the stream is about to close.
     if snapshot.identity.certificate.isEmpty { return .waiting(for: ["the certificate of \(snapshot.service)"]) }
     return .made(ProxyPlan(snapshot, without: refusals, hasUpstreamRBAC: hasUpstreamRBAC))
   }

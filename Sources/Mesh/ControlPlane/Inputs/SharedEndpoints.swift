@@ -2,12 +2,12 @@ import ProconsulProxySpec
 import ProconsulXDS
 import Synchronization
 
-/// Is told the endpoints of a cluster whenever they change, on any thread.
+/// Receives the endpoints of a cluster whenever they change, on any thread.
 protocol EndpointReader: AnyObject, Sendable {
   func endpointsChanged(_ key: SharedEndpoints.Key, _ endpoints: EncodedResource)
 }
 
-/// The endpoints of clusters, each made and encoded once for all proxies that have the same cluster and token.
+/// The endpoints of clusters, each computed and encoded once for all proxies with the same cluster and token.
 final class SharedEndpoints: Sendable {
   struct Key: Hashable, Sendable {
     var cluster: String
@@ -15,16 +15,16 @@ final class SharedEndpoints: Sendable {
     var token: String
   }
 
-  private let followers: Followers
+  private let watches: QueryWatches
   private let table = Mutex<[Key: ClusterInstances]>([:])
 
-  init(_ followers: Followers) { self.followers = followers }
+  init(_ watches: QueryWatches) { self.watches = watches }
 
-  /// The endpoints as they are, nil while they are unknown. From now on, `reader` is told of changes.
+  /// The current endpoints; nil while they are unknown. Subscribes `reader` to changes.
   func read(_ key: Key, for reader: any EndpointReader) -> EncodedResource? {
     let (latest, new) = table.withLock { table -> (EncodedResource?, ClusterInstances?) in
       if let known = table[key] { return (known.add(reader), nil) }
-      let new = ClusterInstances(key, followers)
+      let new = ClusterInstances(key, watches)
       table[key] = new
       return (new.add(reader), new)
     }
@@ -50,18 +50,18 @@ private final class ClusterInstances: Sendable {
   }
 
   private let key: SharedEndpoints.Key
-  private let followers: Followers
+  private let watches: QueryWatches
   private let state = Mutex(State())
 
-  init(_ key: SharedEndpoints.Key, _ followers: Followers) {
+  init(_ key: SharedEndpoints.Key, _ watches: QueryWatches) {
     self.key = key
-    self.followers = followers
+    self.watches = watches
   }
 
   func begin() {
-    let computation = Computation(followers, token: key.token) { [key] inputs -> EncodedResource? in
+    let computation = Computation(watches, token: key.token) { [key] inputs -> EncodedResource? in
       let found = key.source.endpoints(from: &inputs)
-      // A cluster whose instances the token may not see has none.
+      // If the token may not read the instances, the cluster is empty.
       guard inputs.missing.isEmpty else { return nil }
       return EncodedResource(EnvoyResource(endpoints: found ?? [], of: key.cluster))
     } made: { [weak self] in
@@ -86,7 +86,7 @@ private final class ClusterInstances: Sendable {
     }
   }
 
-  /// - Returns: whether nobody is left.
+  /// - Returns: whether no readers remain.
   func remove(_ reader: any EndpointReader) -> Bool {
     state.withLock { state in
       state.readers[ObjectIdentifier(reader)] = nil

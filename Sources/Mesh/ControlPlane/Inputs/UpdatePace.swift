@@ -2,7 +2,7 @@ import NIOCore
 import ProconsulKernel
 import Synchronization
 
-/// Limits how many configurations are made per second, for all proxies together (`xds.update_max_per_second`).
+/// Limits how many configurations are built per second, across all proxies (`xds.update_max_per_second`).
 final class UpdatePace: Sendable {
   private struct State {
     var rate: Double

@@ -1,6 +1,6 @@
 import ProconsulTelemetry
 
-/// Under the names of Consul, where it has them.
+/// The names are Consul's where it has an equivalent metric.
 enum ControlPlaneMetrics {
   static let streams = MetricLevel("xds.server.streams", [MetricLabel("version", "v3")])
   static let unauthenticated = MetricLevel("xds.server.streamsUnauthenticated")

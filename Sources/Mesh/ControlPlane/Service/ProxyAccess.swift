@@ -3,14 +3,15 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
 
-/// The token of a proxy, and what it may do.
+/// Authorizes a proxy by its token.
 struct ProxyAccess: Sendable {
   let resolver: any AuthorizerResolver
   let token: String
 
-  /// Tells why the proxy is not served; nil if it is. Runs on `loop`, at once if the token is in memory.
+  /// Reports why the proxy is denied, or nil if it is authorized. Completes on `loop`, immediately if the token is
+  /// cached.
   ///
-  /// - Parameter permission: nil asks only whether there is such a token.
+  /// - Parameter permission: nil checks only that the token exists.
   func check(
     _ permission: Permission?, on loop: any EventLoop, _ completion: @escaping @Sendable (GRPCStatus?) -> Void
   ) {

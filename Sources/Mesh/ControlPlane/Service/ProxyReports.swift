@@ -2,14 +2,15 @@ import Model
 import NIOCore
 import ProconsulProxySpec
 
-/// What built-in proxies have said of themselves. They keep no stream open, but say it with each request for their snapshot.
+/// The latest status reports of built-in proxies. They keep no stream open, and report with each request for their
+/// snapshot.
 struct ProxyReports {
-  /// A proxy asks every ten seconds at least.
+  /// A proxy polls at least every ten seconds.
   static let lifetime = TimeAmount.seconds(25)
-  /// Proxies without a registration choose their ids.
+  /// Bounds memory, since unregistered proxies choose their own ids.
   static let countMax = 4096
 
-  /// With the service, so that nobody can speak for the proxy of another.
+  /// Includes the service, so that a caller cannot overwrite the report of another service's proxy.
   private struct Key: Hashable {
     let service: String
     let id: String

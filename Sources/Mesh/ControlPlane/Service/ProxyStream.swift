@@ -10,22 +10,22 @@ import ProconsulProxySpec
 import ProconsulXDS
 import Synchronization
 
-/// The stream of one Envoy: connects what it is to have (`ProxyPlan`, `SharedEndpoints`) with how it gets there
-/// (`ResourceDelivery`).
+/// The xDS stream of one Envoy. Feeds its desired configuration (`ProxyPlan`, `SharedEndpoints`) into
+/// `ResourceDelivery`.
 ///
-///     registration, answers ─▶ Computation ─▶ take(plan) ─┐
+///     registration, results ─▶ Computation ─▶ take(plan) ─┐
 ///     SharedEndpoints ─▶ endpointsChanged ────────────────┼─▶ ResourceDelivery ─▶ responses
 ///     Envoy's requests ─▶ received ───────────────────────┘
 final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   // Sendable: mutable state is used on the event loop of the call only, except for `shared`.
 
-  /// Read by others.
+  /// The state that other threads read.
   struct Shared: Sendable {
     var status = ConnectedProxy()
     var registration: ProxyRegistration?
-    /// The right that the caller is known to have.
+    /// The permission that the caller is known to have.
     var allowed: Permission?
-    /// What this Envoy has refused since it was last sent everything.
+    /// What this Envoy has rejected since the last retry.
     var refusals: Refusals = [:]
   }
 
@@ -43,17 +43,17 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private var registration: (any PendingQuery)?
   private var computation: Computation<PlanResult>?
   private var delivery = ResourceDelivery()
-  /// What the proxy is to have next, once the endpoints of all clusters in it are known.
+  /// The next configuration, held back until the endpoints of all its clusters are known.
   private var next: ProxyPlan?
-  /// What the proxy is to have; nil once it has it all, to save memory. It can be made again.
+  /// The desired resources. Released once the proxy has them all, to save memory, and rebuilt on demand.
   private var resources: [EnvoyResourceType: [String: EncodedResource]]?
   private var endpoints: [String: Endpoints] = [:]
-  /// Since when the same responses are on their way.
+  /// The time of the last progress while delivery is incomplete.
   private var waitsSince: NIODeadline?
-  /// When Envoy refused something last, until that is sent once more.
+  /// The time of the last NACK; nil once the resource has been resent.
   private var refusedAt: NIODeadline?
   private var retryTime = ProxyStream.retryTimeMin
-  /// Whether Envoy is being sent once more what it refused. What is wrong is shown until it has answered.
+  /// Whether rejected resources are being resent. The previous problems stay in the status until Envoy responds.
   private var isRetrying = false
   private var retried: (problems: [String], closed: [String])?
 
@@ -99,12 +99,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private func begin(_ node: EnvoyNode) {
     let hasUpstreamRBAC = node.has("envoy.filters.http.upstream_rbac")
     var node = node
-    // Hundreds of names, which are not needed again.
+    // The list has hundreds of names and is no longer needed.
     node.extensions = []
     self.node = node
-    if let version = node.build?.version, version < EnvoyVersion.oldest {
-      return call.finish(GRPCStatus(.invalidArgument, "Envoy \(version) is too old and is not supported by Consul"))
-    }
+    if let refusal = node.build?.version.refusal { return call.finish(refusal) }
     shared.withLock { shared in
       shared.status.id = node.id
       shared.status.node = plane.isOwn(node.nodeName) ? "" : node.nodeName
@@ -117,12 +115,12 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     }
   }
 
-  /// Finds out what the proxy is, and makes its configuration.
+  /// Looks up the proxy's registration and starts building its configuration.
   private func follow(_ node: EnvoyNode, hasUpstreamRBAC: Bool) {
     let isLocal = plane.isOwn(node.nodeName)
-    // Proxies of this agent have no other to go to.
+    // Proxies registered with this agent cannot move to another server.
     guard isLocal || plane.share.add(self) else { return call.finish(ServerShare.exceeded) }
-    let computation = Computation(plane.followers, token: access.token, pace: plane.pace) {
+    let computation = Computation(plane.watches, token: access.token, pace: plane.pace) {
       [weak self, plane] inputs -> PlanResult in
       guard let self else { return .unknown }
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
@@ -141,7 +139,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     }
   }
 
-  // MARK: What the proxy is to have
+  // MARK: Desired configuration
 
   private func take(_ result: PlanResult) {
     guard call.isOpen else { return }
@@ -181,12 +179,12 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
         endpoints[cluster] = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
       }
     }
-    // Clusters that the proxy keeps go on following their instances.
+    // Clusters that the proxy keeps continue to get endpoint updates.
     if plan.isIncomplete { endpoints.merge(before) { new, _ in new } }
     for (cluster, old) in before where endpoints[cluster]?.key != old.key { plane.endpoints.release(old.key, self) }
     let refused = EnvoyResourceType.allCases.filter { !delivery[$0].refused.isEmpty }
     want()
-    // Nobody may want any more what was refused, and then there is nothing to send either.
+    // A rejected resource may no longer be desired, in which case no response would refresh its status.
     for type in refused { update(type) { _ in } }
   }
 
@@ -197,10 +195,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       shared.status.closed = closed
     }
     for problem in problems where !before.problems.contains(problem) {
-      log(.warning, "a part of the proxy's configuration is missing", problem)
+      log(.warning, "omitted part of the proxy's configuration", problem)
     }
     for part in closed where !before.closed.contains(part) {
-      log(.error, "a part of the proxy is closed, because it cannot be enforced", part)
+      log(.error, "closed part of the proxy because it cannot be enforced", part)
     }
     if closed.isEmpty != before.closed.isEmpty { plane.countClosed() }
   }
@@ -213,7 +211,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     }
   }
 
-  /// Clusters without known endpoints would keep the proxy waiting, so all of them have to be there.
+  /// Waits for the endpoints of all clusters, since Envoy would otherwise stall while warming them.
   private func want() {
     var known = ResourceVersions(minimumCapacity: endpoints.count)
     for (cluster, endpoints) in endpoints {
@@ -248,8 +246,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       update(response.type) { $0.sentAt = WallClock.now() }
       waitsSince = .now()
     }
-    if delivery.isSettled { (resources, waitsSince) = (nil, nil) }
-    if next == nil, !delivery.awaitsAnswer, let (problems, closed) = retried.take() {
+    if delivery.isSettled {
+      resources = nil
+      waitsSince = nil
+    }
+    if next == nil, !delivery.awaitsAck, let (problems, closed) = retried.take() {
       isRetrying = false
       retryTime = Self.retryTimeMin
       show(problems: problems, closed: closed)
@@ -264,8 +265,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       refusedAt = .now()
       isRetrying = false
       retried = nil
-      log(.warning, "Envoy refused its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
-      update(type) { ($0.refusedAt, $0.refusal) = (WallClock.now(), reason) }
+      log(.warning, "Envoy rejected its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
+      update(type) { resources in
+        resources.refusedAt = WallClock.now()
+        resources.refusal = reason
+      }
       guard [.cluster, .listener, .routes].contains(type) else { return }
       let versions = delivery[type].refused.values
       shared.withLock { for version in versions { $0.refusals[version] = $0.refusals[version] ?? reason } }
@@ -290,15 +294,15 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
 
   // MARK: Time
 
-  /// How long Envoy may take to ask for what it has to ask for next.
-  private static let patience = TimeAmount.seconds(5)
-  /// How long Envoy may take to answer.
-  private static let answerTime = TimeAmount.seconds(60)
-  /// After what time something is sent once more that Envoy refused: twice as long each time.
+  /// How long to wait for a subscription that Envoy should send.
+  private static let subscriptionTimeout = TimeAmount.seconds(5)
+  /// How long to wait for an ACK or NACK.
+  private static let ackTimeout = TimeAmount.seconds(60)
+  /// The delay before rejected resources are resent. It doubles each time.
   private static let retryTimeMin = TimeAmount.seconds(4)
   private static let retryTimeMax = TimeAmount.seconds(60)
 
-  /// Looks after the stream. Called every few seconds.
+  /// Rechecks the token and handles timeouts. Called every few seconds.
   func check() {
     call.onLoop { [self] in
       guard call.isOpen else { return }
@@ -316,18 +320,18 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       }
       guard let waitsSince else { return }
       let waited = NIODeadline.now() - waitsSince
-      if waited > Self.answerTime, delivery.awaitsAnswer {
-        log(.warning, "Envoy does not answer, it has to connect anew", "\(waited.nanoseconds / 1_000_000_000) s")
-        return call.finish(GRPCStatus(.deadlineExceeded, "no answer to the last configuration"))
+      if waited > Self.ackTimeout, delivery.awaitsAck {
+        log(.warning, "no ACK from Envoy, closing the xDS stream", "\(waited.nanoseconds / 1_000_000_000) s")
+        return call.finish(GRPCStatus(.deadlineExceeded, "the last response was not acknowledged"))
       }
-      if waited > Self.patience, !delivery.awaitsAnswer {
+      if waited > Self.subscriptionTimeout, !delivery.awaitsAck {
         delivery.stopWaiting()
         deliver()
       }
     }
   }
 
-  /// Sends the proxy to another server.
+  /// Makes the proxy reconnect to another server.
   func drain() { end(ServerShare.exceeded) }
 
   func end(_ status: GRPCStatus) { call.onLoop { [call] in call.finish(status) } }
@@ -355,6 +359,13 @@ extension EnvoyResourceType {
 }
 
 extension EnvoyVersion {
-  /// What older ones do not understand is needed.
+  /// Older versions lack features that the generated configuration uses.
   static let oldest = EnvoyVersion(1, 21, 0)
+
+  /// Why an Envoy of this version is not served; nil if it is.
+  var refusal: GRPCStatus? {
+    guard self < Self.oldest else { return nil }
+    return GRPCStatus(
+      .invalidArgument, "Envoy \(self) lacks features that the mesh needs; upgrade to \(Self.oldest) or later")
+  }
 }

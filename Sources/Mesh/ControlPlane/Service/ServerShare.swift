@@ -1,7 +1,7 @@
 import ProconsulGRPC
 import Synchronization
 
-/// Spreads the proxies that any server can serve, those of the catalog, over the servers.
+/// Balances the streams of catalog-registered proxies, which any server can serve, across the servers.
 final class ServerShare: Sendable {
   /// Makes Envoy try another server.
   static let exceeded = GRPCStatus(
@@ -14,17 +14,17 @@ final class ServerShare: Sendable {
 
   private let state = Mutex(State())
 
-  /// So few streams are not worth a reconnection.
+  /// Below this many streams, rebalancing is not worth the reconnections.
   private static let limitMin = 16
 
-  /// How many streams a server keeps: its share if half a server were missing. That leaves room for proxies that register or
-  /// reconnect between two counts, and still gives a server that has just started about half of its share.
+  /// The stream limit per server: its share if half a server were missing. This leaves headroom for proxies that
+  /// register or reconnect between two counts, and still gives a newly started server about half of its share.
   static func limit(proxies: Int, servers: Int) -> Int {
     guard servers > 1 else { return .max }
     return max(Int((Double(proxies) / (Double(servers) - 0.5)).rounded(.up)), limitMin)
   }
 
-  /// - Returns: whether the server takes the proxy.
+  /// - Returns: whether the server accepts the stream.
   func add(_ stream: ProxyStream) -> Bool {
     state.withLock { state in
       guard state.streams.count < state.limit else { return false }
@@ -37,7 +37,7 @@ final class ServerShare: Sendable {
 
   /// Updates the limit.
   ///
-  /// - Returns: the proxies to send away now: a hundredth at a time, so that the other servers are not overrun.
+  /// - Returns: the streams to drain now: 1 % at a time, so that the other servers are not overwhelmed.
   func update(proxies: Int, servers: Int) -> [ProxyStream] {
     let limit = Self.limit(proxies: proxies, servers: servers)
     ControlPlaneMetrics.streamsMax.set(limit == .max ? 0 : Double(limit))

@@ -7,18 +7,18 @@ import ProconsulProxySpec
 import Synchronization
 
 extension ControlPlane {
-  /// What a proxy of this agent has to do, for proxies other than Envoy: as soon as its hash differs from the one that the reader
-  /// knows, or when the time has passed. The caller has made sure that the reader may act for the proxy.
+  /// A blocking query for the snapshot of a local proxy other than Envoy. Completes when the snapshot's hash differs
+  /// from `hash`, or after `wait`. The caller has verified that the reader may act for the proxy.
   ///
   /// - Parameters:
-  ///   - unregistered: what the proxy would be registered as, if it is not.
-  ///   - completion: runs on `loop`; nil where nothing is known in time.
+  ///   - unregistered: the registration to assume for a proxy that has none.
+  ///   - completion: runs on `loop`, with nil if no snapshot was available in time.
   package func snapshot(
     of id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount, on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> any PendingQuery {
     let reader = SnapshotReader(hash: hash, on: loop, completion)
-    let computation = Computation(followers, token: token) { [weak reader] inputs -> Made? in
+    let computation = Computation(watches, token: token) { [weak reader] inputs -> Made? in
       guard let registration = reader?.registration else { return nil }
       var snapshot = ProxySnapshot.make(for: registration, from: &inputs)
       snapshot.addEndpoints(from: &inputs)
@@ -39,7 +39,7 @@ extension ControlPlane {
 
 private typealias Made = (snapshot: HashedSnapshot, isProvisional: Bool)
 
-/// Who waits for the snapshot of a proxy.
+/// A pending request for a proxy's snapshot.
 private final class SnapshotReader: PendingQuery {
   private struct State {
     var completion: (@Sendable (HashedSnapshot?) -> Void)?
@@ -67,19 +67,21 @@ private final class SnapshotReader: PendingQuery {
 
   func begin(_ computation: Computation<Made?>, _ observation: (any PendingQuery)?, wait: TimeAmount) {
     let timer = loop.scheduleTask(in: wait) { self.finish() }
-    let isOver = state.withLock { state in
+    let isStopped = state.withLock { state in
       if state.completion != nil {
-        (state.computation, state.observation, state.timer) = (computation, observation, timer)
+        state.computation = computation
+        state.observation = observation
+        state.timer = timer
       }
       return state.completion == nil
     }
-    guard isOver else { return }
+    guard isStopped else { return }
     computation.stop()
     observation?.cancel()
     timer.cancel()
   }
 
-  /// A provisional one waits a moment for what it lacks: after a restart of the agent, it would take working instances away.
+  /// A provisional snapshot is held back briefly: after an agent restart, it would remove working endpoints.
   func take(_ made: Made) {
     state.withLock { $0.latest = made.snapshot }
     guard made.snapshot.hash != hash else { return }

@@ -5,7 +5,7 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Closes what only an Envoy could enforce, and names among the problems what is merely left out.
   mutating func closeWhatNeedsEnvoy() {
-    var closures = Closures()
+    var closures = ClosedParts()
     for item in extensions where item.applies(to: kind) && item.rateLimit == nil {
       let reason = "the extension \(item.settings.name) needs Envoy"
       if item.isIndispensable { closures.add(item, of: self, reason: reason) } else { problems.append(reason) }

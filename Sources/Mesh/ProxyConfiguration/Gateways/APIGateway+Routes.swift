@@ -3,7 +3,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// The routes of all entries that concern a port, by host.
+/// The routes of all entries bound to a port, grouped by host.
 struct RoutedHosts {
   struct Host {
     let name: String
@@ -11,7 +11,7 @@ struct RoutedHosts {
     var routes: [ProxyRoute]
 
     func virtualHost(port: Int) -> VirtualHost {
-      // Sorting keeps the order of routes that are equally special.
+      // The sort is stable, so equally specific routes keep their order.
       let ordered = routes.sorted { $0.match.precedence > $1.match.precedence }
       return VirtualHost("\(name)-\(String(CRC32.checksum(host.utf8), radix: 16))", [host], port: port, ordered)
     }
@@ -19,7 +19,7 @@ struct RoutedHosts {
 
   private(set) var all: [Host] = []
 
-  /// - Parameter name: of gateway and listener; the first to name the host counts.
+  /// - Parameter name: the gateway and listener. The first one to add a host names it.
   mutating func add(_ routes: [ProxyRoute], to host: String, name: String) {
     if let place = all.firstIndex(where: { $0.host == host }) {
       all[place].routes += routes
@@ -30,7 +30,7 @@ struct RoutedHosts {
 }
 
 extension ServiceRouteHTTPMatch? {
-  /// The more special of two matches counts, whatever their entries are called (Kubernetes Gateway API, "HTTPRouteRule").
+  /// The more specific match wins, regardless of entry names (Kubernetes Gateway API, "HTTPRouteRule").
   fileprivate var precedence: (path: Int, length: Int, method: Int, headers: Int, parameters: Int) {
     // The same as the path `/`.
     guard let self else { return (0, 1, 0, 0, 0) }
@@ -77,21 +77,21 @@ extension ServiceRouteHTTPMatch {
 }
 
 extension ProxyRoute {
-  /// - Parameter ways: how requests reach each service of the rule.
-  init(_ rule: HTTPRouteRule, _ ways: [(service: HTTPService, way: ProxyRoute)]) {
+  /// - Parameter backends: the route to each service of the rule.
+  init(_ rule: HTTPRouteRule, _ backends: [(service: HTTPService, route: ProxyRoute)]) {
     self.init()
     handling.requestHeaders = HTTPHeaderModifiers(rule.filters.headers)
     handling.responseHeaders = HTTPHeaderModifiers(rule.responseFilters.headers)
-    handling.requestTimeout = ways.map(\.way.handling.requestTimeout).max() ?? .zero
+    handling.requestTimeout = backends.map(\.route.handling.requestTimeout).max() ?? .zero
     handling.apply(rule.filters)
-    hashPolicies = ways.first?.way.hashPolicies ?? []
-    let total = ways.reduce(0) { $0 + Double($1.service.weight) }
-    for (service, way) in ways {
-      // Of a path or a time there can be only one for all services of a rule.
-      if ways.count == 1 { handling.apply(service.filters) }
-      for part in way.clusters {
+    hashPolicies = backends.first?.route.hashPolicies ?? []
+    let total = backends.reduce(0) { $0 + Double($1.service.weight) }
+    for (service, route) in backends {
+      // Rewrites and timeouts apply to a whole route, so they cannot differ between its services.
+      if backends.count == 1 { handling.apply(service.filters) }
+      for part in route.clusters {
         var cluster = part
-        let share = way.clusters.count == 1 ? 10_000 : Double(part.weight)
+        let share = route.clusters.count == 1 ? 10_000 : Double(part.weight)
         cluster.weight = Int((share * Double(service.weight) / total).rounded())
         cluster.requestHeaders = HTTPHeaderModifiers(service.filters.headers, and: part.requestHeaders)
         cluster.responseHeaders = HTTPHeaderModifiers(service.responseFilters.headers, and: part.responseHeaders)
@@ -103,7 +103,7 @@ extension ProxyRoute {
 }
 
 extension ServiceRouteDestination {
-  /// What filters say of paths, times and retries.
+  /// Applies the path rewrite, timeouts and retries of the filters.
   fileprivate mutating func apply(_ filters: HTTPFilters) {
     if let rewrite = filters.urlRewrite { prefixRewrite = rewrite.path }
     if let timeouts = filters.timeoutFilter {
@@ -120,7 +120,7 @@ extension ServiceRouteDestination {
 }
 
 extension HTTPHeaderModifiers {
-  /// All filters as one, with what is done anyway; nil where they change nothing.
+  /// Merges the filters into `others`; nil if the result changes nothing.
   fileprivate init?(_ filters: [HTTPHeaderFilter], and others: HTTPHeaderModifiers? = nil) {
     self = others ?? HTTPHeaderModifiers()
     for filter in filters {

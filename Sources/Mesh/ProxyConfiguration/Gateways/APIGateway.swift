@@ -3,14 +3,14 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 
 extension ProxySnapshot {
-  /// Lets callers from outside reach the services of the mesh that routes lead to, as far as the servers bound them.
+  /// Adds the listeners of an API gateway, with the routes that the servers have bound to them.
   mutating func addAPI(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     let entry = inputs.entry(APIGateway.self, gateway.name)
     let bound = inputs.entry(BoundAPIGateway.self, gateway.name)
     var ports: [APIPort] = []
     for settings in entry?.listeners ?? [] {
       guard let binding = bound?.listeners.first(where: { $0.name == settings.name }) else { continue }
-      // Listeners that share a port agree in everything that callers see before their first request.
+      // Listeners that share a port have the same protocol and host name.
       if let place = ports.firstIndex(where: { $0.number == settings.port }) {
         ports[place].listeners.append((settings, binding))
       } else {
@@ -18,24 +18,25 @@ extension ProxySnapshot {
       }
     }
     for port in ports {
-      let shown = port.certificates.compactMap { ProxyCertificate($0, from: &inputs) }
-      // What is meant to be secret is not said in the open because a certificate is missing.
-      if port.isSecret, shown.isEmpty {
-        closed.append("port \(port.number): none of its certificates is there")
+      let presented = port.certificates.compactMap { ProxyCertificate($0, from: &inputs) }
+      // Never fall back to plaintext because a certificate is missing.
+      if port.requiresTLS, presented.isEmpty {
+        closed.append("port \(port.number): none of its certificates exists")
         continue
       }
       let found =
-        port.protocol == "http"
-        ? requests(to: port, shown.first, of: gateway, from: &inputs) : bytes(to: port, of: gateway, from: &inputs)
-      guard case (let name, var way)? = found else { continue }
-      if !shown.isEmpty { way.tls = port.tls(shown) }
-      listeners += gateway.listeners(name, port.number, [way], readsServerName: !shown.isEmpty)
-      certificates += shown.filter { !certificates.contains($0) }
+        ServiceProtocol(rawValue: port.protocol) == .http
+        ? httpChain(to: port, presented.first, of: gateway, from: &inputs)
+        : tcpChain(to: port, of: gateway, from: &inputs)
+      guard case (let name, var filterChain)? = found else { continue }
+      if !presented.isEmpty { filterChain.tls = port.tls(presented) }
+      listeners += gateway.listeners(name, port.number, [filterChain], readsServerName: !presented.isEmpty)
+      certificates += presented.filter { !certificates.contains($0) }
     }
   }
 
-  /// What a port does with requests; nil where no route is bound to it.
-  private mutating func requests(
+  /// The filter chain of an HTTP port; nil if no route is bound to it.
+  private mutating func httpChain(
     to port: APIPort, _ certificate: ProxyCertificate?, of gateway: Gateway, from inputs: inout some ProxyInputs
   ) -> (listener: String, ListenerChain)? {
     var hosts = RoutedHosts()
@@ -49,20 +50,21 @@ extension ProxySnapshot {
     if hosts.all.isEmpty { return nil }
     let table = "\(port.number)"
     routeTables.append(gateway.routeTable(table, hosts.all.map { $0.virtualHost(port: port.number) }))
-    return ("http", gateway.requestChain("http", table, label: certificate?.name ?? table))
+    return ("http", gateway.httpChain("http", table, label: certificate?.name ?? table))
   }
 
-  /// The routes of a rule, one for each match, and the clusters that they lead to.
+  /// The routes of a rule, one per match. Adds the clusters that they lead to.
   private mutating func routes(
     _ rule: HTTPRouteRule, of gateway: Gateway, from inputs: inout some ProxyInputs
   ) -> [ProxyRoute] {
-    var ways: [(service: HTTPService, way: ProxyRoute)] = []
+    var backends: [(service: HTTPService, route: ProxyRoute)] = []
     for service in rule.services {
-      // The rule takes the place of a router of the service: what that does with all other requests happens to these.
-      if let way = add(service.name, of: gateway, from: &inputs)?.routes.last { ways.append((service, way)) }
+      // The rule replaces the service's router, so only the router's default route applies.
+      guard let route = add(service.name, of: gateway, from: &inputs)?.routes.last else { continue }
+      backends.append((service, route))
     }
-    if ways.isEmpty { return [] }
-    let route = ProxyRoute(rule, ways)
+    if backends.isEmpty { return [] }
+    let route = ProxyRoute(rule, backends)
     if rule.matches.isEmpty { return [route] }
     return rule.matches.map { match in
       var matching = route
@@ -71,27 +73,27 @@ extension ProxySnapshot {
     }
   }
 
-  /// Where a port takes bytes. There can be one route, to one service: servers report it where there are more.
-  private mutating func bytes(
+  /// The filter chain of a TCP port. It uses one route to one service; the servers report a conflict if there are more.
+  private mutating func tcpChain(
     to port: APIPort, of gateway: Gateway, from inputs: inout some ProxyInputs
   ) -> (listener: String, ListenerChain)? {
     let reference = port.listeners.lazy.flatMap { $0.binding.routes }.first
     let route = reference.flatMap { inputs.entry(TCPRoute.self, $0.name) }
     guard let service = route?.services.first else { return nil }
     let parts = add(service.name, of: gateway, from: &inputs)
-    return parts.flatMap { gateway.byteChain($0) }.map { (service.name, $0) }
+    return parts.flatMap { gateway.tcpChain($0) }.map { (service.name, $0) }
   }
 }
 
-/// One port, and what is bound to it.
+/// A port and the listeners bound to it.
 private struct APIPort {
   let number: Int
   let `protocol`: String
   var listeners: [(settings: APIGatewayListener, binding: BoundAPIGatewayListener)]
 
-  var isSecret: Bool { listeners.contains { !$0.settings.tls.certificates.isEmpty } }
+  var requiresTLS: Bool { listeners.contains { !$0.settings.tls.certificates.isEmpty } }
 
-  /// Each once.
+  /// Without duplicates.
   var certificates: [ResourceReference] {
     listeners.flatMap(\.binding.certificates).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
   }
@@ -114,16 +116,18 @@ extension ProxyCertificate {
     name = reference.name
     if reference.kind == ConfigEntryKind.fileSystemCertificate.rawValue {
       guard let entry = inputs.entry(FileSystemCertificate.self, name) else { return nil }
-      (certificateFile, privateKeyFile) = (entry.certificate, entry.privateKey)
+      certificateFile = entry.certificate
+      privateKeyFile = entry.privateKey
     } else {
       guard let entry = inputs.entry(InlineCertificate.self, name) else { return nil }
-      (certificate, privateKey) = (entry.certificate, Secret(entry.privateKey))
+      certificate = entry.certificate
+      privateKey = Secret(entry.privateKey)
     }
   }
 }
 
 extension APIGatewayListener {
-  /// The hosts for which a route counts here: its own, as far as the listener takes them.
+  /// The route's host names that this listener accepts.
   fileprivate func hosts(of route: HTTPRoute) -> [String] {
     let general = hostname.isEmpty ? "*" : hostname.lowercased()
     if route.hostnames.isEmpty { return [general] }

@@ -3,12 +3,12 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-// What ingress and API gateways have in common: they take callers from outside to the chains of services of the mesh.
+// Shared by ingress and API gateways, which connect external clients to the discovery chains of mesh services.
 
 extension ProxySnapshot {
   /// Adds the clusters to which the chain of a service leads.
   ///
-  /// - Returns: the chain as the gateway calls it; nil without one that works.
+  /// - Returns: the compiled chain; nil if it is unavailable or invalid.
   mutating func add(
     _ service: String, _ config: UpstreamConfig = UpstreamConfig(), of gateway: Gateway,
     from inputs: inout some ProxyInputs
@@ -22,19 +22,19 @@ extension ProxySnapshot {
       add(parts)
       return parts
     } catch {
-      leaveOut("service \(service)", error)
+      omit("service \(service)", error)
       return nil
     }
   }
 }
 
 extension Gateway {
-  /// One listener at each address of the gateway. The port is that of the config entry, whichever the address names.
+  /// One listener per bind address. The port comes from the config entry, not from the address.
   func listeners(_ name: String, _ port: Int, _ chains: [ListenerChain], readsServerName: Bool = false)
     -> [ProxyListener]
   {
     var taken: Set<String> = []
-    return places.map(\.address.address).filter { taken.insert($0).inserted }.map { address in
+    return bindAddresses.map(\.address.address).filter { taken.insert($0).inserted }.map { address in
       var listener = ProxyListener(name, address, port, .outbound)
       listener.chains = chains
       listener.readsServerName = readsServerName
@@ -42,8 +42,8 @@ extension Gateway {
     }
   }
 
-  /// Takes bytes to one service; nil where its chain needs requests.
-  func byteChain(_ service: ChainParts) -> ListenerChain? {
+  /// A TCP filter chain to one service; nil if its discovery chain needs HTTP.
+  func tcpChain(_ service: ChainParts) -> ListenerChain? {
     guard let cluster = service.startCluster else { return nil }
     var chain = ListenerChain()
     chain.label = "upstream.\(service.id)"
@@ -51,8 +51,8 @@ extension Gateway {
     return chain
   }
 
-  /// Takes requests to the services behind the hosts of a route table.
-  func requestChain(_ protocol: String, _ table: String, label: String) -> ListenerChain {
+  /// An HTTP filter chain that uses a route table.
+  func httpChain(_ protocol: String, _ table: String, label: String) -> ListenerChain {
     var chain = ListenerChain()
     chain.label = "ingress_upstream_\(label)"
     var http = HTTPHandling(`protocol`)
@@ -74,8 +74,8 @@ extension Gateway {
 }
 
 extension ProxyRoute {
-  /// The route, behind one that leads nowhere if its rewrite could make a dot segment: with `/public` replaced by `/static/`,
-  /// `/public../admin` would become `/static/../admin`.
+  /// The route, preceded by a rejecting one if its rewrite could produce a dot segment: with `/public` replaced by
+  /// `/static/`, `/public../admin` would become `/static/../admin`.
   fileprivate var withRewriteGuard: [ProxyRoute] {
     var condition = match ?? ServiceRouteHTTPMatch()
     let prefix = condition.pathPrefix
@@ -89,7 +89,7 @@ extension ProxyRoute {
 }
 
 extension VirtualHost {
-  /// - Parameter port: where callers connect: many say it with the host.
+  /// - Parameter port: the listener's port, which many clients include in the `Host` header.
   init(_ name: String, _ hosts: [String], port: Int, _ routes: [ProxyRoute]) {
     self.init()
     self.name = name

@@ -3,7 +3,7 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 import ProconsulSubjects
 
-/// A gateway: what it is told, and where it is.
+/// The registration, options and mesh-wide settings of a gateway.
 struct Gateway {
   let registration: ProxyRegistration
   let options: GatewayOptions
@@ -13,12 +13,12 @@ struct Gateway {
 }
 
 extension ProxySnapshot {
-  /// What a gateway of any kind has to do.
+  /// The snapshot of a gateway of any kind.
   static func gateway(_ registration: ProxyRegistration, from inputs: inout some ProxyInputs) -> ProxySnapshot {
     let service = registration.service
-    let entry = service.kind == ServiceKind.ingressGateway ? inputs.entry(IngressGateway.self, service.service) : nil
+    let entry = service.proxyKind == .ingressGateway ? inputs.entry(IngressGateway.self, service.service) : nil
     let hosts = entry?.certifiedHosts(datacenter: registration.datacenter, domain: registration.domain) ?? []
-    // For one such name the authority would refuse the certificate as a whole.
+    // A single server name would make the CA reject the whole certificate.
     let refused = hosts.filter(ServerNames(domain: registration.domain).areCovered)
     var snapshot = ProxySnapshot(
       registration, for: service.service, hosts: hosts.filter { !refused.contains($0) }, from: &inputs)
@@ -26,36 +26,36 @@ extension ProxySnapshot {
     let gateway = Gateway(
       registration: registration, options: GatewayOptions(opaque: service.proxy.value.config),
       scope: snapshot.scope(from: &inputs))
-    switch service.kind {
-    case ServiceKind.ingressGateway: snapshot.addIngress(of: gateway, from: &inputs)
-    case ServiceKind.apiGateway: snapshot.addAPI(of: gateway, from: &inputs)
-    case ServiceKind.terminatingGateway: snapshot.addLinkedServices(of: gateway, from: &inputs)
-    case ServiceKind.meshGateway: snapshot.addMesh(of: gateway, from: &inputs)
-    default: break
+    switch service.proxyKind {
+    case .ingressGateway: snapshot.addIngress(of: gateway, from: &inputs)
+    case .apiGateway: snapshot.addAPI(of: gateway, from: &inputs)
+    case .terminatingGateway: snapshot.addLinkedServices(of: gateway, from: &inputs)
+    case .meshGateway: snapshot.addMesh(of: gateway, from: &inputs)
+    case .sidecar, nil: break
     }
-    if let complaint = GatewayOptions.complaint(about: GatewayOptions.binding, in: service.proxy.value.config) {
-      var closures = Closures()
-      for listener in snapshot.listeners { closures.listeners[listener.id] = complaint }
-      snapshot.close(closures)
+    if let problem = GatewayOptions.problem(about: GatewayOptions.binding, in: service.proxy.value.config) {
+      var closedParts = ClosedParts()
+      for listener in snapshot.listeners { closedParts.listeners[listener.id] = problem }
+      snapshot.close(closedParts)
     }
     for (name, place) in gateway.options.bindAddresses.inOrder
     where !place.address.isEmpty && IPAddress(place.address) == nil {
-      snapshot.closed.append("bind address \(name): \(place.address.goQuoted) is no IP address")
+      snapshot.closed.append("bind address \(name): \(place.address.goQuoted) is not an IP address")
     }
     return snapshot
   }
 }
 
-// MARK: Listeners of gateways that callers reach by a server name
+// MARK: Listeners that route by SNI
 
 extension Gateway {
-  /// One listener for each place: that of the registration, and others that the options name.
+  /// One listener per bind address: the registration's and those in the options.
   ///
   /// - Parameters:
-  ///   - label: names the traffic that no chain takes, with the name of the place behind it.
-  ///   - chains: for server names that need more than a cluster of that name.
+  ///   - label: the statistics prefix for traffic that matches no chain. The name of the address is appended.
+  ///   - chains: for SNIs that need more than forwarding to the cluster of the same name.
   func listeners(_ direction: TrafficDirection, label: String, _ chains: [ListenerChain]) -> [ProxyListener] {
-    places.map { name, place in
+    bindAddresses.map { name, place in
       var listener = ProxyListener(name, place.address, place.port, direction)
       listener.readsServerName = true
       var rest = ListenerChain()
@@ -66,22 +66,22 @@ extension Gateway {
     }
   }
 
-  var places: [(name: String, address: ServiceAddress)] {
+  var bindAddresses: [(name: String, address: ServiceAddress)] {
     let service = registration.service
-    var places: [(name: String, address: ServiceAddress)] = []
+    var bindAddresses: [(name: String, address: ServiceAddress)] = []
     if !options.noDefaultBind {
-      places.append(("default", ServiceAddress(address: registration.listeningAddress, port: service.port)))
+      bindAddresses.append(("default", ServiceAddress(address: registration.listeningAddress, port: service.port)))
     }
     if options.bindTaggedAddresses {
-      // The virtual ones belong to services behind the gateway.
-      places += service.taggedAddresses.filter { !$0.key.hasPrefix("consul-virtual") }.inOrder
+      // Virtual addresses belong to the services behind the gateway.
+      bindAddresses += service.taggedAddresses.filter { !$0.key.hasPrefix("consul-virtual") }.inOrder
     }
     for (name, place) in options.bindAddresses.inOrder {
       let address = place.address.isEmpty ? registration.listeningAddress : place.address
-      places.append((name, ServiceAddress(address: address, port: place.port)))
+      bindAddresses.append((name, ServiceAddress(address: address, port: place.port)))
     }
     var taken: Set<ServiceAddress> = []
-    return places.filter { IPAddress($0.address.address) != nil && taken.insert($0.address).inserted }
+    return bindAddresses.filter { IPAddress($0.address.address) != nil && taken.insert($0.address).inserted }
   }
 }
 
@@ -91,10 +91,10 @@ extension [String: ServiceAddress] {
   }
 }
 
-// MARK: Clusters that a gateway passes connections on to
+// MARK: Clusters that a gateway forwards to
 
 extension Gateway {
-  /// The clusters of a service and of each of its subsets, under the names by which callers ask for them.
+  /// The clusters of a service and its subsets, named by their SNIs.
   func clusters(
     of service: String, _ resolver: ServiceResolver?, isOutsideMesh: Bool, from inputs: inout some ProxyInputs
   ) -> [ProxyCluster] {
@@ -102,7 +102,7 @@ extension Gateway {
     source.service = service
     source.isOutsideMesh = isOutsideMesh
     let all = source.endpoints(from: &inputs) ?? []
-    // Most services of a datacenter are none of the mesh.
+    // Most services in a datacenter are not in the mesh.
     if all.isEmpty, !isOutsideMesh { return [] }
     let subsets = (resolver?.subsets ?? [:]).sorted { bytewiseLess($0.key, $1.key) }
     return ([("", ServiceResolverSubset())] + subsets.map { ($0.key, $0.value) }).map { name, subset in
@@ -118,7 +118,7 @@ extension Gateway {
     }
   }
 
-  /// One for each address of a service outside that nobody registered. Transparent proxies know which one was called.
+  /// One cluster per address of an external destination. Transparent proxies encode the address in the SNI.
   func clusters(of service: String, at destination: DestinationConfig) -> [ProxyCluster] {
     destination.addresses.map { address in
       var source = EndpointSource()
@@ -127,13 +127,15 @@ extension Gateway {
       let endpoint = ProxyEndpoint(address, destination.port, weight: 1)
       var cluster = cluster(scope.name(ofDestination: address, of: service), source, [endpoint])
       if cluster.discovery == .followed {
-        (cluster.discovery, cluster.source, cluster.endpoints) = (.fixed, nil, [endpoint])
+        cluster.discovery = .fixed
+        cluster.source = nil
+        cluster.endpoints = [endpoint]
       }
       return cluster
     }
   }
 
-  /// - Parameter endpoints: what the source has. Those that are called by a host name only DNS finds.
+  /// - Parameter endpoints: the source's current endpoints. If any has a host name, the cluster uses DNS.
   func cluster(_ name: String, _ source: EndpointSource, _ endpoints: [ProxyEndpoint]) -> ProxyCluster {
     var cluster = ProxyCluster()
     cluster.name = name
@@ -157,6 +159,6 @@ extension Gateway {
 }
 
 extension ProxyEndpoint {
-  /// Whether it is called by a host name instead of an address.
+  /// Whether it has a host name rather than an IP address.
   fileprivate var isNamed: Bool { IPAddress(address) == nil }
 }

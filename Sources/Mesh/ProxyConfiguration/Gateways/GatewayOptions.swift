@@ -1,24 +1,24 @@
 import Model
 import ProconsulProxySpec
 
-/// What the opaque `Config` of a gateway says beside `ProxyOptions`. Consul documents the names with Envoy; the older ones are of
-/// the time when only mesh gateways had them.
+/// The gateway options in an opaque `Config`, in addition to `ProxyOptions`. The aliases date from when only mesh
+/// gateways had them.
 struct GatewayOptions: Record {
-  /// Milliseconds; what resolvers say goes before.
+  /// Milliseconds. A resolver's timeout takes precedence.
   var connectTimeoutMs = 0
   /// Whether the gateway also listens at its tagged addresses.
   var bindTaggedAddresses = false
-  /// More places to listen at, by the names of their listeners.
+  /// Additional bind addresses, by listener name.
   var bindAddresses: [String: ServiceAddress] = [:]
-  /// Whether it does not listen at the address of its registration.
+  /// Whether to skip the address of the registration.
   var noDefaultBind = false
   /// `STRICT_DNS` or `LOGICAL_DNS`.
   var dnsDiscoveryType = ""
-  /// Whether `keepAlive` holds for connections that leave the mesh or the datacenter.
+  /// Whether `keepAlive` applies to connections that leave the mesh or the datacenter.
   var enableKeepAlive = false
   var keepAlive = TCPKeepAlive()
 
-  /// The settings that say where the gateway listens.
+  /// The options that determine where the gateway listens.
   static let binding = ["bind_addresses", "no_default_bind", "bind_tagged_addresses"].flatMap {
     ["envoy_gateway_\($0)", "envoy_mesh_gateway_\($0)"]
   }

@@ -4,7 +4,7 @@ import ProconsulProxySpec
 import ProconsulSubjects
 
 extension ProxySnapshot {
-  /// Lets callers from outside reach the services of the mesh that the gateway's config entry names.
+  /// Adds the listeners of an ingress gateway for the services in its config entry.
   mutating func addIngress(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     let links = (inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []).filter { $0.gatewayKind == kind }
     guard let entry = inputs.entry(IngressGateway.self, gateway.name) else { return }
@@ -12,7 +12,7 @@ extension ProxySnapshot {
       let services = links.filter { $0.port == listener.port }.compactMap { link -> IngressServiceParts? in
         let name = link.service.name
         let named = listener.services.first { $0.name.isSameName(as: name) }
-        // The wildcard has settings, too.
+        // The wildcard can have settings too.
         guard let settings = named ?? listener.services.first(where: { $0.name == "*" }) else { return nil }
         let config = settings.upstreamConfig(defaults: entry.defaults)
         return add(name, config, of: gateway, from: &inputs).map {
@@ -23,15 +23,14 @@ extension ProxySnapshot {
       if ServiceProtocol.hasRequests(listener.protocol) {
         let added = requestListeners(listener, services, entry, gateway)
         listeners += added
-      } else if var chain = gateway.byteChain(first.parts) {
+      } else if var chain = gateway.tcpChain(first.parts) {
         chain.tls = entry.tls(of: listener)
         listeners += gateway.listeners(first.name, listener.port, [chain])
       }
     }
   }
 
-  /// Services with a certificate of their own are told apart by the server name that callers ask for, all others by the host of
-  /// each request.
+  /// Services with their own certificate are selected by SNI, all others by the `Host` header.
   private mutating func requestListeners(
     _ settings: IngressListener, _ services: [IngressServiceParts], _ entry: IngressGateway, _ gateway: Gateway
   ) -> [ProxyListener] {
@@ -39,7 +38,7 @@ extension ProxySnapshot {
     var chains = services.filter(\.hasCertificate).map { service in
       let table = "\(settings.port)_\(service.name)"
       routeTables.append(gateway.routeTable(table, [service.host(port: settings.port)]))
-      var chain = gateway.requestChain(settings.protocol, table, label: table)
+      var chain = gateway.httpChain(settings.protocol, table, label: table)
       chain.match.serverNames = service.settings.hostNames
       chain.tls = tls ?? ListenerTLS()
       chain.tls?.secret = entry.secret([service.settings.tls?.sds, settings.tls?.sds])
@@ -49,7 +48,7 @@ extension ProxySnapshot {
     if !others.isEmpty {
       let table = "\(settings.port)"
       routeTables.append(gateway.routeTable(table, others.map { $0.host(port: settings.port) }))
-      var chain = gateway.requestChain(settings.protocol, table, label: table)
+      var chain = gateway.httpChain(settings.protocol, table, label: table)
       chain.tls = tls
       chains.append(chain)
     }
@@ -58,17 +57,17 @@ extension ProxySnapshot {
   }
 }
 
-/// A service of the mesh as an ingress gateway shows it.
+/// A mesh service as exposed by an ingress gateway.
 private struct IngressServiceParts {
   let name: String
   let settings: IngressService
   let parts: ChainParts
 
-  /// Whether there is one for its hosts alone.
+  /// Whether the service has its own certificate for its hosts.
   var hasCertificate: Bool { settings.tls?.sds?.certResource.isEmpty == false && !settings.hosts.isEmpty }
 
   func host(port: Int) -> VirtualHost {
-    // DNS answers such names with the addresses of the gateways, in each datacenter and under any domain.
+    // DNS resolves these names to the gateways, in every datacenter and under any domain.
     let hosts = settings.hosts.isEmpty ? ["\(name).ingress.*"] : settings.hosts
     var host = VirtualHost(name, hosts, port: port, parts.routes)
     host.requestHeaders = settings.requestHeaders
@@ -78,7 +77,7 @@ private struct IngressServiceParts {
 }
 
 extension IngressService {
-  /// How much the gateway asks of the service, where 0 leaves it to the defaults of the gateway.
+  /// The limits for the service. A value of 0 falls back to the gateway's defaults.
   fileprivate func upstreamConfig(defaults: IngressServiceConfig?) -> UpstreamConfig {
     func limit(_ own: UInt32, _ general: UInt32?) -> Int? { [own, general ?? 0].first { $0 > 0 }.map { Int($0) } }
     var limits = UpstreamLimits()
@@ -93,7 +92,7 @@ extension IngressService {
 }
 
 extension IngressGateway {
-  /// How a listener speaks TLS, nil where it does not. What it does not say itself the gateway says for all.
+  /// The TLS settings of a listener; nil for plaintext. Unset fields fall back to the gateway's.
   fileprivate func tls(of listener: IngressListener) -> ListenerTLS? {
     let own = listener.tls ?? GatewayTLSConfig()
     let secret = secret([own.sds])
@@ -106,7 +105,8 @@ extension IngressGateway {
     return result
   }
 
-  /// Where Envoy gets a certificate; nil without one. What the first settings leave out the next ones say, and the gateway last.
+  /// The SDS source of a certificate; nil if there is none. Unset fields fall back to later settings, then to the
+  /// gateway's.
   fileprivate func secret(_ settings: [GatewayTLSSDSConfig?]) -> GatewayTLSSDSConfig? {
     let all = (settings + [tls.sds]).compactMap { $0 }
     var secret = GatewayTLSSDSConfig()
@@ -115,9 +115,9 @@ extension IngressGateway {
     return secret.certResource.isEmpty ? nil : secret
   }
 
-  /// The DNS names under which callers know the gateway, for its certificate; none where it does not show that.
+  /// The DNS names for the gateway's mesh certificate; empty if no listener presents that certificate.
   ///
-  /// - Parameter domain: of the cluster's DNS names, without a dot at its end.
+  /// - Parameter domain: the cluster's DNS domain, without a trailing dot.
   func certifiedHosts(datacenter: String, domain: String) -> [String] {
     let own = listeners.filter { listener in tls(of: listener).map { $0.secret == nil } ?? false }
     return Self.dnsNames(of: own, datacenter: datacenter, domain: domain)

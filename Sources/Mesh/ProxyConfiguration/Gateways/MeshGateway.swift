@@ -1,10 +1,11 @@
 import Model
+import ProconsulMeshRules
 import ProconsulProxySpec
 import ProconsulSubjects
 
 extension ProxySnapshot {
-  /// Takes connections from other datacenters to the services of this one, and from here to the gateways of others. What is said
-  /// in them stays between both ends: the gateway reads the server name that callers ask for, and nothing else.
+  /// Forwards connections from other datacenters to local services, and from local proxies to other datacenters'
+  /// gateways. TLS stays end to end: the gateway reads only the SNI.
   mutating func addMesh(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     let services = inputs.answer(CatalogServiceList()) ?? []
     let resolvers = (inputs.answer(ConfigEntryList(.serviceResolver))?.entries ?? []).compactMap {
@@ -20,7 +21,7 @@ extension ProxySnapshot {
       var source = EndpointSource()
       source.datacenter = place
       source.gateways = .remote
-      let name = "\(place).internal.\(trustDomain)"
+      let name = gateway.scope.names.serverNameSuffix(datacenter: place)
       clusters.append(gateway.cluster(name, source, source.endpoints(from: &inputs) ?? []))
       var chain = ListenerChain()
       chain.match.serverNames = ["*.\(name)"]

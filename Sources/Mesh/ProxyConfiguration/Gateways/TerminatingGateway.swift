@@ -4,7 +4,7 @@ import ProconsulProxySpec
 import ProconsulSubjects
 
 extension ProxySnapshot {
-  /// Lets the mesh reach the services outside that the gateway's config entry links. Callers ask for one by its server name.
+  /// Adds the external services that a terminating gateway's config entry links. Callers select one by SNI.
   mutating func addLinkedServices(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     let links = inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []
     let global = inputs.entry(ProxyDefaults.self, "global")
@@ -22,7 +22,7 @@ extension ProxySnapshot {
         tokenProviders.append(provider)
       }
       extensions += (defaults?.envoyExtensions ?? []).map { ProxyExtension($0, upstream: name) }
-      // Callers expect the service that they asked for, not the gateway.
+      // Callers expect the service's identity, not the gateway's.
       let leaf = inputs.certificate(of: name, hosts: [])
       if let leaf { certificates.append(ProxyCertificate(name, leaf)) }
       let service = LinkedServiceParts(
@@ -38,19 +38,19 @@ extension ProxySnapshot {
   }
 }
 
-/// A service outside the mesh as a terminating gateway stands for it.
+/// An external service as represented by a terminating gateway.
 private struct LinkedServiceParts {
   let link: GatewayService
   let `protocol`: String
   let resolver: ServiceResolver?
   let callers: CallerPolicy
-  /// Those that show who the service is.
+  /// The names of the certificates with the service's identity.
   let certificates: [String]
   let scope: MeshScope
 
   var hasRequests: Bool { ServiceProtocol.hasRequests(`protocol`) }
 
-  /// With what the link says of TLS. Without a file of authorities the connection has none.
+  /// The cluster with the link's TLS settings. Without a CA file, connections are plaintext.
   func cluster(_ instances: ProxyCluster) -> ProxyCluster {
     var cluster = instances
     cluster.protocol = `protocol`
@@ -66,7 +66,7 @@ private struct LinkedServiceParts {
     return cluster
   }
 
-  /// Takes those who ask for the cluster, and judges them in place of the service.
+  /// The filter chain for the cluster's SNI, which enforces the service's intentions.
   func chain(to cluster: ProxyCluster) -> ListenerChain {
     var chain = ListenerChain()
     chain.match.serverNames = [cluster.name]
@@ -82,7 +82,7 @@ private struct LinkedServiceParts {
     }
     var http = HTTPHandling(`protocol`)
     http.routeTable = cluster.name
-    http.tellsCaller = scope.tellsCallers(`protocol`)
+    http.tellsCaller = scope.forwardsClientCert(`protocol`)
     http.normalization = scope.normalization
     chain.http = http
     return chain
@@ -93,7 +93,7 @@ private struct LinkedServiceParts {
     route.clusters = [WeightedCluster(cluster.name)]
     route.handling.requestTimeout = resolver?.requestTimeout ?? .zero
     route.hashPolicies = resolver?.loadBalancer?.hashPolicies ?? []
-    // Only DNS gives an instance a name of its own.
+    // Only endpoints resolved through DNS have a host name.
     route.rewritesHost = cluster.discovery == .dns && link.autoHostRewrite
     return RouteTable(cluster.name, [route])
   }

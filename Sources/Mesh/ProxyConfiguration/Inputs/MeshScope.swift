@@ -3,25 +3,27 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 import ProconsulSubjects
 
-/// What holds for all parts of a snapshot: where the proxy is, and what the mesh entry says.
+/// The context shared by all parts of a snapshot: the proxy's location and the mesh entry.
 struct MeshScope {
-  /// That of the proxy.
+  /// The proxy's datacenter.
   var datacenter: String
   var trustDomain = ""
   var settings = MeshDefaults()
 
-  /// The SPIFFE URI in the certificates of a service's proxies.
+  var names: MeshNames { MeshNames(trustDomain: trustDomain) }
+
+  /// The SPIFFE id in the certificates of a service's proxies.
   func identity(of service: String, in datacenter: String) -> String {
-    SPIFFEIdentity(trustDomain: trustDomain, .service(namespace: "default", datacenter: datacenter, name: service)).uri
+    names.identity(ServiceName(service), datacenter: datacenter).uri
   }
 
   /// TLS settings for connections from other proxies.
   var incomingTLS: MeshDirectionalTLSConfig { settings.tls?.incoming ?? MeshDirectionalTLSConfig() }
   /// TLS settings for connections to other proxies.
   var outgoingTLS: MeshDirectionalTLSConfig { settings.tls?.outgoing ?? MeshDirectionalTLSConfig() }
-  /// Whether services learn from a header who calls. Callers of gRPC are known by their connections alone.
-  func tellsCallers(_ protocol: String) -> Bool {
-    `protocol` != "grpc" && settings.http?.sanitizeXForwardedClientCert != true
+  /// Whether to pass the caller's identity in `x-forwarded-client-cert`. gRPC services do not get the header.
+  func forwardsClientCert(_ protocol: String) -> Bool {
+    ServiceProtocol(rawValue: `protocol`) != .grpc && settings.http?.sanitizeXForwardedClientCert != true
   }
 
   /// How paths are normalized before intentions are applied to them.
@@ -29,10 +31,10 @@ struct MeshScope {
 }
 
 extension ProxySnapshot {
-  /// What every proxy has, whatever its kind.
+  /// The parts that proxies of all kinds have.
   ///
   /// - Parameters:
-  ///   - service: whose identity it has.
+  ///   - service: the service whose identity the proxy presents.
   ///   - hosts: the DNS names in its certificate.
   init(
     _ registration: ProxyRegistration, for service: String, hosts: [String] = [], from inputs: inout some ProxyInputs
@@ -44,8 +46,8 @@ extension ProxySnapshot {
     self.service = service
     datacenter = registration.datacenter
     accessLogs = instance.proxy.value.accessLogs
-    // A mesh gateway sees no requests, and lets callers choose among its clusters.
-    if kind != ServiceKind.meshGateway { tracing = registration.tracing }
+    // A mesh gateway sees no requests, and a collector's cluster would be reachable by SNI.
+    if instance.proxyKind != .meshGateway { tracing = registration.tracing }
     locality = instance.locality ?? registration.node.locality
     let options = ProxyOptions(opaque: instance.proxy.value.config)
     metricsAddress = options.envoyPrometheusBindAddr
@@ -75,7 +77,7 @@ extension ProxyExtension {
 }
 
 extension ProxyInputs {
-  /// A config entry; nil where there is none, and while nobody has answered.
+  /// A config entry; nil if it does not exist or the query is still pending.
   mutating func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
     (answer(ConfigEntryGet(Kind.kind, name)) ?? nil)?.as(kind)
   }

@@ -2,23 +2,23 @@ import Model
 import ProconsulKernel
 import ProconsulProxySpec
 
-/// The answers from which a snapshot is made.
+/// The query results from which a snapshot is built.
 ///
-/// A function that makes one asks for all that it needs in one go, whether or not there are answers yet: what was asked for is
-/// followed from then on, and the function runs again when an answer has changed. It may ask for other things each time.
+/// The builder requests everything that it needs in one pass, even if results are still pending. Each requested query
+/// is then watched, and the builder runs again when a result changes. It may request different queries each time.
 package protocol ProxyInputs {
-  /// The latest answer; nil while there is none, and for what the token of the proxy may not see.
+  /// The latest result; nil while the query is pending, or if the proxy's token may not read it.
   ///
   /// - Parameters:
-  ///   - datacenter: where to ask; "" for the own one.
-  ///   - isRequired: whether a proxy has to wait for the first answer. Other datacenters may be out of reach.
+  ///   - datacenter: "" for the local one.
+  ///   - isRequired: whether the proxy must wait for the first result. Other datacenters may be unreachable.
   mutating func answer<Query: CacheableQuery>(
     _ query: Query, in datacenter: String, isRequired: Bool
   ) -> Query.Reply?
 
-  /// The certificate of a service, or of a gateway that bears its name.
+  /// The leaf certificate for a service or gateway name.
   ///
-  /// - Parameter hosts: the DNS names that stand in it, beside the identity: under which those outside the mesh call.
+  /// - Parameter hosts: additional DNS names, which clients outside the mesh use.
   mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate?
 }
 
@@ -30,17 +30,17 @@ extension ProxyInputs {
   package mutating func certificate(of service: String) -> IssuedCertificate? { certificate(of: service, hosts: []) }
 }
 
-/// The service instance that a proxy is, with what config entries add to it and the paths of exposed checks.
+/// A proxy's service instance, merged with config entries and the paths of exposed checks.
 package struct ProxyRegistration: Sendable, Equatable {
   package var node: Node
   package var service: NodeService
-  /// The agent's own.
+  /// The agent's datacenter.
   package var datacenter: String
-  /// Whether services may connect where no intention says otherwise.
+  /// Whether connections are allowed when no intention matches.
   package var allowsByDefault: Bool
-  /// Of the cluster's DNS names, without a dot at its end.
+  /// The cluster's DNS domain, without a trailing dot.
   package var domain: String
-  /// As the agent is configured.
+  /// From the agent's configuration.
   package var tracing: ProxyTracing?
 
   package init(
@@ -55,7 +55,7 @@ package struct ProxyRegistration: Sendable, Equatable {
     self.tracing = tracing
   }
 
-  /// Where a proxy listens if nobody says more: at the address of its registration, else at all of the machine.
+  /// The default bind address: the registration's IP address, or else all interfaces.
   var listeningAddress: String {
     if IPAddress(service.address) != nil { return service.address }
     return IPAddress(node.address)?.isIPv4 == false ? "::" : "0.0.0.0"

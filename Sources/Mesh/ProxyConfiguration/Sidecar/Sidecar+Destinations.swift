@@ -4,22 +4,20 @@ import ProconsulProxySpec
 import ProconsulSubjects
 
 extension MeshScope {
-  /// The name by which terminating gateways are asked for one address of a service outside the mesh (`Destination` of its
-  /// defaults). It has the form of a subset's name.
+  /// The SNI with which terminating gateways are asked for one address of an external destination.
   func name(ofDestination address: String, of service: String) -> String {
-    let subset = String(address.lowercased().map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
-    return "\(subset).\(service).default.\(datacenter).internal.\(trustDomain)"
+    names.serverName(ServiceName(service), destination: address, datacenter: datacenter)
   }
 }
 
 extension ProxySnapshot {
-  /// Takes connections to services outside the mesh to the terminating gateways that stand for them.
+  /// Routes connections to external destinations through their terminating gateways.
   ///
-  /// - Parameter rest: the cluster of requests to other hosts; nil refuses them.
+  /// - Parameter rest: the cluster for requests to other hosts; nil rejects them.
   mutating func addDestinations(
     of sidecar: Sidecar, _ outbound: inout OutboundListener, rest: String?, from inputs: inout some ProxyInputs
   ) {
-    /// Hosts that share a port, for those that are told apart by their requests.
+    /// The HTTP destinations, which are selected by the `Host` header, by port.
     var hosts: [Int: [VirtualHost]] = [:]
     for service in inputs.answer(IntentionDestinations(service: sidecar.proxy.destinationServiceName)) ?? [] {
       let chain = try? inputs.answer(DiscoveryChainGet(service.name))?.get()
@@ -38,8 +36,8 @@ extension ProxySnapshot {
         cluster.tls = sidecar.scope.tls(to: target)
         cluster.tls?.serverName = cluster.name
         clusters.append(cluster)
-        var way = ListenerChain()
-        way.label = "upstream.\(service.name).default.default.\(datacenter)"
+        var filterChain = ListenerChain()
+        filterChain.label = "upstream.\(TargetAddress(service: service.name, datacenter: datacenter).id)"
         let isNamed = IPAddress(address) == nil
         if isNamed, hasRequests {
           var host = RouteTable(cluster.name, to: cluster.name).hosts[0]
@@ -48,25 +46,25 @@ extension ProxySnapshot {
           continue
         }
         if hasRequests {
-          way.http = HTTPHandling(chain.protocol, RouteTable(cluster.name, to: cluster.name))
+          filterChain.http = HTTPHandling(chain.protocol, RouteTable(cluster.name, to: cluster.name))
         } else {
-          way.cluster = cluster.name
+          filterChain.cluster = cluster.name
         }
         if isNamed {
-          outbound.add(way, host: address, port: destination.port)
+          outbound.add(filterChain, host: address, port: destination.port)
         } else {
-          outbound.add(way, to: [address], port: destination.port)
+          outbound.add(filterChain, to: [address], port: destination.port)
         }
       }
     }
     for (port, hosts) in hosts.sorted(by: { $0.key < $1.key }) {
-      var way = ListenerChain()
-      way.label = "upstream.destinations_\(port)"
+      var filterChain = ListenerChain()
+      filterChain.label = "upstream.destinations_\(port)"
       var table = RouteTable("destinations_\(port)", [])
       if let rest { table = RouteTable(table.name, to: rest) } else { table.hosts = [] }
       table.hosts += hosts
-      way.http = HTTPHandling("http", table)
-      outbound.add(way, host: nil, port: port)
+      filterChain.http = HTTPHandling("http", table)
+      outbound.add(filterChain, host: nil, port: port)
     }
   }
 }

@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// The way from callers to the service behind a sidecar.
+/// The inbound path, from callers to the sidecar's service.
 extension Sidecar {
   /// The service itself.
   var localCluster: ProxyCluster {
@@ -17,7 +17,7 @@ extension Sidecar {
     return cluster
   }
 
-  /// - Parameter port: of the service; without one it listens on a Unix socket.
+  /// - Parameter port: the service's port; 0 if it listens on a Unix socket.
   private func cluster(_ name: String, port: Int, _ protocol: String) -> ProxyCluster {
     var endpoint = ProxyEndpoint()
     if port == 0, !proxy.localServiceSocketPath.isEmpty {
@@ -29,7 +29,7 @@ extension Sidecar {
     var cluster = ProxyCluster()
     cluster.name = name
     cluster.role = .local
-    // Some call it `localhost`.
+    // The address may be a name such as `localhost`.
     cluster.discovery = endpoint.socketPath.isEmpty && IPAddress(endpoint.address) == nil ? .dns : .fixed
     cluster.endpoints = [endpoint]
     cluster.protocol = `protocol`
@@ -55,7 +55,7 @@ extension Sidecar {
     chain.label = label
     if ServiceProtocol.hasRequests(options.protocol) {
       var http = HTTPHandling(options.protocol, RouteTable(label, to: localCluster.name, handling: localHandling))
-      http.tellsCaller = scope.tellsCallers(options.protocol)
+      http.tellsCaller = scope.forwardsClientCert(options.protocol)
       http.normalization = scope.normalization
       http.envoyTracingJSON = options.envoyListenerTracingJSON
       chain.http = http
@@ -63,8 +63,8 @@ extension Sidecar {
       chain.cluster = localCluster.name
     }
     listener.chains = [chain]
-    if proxy.mutualTLSMode == "permissive" {
-      // Those who were redirected here on their way to the service itself need no certificate.
+    if proxy.knownMutualTLSMode == .permissive {
+      // Connections redirected from the service's own port need no certificate.
       var open = ListenerChain()
       open.match.destinationPort = proxy.localServicePort
       open.label = "permissive_\(label)"
@@ -82,7 +82,7 @@ extension Sidecar {
     return handling
   }
 
-  /// Routes wait for ever where the time is negative.
+  /// In routes, a negative timeout means none.
   private static func timeout(_ milliseconds: Int?) -> GoDuration {
     guard let milliseconds else { return .zero }
     return GoDuration(configured: milliseconds > 0 ? milliseconds : -1)
@@ -94,7 +94,7 @@ extension Sidecar {
 
   // MARK: Exposed paths
 
-  /// Ports behind exposed paths that are not the one of the service.
+  /// The clusters for exposed paths on ports other than the service's.
   var exposedClusters: [ProxyCluster] {
     proxy.expose.paths.filter { $0.localPathPort != proxy.localServicePort }
       .map { cluster(exposedCluster($0), port: $0.localPathPort, $0.protocol) }
@@ -104,7 +104,7 @@ extension Sidecar {
     path.localPathPort == proxy.localServicePort ? localCluster.name : "exposed_cluster_\(path.localPathPort)"
   }
 
-  /// Single paths that callers reach without a certificate; those of health checks from the machine of the proxy only.
+  /// Paths that are reachable without a certificate. Those of health checks are reachable only from the proxy's host.
   var exposedListeners: [ProxyListener] {
     proxy.expose.paths.map { path in
       let letters = path.path.filter { $0.isASCII && ($0.isLetter || $0.isNumber) }

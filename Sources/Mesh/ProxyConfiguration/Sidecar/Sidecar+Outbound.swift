@@ -5,14 +5,15 @@ import ProconsulProxySpec
 import ProconsulSubjects
 
 extension Sidecar {
-  /// What the service calls: what its registration names and, for a transparent proxy, all that intentions let it call.
+  /// The upstreams in the registration and, for a transparent proxy, all services that intentions allow it to call.
   fileprivate func plans(from inputs: inout some ProxyInputs) -> [UpstreamPlan] {
-    // Services of the own datacenter have virtual addresses; all others need a port or socket.
+    // Services in the local datacenter have virtual IPs; all others need a port or socket.
     var upstreams = proxy.upstreams.filter {
-      $0.hasOwnListener || (isTransparent && isNear($0) && !$0.centrallyConfigured && $0.destinationName != anyService)
+      $0.hasOwnListener
+        || (isTransparent && isInLocalDatacenter($0) && !$0.centrallyConfigured && $0.destinationName != anyService)
     }
     if isTransparent {
-      var known = Set(upstreams.filter(isNear).map(\.destinationName.folded))
+      var known = Set(upstreams.filter(isInLocalDatacenter).map(\.destinationName.folded))
       known.insert(proxy.destinationServiceName.folded)
       let settings = proxy.upstreams.filter { $0.centrallyConfigured && $0.destinationPeer.isEmpty }
       for service in inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName)) ?? []
@@ -27,9 +28,9 @@ extension Sidecar {
     return upstreams.map { UpstreamPlan($0, gateways: proxy.meshGateway) }
   }
 
-  /// Whether it is a service of the own datacenter, which has virtual addresses here.
-  fileprivate func isNear(_ upstream: Upstream) -> Bool {
-    upstream.destinationType != "prepared_query" && upstream.destinationPeer.isEmpty
+  /// Whether it is a service in the local datacenter, and so has virtual IPs.
+  fileprivate func isInLocalDatacenter(_ upstream: Upstream) -> Bool {
+    upstream.knownType != .preparedQuery && upstream.destinationPeer.isEmpty
       && ["", scope.datacenter].contains(upstream.datacenter)
   }
 }
@@ -42,15 +43,15 @@ extension ProxySnapshot {
     for plan in sidecar.plans(from: &inputs) {
       if let cluster = plan.cluster(sidecar.scope, from: &inputs) {
         clusters.append(cluster)
-        let way = plan.way(to: cluster, tracing: tracing)
-        listeners.append(plan.listener(way, envoyJSON: plan.config.envoyListenerJSON))
+        let filterChain = plan.filterChain(to: cluster, tracing: tracing)
+        listeners.append(plan.listener(filterChain, envoyJSON: plan.config.envoyListenerJSON))
         continue
       }
       do throws(ServerError) {
         guard let parts = try plan.parts(sidecar.scope, from: &inputs) else { continue }
         add(parts, plan, of: sidecar, &outbound, from: &inputs)
       } catch {
-        leaveOut("upstream \(plan.id)", error)
+        omit("upstream \(plan.id)", error)
       }
     }
     guard sidecar.isTransparent else { return }
@@ -60,27 +61,30 @@ extension ProxySnapshot {
     if let listener = outbound.listener(port: port > 0 ? port : 15001, rest: rest) { listeners.append(listener) }
   }
 
-  /// Adds a service that has a chain.
+  /// Adds an upstream that has a discovery chain.
   private mutating func add(
     _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout OutboundListener,
     from inputs: inout some ProxyInputs
   ) {
-    let addresses = sidecar.isTransparent && sidecar.isNear(plan.upstream) ? parts.chain.virtualAddresses : []
-    // Without an address nobody can call it.
+    let addresses =
+      sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream) ? parts.chain.virtualAddresses : []
+    // Without a listener or a virtual IP, it is unreachable.
     guard plan.hasOwnListener || !addresses.isEmpty else { return }
-    var way = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
-    way.http?.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
+    var filterChain = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
+    filterChain.http?.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
     if plan.hasOwnListener {
-      listeners.append(plan.listener(way, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : ""))
+      listeners.append(
+        plan.listener(filterChain, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : ""))
     }
     if !parts.chain.isDefault, !(plan.config.envoyListenerJSON + plan.config.envoyClusterJSON).isEmpty {
-      problems.append("upstream \(plan.id): its router, splitter or resolver goes before options named envoy_…_json")
+      problems.append(
+        "upstream \(plan.id): the envoy_…_json options are ignored because it has a router, splitter or resolver")
     }
-    outbound.add(way, to: addresses)
-    if sidecar.isTransparent { addInstances(parts, label: way.label, &outbound, from: &inputs) }
+    outbound.add(filterChain, to: addresses)
+    if sidecar.isTransparent { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
   }
 
-  /// Adds the clusters of a chain, and what it changes of them.
+  /// Adds the clusters and extensions of a discovery chain.
   mutating func add(_ parts: ChainParts) {
     clusters += parts.clusters
     extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.serviceName) }
@@ -88,15 +92,15 @@ extension ProxySnapshot {
 
   /// Adds the clusters and routes of a chain.
   ///
-  /// - Returns: what a listener does with connections to it.
+  /// - Returns: the filter chain for connections to it.
   private mutating func add(_ parts: ChainParts, id: String, tracing: String) -> ListenerChain {
     let chain = parts.chain
     add(parts)
-    var way = ListenerChain()
-    way.label = "upstream.\(parts.id)"
+    var filterChain = ListenerChain()
+    filterChain.label = "upstream.\(parts.id)"
     guard parts.hasRequests else {
-      way.cluster = parts.startCluster
-      return way
+      filterChain.cluster = parts.startCluster
+      return filterChain
     }
     var http = HTTPHandling(chain.protocol)
     http.envoyTracingJSON = tracing
@@ -108,8 +112,8 @@ extension ProxySnapshot {
       routeTables.append(table)
       http.routeTable = id
     }
-    way.http = http
-    return way
+    filterChain.http = http
+    return filterChain
   }
 
   // MARK: Transparent proxies
@@ -127,11 +131,11 @@ extension ProxySnapshot {
       cluster.connectTimeout = target.connectTimeout
       cluster.tls = parts.scope.tls(to: target)
       clusters.append(cluster)
-      var way = ListenerChain()
-      way.label = label
-      way.cluster = cluster.name
+      var filterChain = ListenerChain()
+      filterChain.label = label
+      filterChain.cluster = cluster.name
       let instances = EndpointSource(target, from: datacenter).endpoints(from: &inputs) ?? []
-      outbound.add(way, to: instances.map(\.address))
+      outbound.add(filterChain, to: instances.map(\.address))
     }
   }
 
@@ -142,10 +146,10 @@ extension ProxySnapshot {
     cluster.discovery = .original
     cluster.connectTimeout = DiscoveryChainCompiler.defaultConnectTimeout
     clusters.append(cluster)
-    var way = ListenerChain()
-    way.label = "upstream.\(cluster.name)"
-    way.cluster = cluster.name
-    return way
+    var filterChain = ListenerChain()
+    filterChain.label = "upstream.\(cluster.name)"
+    filterChain.cluster = cluster.name
+    return filterChain
   }
 }
 

@@ -3,37 +3,37 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 import ProconsulSubjects
 
-/// The proxy of one service instance: what it is told, and where it is.
+/// The registration, options and mesh-wide settings of a sidecar.
 struct Sidecar {
   let registration: ProxyRegistration
   let options: ProxyOptions
   let scope: MeshScope
 
   var proxy: ConnectProxyConfig { registration.service.proxy.value }
-  var isTransparent: Bool { proxy.mode == "transparent" }
+  var isTransparent: Bool { proxy.knownMode == .transparent }
 }
 
 extension Sidecar {
-  /// The listeners whose restrictions are written in a form that nobody can read.
-  fileprivate func unreadableParts(of snapshot: ProxySnapshot) -> Closures {
-    var closures = Closures()
+  /// The listeners whose restricting options cannot be parsed.
+  fileprivate func unreadableParts(of snapshot: ProxySnapshot) -> ClosedParts {
+    var closedParts = ClosedParts()
     let inbound = [
       "bind_address", "bind_port", "max_inbound_connections", "envoy_public_listener_json", "envoy_local_cluster_json",
     ]
-    if let complaint = ProxyOptions.complaint(about: inbound, in: proxy.config) {
+    if let problem = ProxyOptions.problem(about: inbound, in: proxy.config) {
       for listener in snapshot.listeners where listener.direction == .inbound {
-        closures.listeners[listener.id] = complaint
+        closedParts.listeners[listener.id] = problem
       }
     }
     let outbound = ["envoy_listener_json", "envoy_cluster_json"]
     for upstream in proxy.upstreams {
-      guard let complaint = UpstreamConfig.complaint(about: outbound, in: upstream.config) else { continue }
+      guard let problem = UpstreamConfig.problem(about: outbound, in: upstream.config) else { continue }
       let name = UpstreamPlan(upstream, gateways: proxy.meshGateway).id
       for listener in snapshot.listeners where listener.direction == .outbound && listener.name == name {
-        closures.listeners[listener.id] = complaint
+        closedParts.listeners[listener.id] = problem
       }
     }
-    return closures
+    return closedParts
   }
 }
 
@@ -60,12 +60,12 @@ extension CallerPolicy {
   init(of service: String, _ registration: ProxyRegistration, from inputs: inout some ProxyInputs) {
     self.init()
     let found = inputs.answer(IntentionMatch([service], as: .destination))?.first
-    // Who may not read intentions cannot keep anybody out.
+    // A proxy that may not read the intentions denies everything.
     allowsByDefault = registration.allowsByDefault && found != nil
     intentions = found ?? []
   }
 
-  /// The providers whose tokens intentions ask for, each once.
+  /// The distinct JWT providers that the intentions require.
   func tokenProviders(from inputs: inout some ProxyInputs) -> [JWTProvider] {
     tokenProviderNames.compactMap { inputs.entry(JWTProvider.self, $0) }
   }

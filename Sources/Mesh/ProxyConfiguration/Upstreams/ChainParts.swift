@@ -5,25 +5,25 @@ import ProconsulProxySpec
 /// A discovery chain as the clusters of a proxy, and the routes to them.
 struct ChainParts {
   let chain: CompiledDiscoveryChain
-  /// What the caller wants of the service.
+  /// The caller's settings for the upstream.
   var config: UpstreamConfig
   let scope: MeshScope
-  /// What other clusters say of the services that they share, by the ids of targets.
+  /// The metadata of imported services, by target id.
   var peers: [String: PeeringServiceMeta] = [:]
 
-  /// Names the service where its datacenter does not go without saying.
-  var id: String { "\(chain.serviceName).\(chain.namespace).\(chain.partition).\(chain.datacenter)" }
+  /// The fully qualified name of the service.
+  var id: String { TargetAddress(service: chain.serviceName, datacenter: chain.datacenter).id }
   /// Whether routes apply to requests, or only connections are forwarded.
   var hasRequests: Bool { ServiceProtocol.hasRequests(chain.protocol) }
 
   private var start: DiscoveryGraphNode? { chain.nodes[chain.startNode] }
 
-  /// Where connections go; nil for chains that need requests.
+  /// The cluster for TCP connections; nil if the chain needs HTTP.
   var startCluster: String? { start.flatMap { clusterName($0) } }
 
   // MARK: Clusters
 
-  /// Those that the chain leads to: one for each target, and one more where others stand in for it.
+  /// One cluster per target, and an aggregate cluster for each resolver with failover.
   var clusters: [ProxyCluster] {
     chain.nodes.sorted { $0.key < $1.key }.flatMap { clusters(of: $0.value) }
   }
@@ -37,7 +37,7 @@ struct ChainParts {
     let parts = targets.enumerated().map { place, target in
       var part = cluster("failover-target~\(place)~\(name)", target, node.loadBalancer)
       part.connectTimeout = resolver.connectTimeout
-      if isElsewhere(target) { part.ejectsAll() }
+      if isRemote(target) { part.ejectsAll() }
       return part
     }
     var whole = ProxyCluster()
@@ -65,11 +65,11 @@ struct ChainParts {
     return cluster
   }
 
-  private func isElsewhere(_ target: DiscoveryTarget) -> Bool {
+  private func isRemote(_ target: DiscoveryTarget) -> Bool {
     !target.peer.isEmpty || target.datacenter != scope.datacenter
   }
 
-  /// The cluster that a resolver stands for. Chains that callers changed have clusters of their own.
+  /// The cluster name of a resolver. Chains with overrides get their own clusters.
   private func clusterName(_ node: DiscoveryGraphNode) -> String? {
     guard let resolver = node.resolver, let target = chain.targets[resolver.target] else { return nil }
     if chain.isDefault, let name = envoyName(in: config.envoyClusterJSON) { return name }
@@ -79,14 +79,17 @@ struct ChainParts {
 
   // MARK: Routes
 
-  /// Where requests go; the last route takes all that are left.
+  /// The routes, of which the last matches all remaining requests.
   var routes: [ProxyRoute] {
     guard let start else { return [] }
-    if start.type == DiscoveryGraphNode.router {
+    if start.knownType == .router {
       return start.routes.compactMap { route in
         guard let next = chain.nodes[route.nextNode] else { return nil }
         var handling = route.definition?.destination ?? ServiceRouteDestination()
-        (handling.service, handling.serviceSubset, handling.namespace, handling.partition) = ("", "", "", "")
+        handling.service = ""
+        handling.serviceSubset = ""
+        handling.namespace = ""
+        handling.partition = ""
         return self.route(to: next, handling, route.definition?.match?.http)
       }
     }
@@ -102,7 +105,7 @@ struct ChainParts {
     route.match = match
     route.handling = handling
     route.hashPolicies = node.loadBalancer?.hashPolicies ?? []
-    if node.type == DiscoveryGraphNode.splitter {
+    if node.knownType == .splitter {
       route.clusters = node.splits.compactMap { split in
         guard let name = chain.nodes[split.nextNode].flatMap({ clusterName($0) }) else { return nil }
         var cluster = WeightedCluster(name)
@@ -119,8 +122,8 @@ struct ChainParts {
 }
 
 extension ProxyCluster {
-  /// Lets a proxy eject all instances that do not answer. Nobody here notices when another datacenter or its gateway fails, and
-  /// by default a proxy ejects only a tenth: it would never fail over.
+  /// Lets outlier detection eject all endpoints. Local health checks do not notice when another datacenter or its
+  /// gateway fails, and with the default limit of 10 % the proxy would never fail over.
   fileprivate mutating func ejectsAll() {
     var check = passiveHealthCheck ?? PassiveHealthCheck()
     if check.maxEjectionPercent == nil { check.maxEjectionPercent = 100 }
@@ -140,14 +143,22 @@ extension EndpointSource {
       gateways = .toPeers(target.meshGateway)
     } else if target.datacenter != home {
       datacenter = target.datacenter
-      gateways = GatewaySide(rawValue: target.meshGateway.mode) ?? .none
+      gateways = .toDatacenters(target.meshGateway)
     }
   }
 }
 
 extension GatewaySide {
-  /// What other clusters share has the addresses of their gateways already.
-  static func toPeers(_ gateways: MeshGatewayConfig) -> GatewaySide { gateways.mode == "local" ? .local : .none }
+  static func toDatacenters(_ gateways: MeshGatewayConfig) -> GatewaySide {
+    switch gateways.knownMode {
+    case .local: .local
+    case .remote: .remote
+    case .direct, .unset, nil: .none
+    }
+  }
+
+  /// Imported instances already have the addresses of the peer's gateways.
+  static func toPeers(_ gateways: MeshGatewayConfig) -> GatewaySide { gateways.knownMode == .local ? .local : .none }
 }
 
 extension MeshScope {
@@ -159,7 +170,7 @@ extension MeshScope {
     return tls
   }
 
-  /// - Parameter peer: what another cluster says of the service; nil while it says nothing, and then nobody is trusted.
+  /// - Parameter peer: the metadata of the imported service. While it is nil, no certificate is trusted.
   func tls(to peer: PeeringServiceMeta?) -> ClusterTLS {
     var tls = ClusterTLS()
     tls.versions = outgoingTLS
@@ -168,11 +179,13 @@ extension MeshScope {
     return tls
   }
 
-  /// The name of a service that another cluster shares.
-  func name(of service: String, at peer: String) -> String { "\(service).default.\(peer).external.\(trustDomain)" }
+  /// The cluster name of an imported service.
+  func name(of service: String, at peer: String) -> String {
+    names.clusterName(imported: PeeredServiceName(service, peer: peer))
+  }
 }
 
-/// The name of what Envoy gets in place of a part: the one under which it asks for more.
+/// The name in a user-supplied Envoy resource, under which Envoy requests related resources.
 package func envoyName(in json: String) -> String? {
   if json.isEmpty { return nil }
   let name = (try? Dynamic(json: Array(json.utf8)))?["name"]?.string

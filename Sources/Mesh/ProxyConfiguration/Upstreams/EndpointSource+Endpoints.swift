@@ -4,23 +4,26 @@ import ProconsulProxySpec
 import ProconsulSubjects
 
 extension EndpointSource {
-  /// The instances as the catalog has them; nil while it has not answered. Another datacenter that is out of reach has none, so
-  /// that no proxy waits for it.
+  /// The endpoints from the catalog; nil while the query is pending. An unreachable remote datacenter yields an empty
+  /// list, so that no proxy waits for it.
   package func endpoints(from inputs: inout some ProxyInputs) -> [ProxyEndpoint]? {
     if !query.isEmpty { return queried(from: &inputs) }
-    let isNear = datacenter.isEmpty
+    let isInLocalDatacenter = datacenter.isEmpty
     let found = service.isEmpty ? nil : instances(from: &inputs)
     if gateways == .none {
-      return found?.map { ProxyEndpoint($0, onlyPassing: onlyPassing, isNear: isNear) } ?? (isNear ? nil : [])
+      return found?.map { ProxyEndpoint($0, onlyPassing: onlyPassing, isInLocalDatacenter: isInLocalDatacenter) }
+        ?? (isInLocalDatacenter ? nil : [])
     }
-    let isLocal = gateways == .local || isNear
-    let way = inputs.answer(
+    let isLocal = gateways == .local || isInLocalDatacenter
+    let dump = inputs.answer(
       ServiceDump(kind: ServiceKind.meshGateway), in: isLocal ? "" : datacenter, isRequired: isLocal)
-    // A gateway that works is of no use where nobody behind it does.
-    let isInVain = found.map { !$0.contains { ProxyEndpoint($0, onlyPassing: onlyPassing, isNear: true).isHealthy } }
-    let endpoints = way?.instances.map { gateway in
-      var endpoint = ProxyEndpoint(gateway, onlyPassing: false, isNear: isLocal)
-      if isInVain == true { endpoint.isHealthy = false }
+    // A healthy gateway is useless if no instance behind it is healthy.
+    let isDown = found.map {
+      !$0.contains { ProxyEndpoint($0, onlyPassing: onlyPassing, isInLocalDatacenter: true).isHealthy }
+    }
+    let endpoints = dump?.instances.map { gateway in
+      var endpoint = ProxyEndpoint(gateway, onlyPassing: false, isInLocalDatacenter: isLocal)
+      if isDown == true { endpoint.isHealthy = false }
       return endpoint
     }
     return endpoints ?? (isLocal ? nil : [])
@@ -35,20 +38,20 @@ extension EndpointSource {
     return found.map { all in (try? subset?.select(from: all) { CheckServiceNode($0) }) ?? [] }
   }
 
-  /// What the prepared query finds.
+  /// The result of the prepared query.
   func execute(from inputs: inout some ProxyInputs) -> PreparedQueryExecute.Reply? {
     var execution = PreparedQueryExecute(query, agent: QuerySource(), source: QuerySource(), datacenter: "")
     execution.connect = true
     return inputs.answer(execution, in: datacenter, isRequired: datacenter.isEmpty)
   }
 
-  /// The instances come in another order each time.
+  /// Sorted, because a prepared query shuffles its results.
   private func queried(from inputs: inout some ProxyInputs) -> [ProxyEndpoint]? {
     guard let answer = execute(from: &inputs) else { return datacenter.isEmpty ? nil : [] }
     guard case .success(let found) = answer else { return [] }
-    // It may have gone on to another datacenter.
-    let isNear = datacenter.isEmpty && found.failovers == 0
-    return found.instances.map { ProxyEndpoint($0, onlyPassing: false, isNear: isNear) }
+    // The query may have failed over to another datacenter.
+    let isInLocalDatacenter = datacenter.isEmpty && found.failovers == 0
+    return found.instances.map { ProxyEndpoint($0, onlyPassing: false, isInLocalDatacenter: isInLocalDatacenter) }
       .sorted { ($0.address, $0.port) < ($1.address, $1.port) }
   }
 }
@@ -56,12 +59,12 @@ extension EndpointSource {
 extension ProxyEndpoint {
   /// - Parameters:
   ///   - onlyPassing: whether a warning counts as unhealthy.
-  ///   - isNear: whether it is in the datacenter of those who connect to it.
-  init(_ instance: ServiceInstance, onlyPassing: Bool, isNear: Bool) {
-    let address = isNear ? instance.address : instance.distantAddress
+  ///   - isInLocalDatacenter: whether the instance is in the caller's datacenter.
+  init(_ instance: ServiceInstance, onlyPassing: Bool, isInLocalDatacenter: Bool) {
+    let address = isInLocalDatacenter ? instance.address : instance.wanAddress
     let status = CheckStatus.aggregate(instance.checks.map(\.value))
     let weight = instance.service.value.weight(for: status)
-    // A weight of 0 takes an instance out, and proxies know no such weight.
+    // Proxies do not accept a weight of 0, so such an instance is marked unhealthy instead.
     let isHealthy = weight > 0 && (status == .passing || !onlyPassing)
     self.init(address.address, address.port, isHealthy: isHealthy, weight: max(weight, 1))
     locality = instance.service.value.locality ?? instance.node.value.locality
@@ -69,14 +72,14 @@ extension ProxyEndpoint {
 }
 
 extension ServiceInstance {
-  /// Where it is reached from its own datacenter.
+  /// The address within its own datacenter.
   var address: ServiceAddress {
     let own = service.value.address
     return ServiceAddress(address: own.isEmpty ? node.value.address : own, port: service.value.port)
   }
 
-  /// Where it is reached from others.
-  var distantAddress: ServiceAddress {
+  /// The address for other datacenters.
+  var wanAddress: ServiceAddress {
     if let given = service.value.taggedAddresses["wan"], !given.address.isEmpty {
       return ServiceAddress(address: given.address, port: given.port == 0 ? service.value.port : given.port)
     }

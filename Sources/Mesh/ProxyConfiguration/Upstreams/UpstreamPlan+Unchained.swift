@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// Upstreams without a discovery chain: prepared queries, and services that other clusters share.
+/// Upstreams without a discovery chain: prepared queries and imported services.
 extension UpstreamPlan {
   /// The only cluster of such an upstream; nil for others.
   func cluster(_ scope: MeshScope, from inputs: inout some ProxyInputs) -> ProxyCluster? {
@@ -15,12 +15,13 @@ extension UpstreamPlan {
       let place = upstream.datacenter.isEmpty ? scope.datacenter : upstream.datacenter
       source.query = name
       source.datacenter = place == scope.datacenter ? "" : place
-      cluster.name = "\(name).default.\(place).query.\(scope.trustDomain)"
+      cluster.name = scope.names.serverName(preparedQuery: name, datacenter: place)
       cluster.service = name
       var tls = ClusterTLS()
       tls.versions = scope.outgoingTLS
       tls.serverName = cluster.name
-      // The query decides which service it is, and may go on to another datacenter. Before that is known nobody is trusted.
+      // The query determines the service and may fail over to another datacenter. Until it returns, no certificate is
+      // trusted.
       let found = source.execute(from: &inputs).flatMap { try? $0.get() }
       let datacenter = found?.datacenter ?? ""
       tls.identities = [
@@ -31,7 +32,7 @@ extension UpstreamPlan {
       source.service = name
       source.peer = upstream.destinationPeer
       source.gateways = .toPeers(gateways)
-      let shared = inputs.sharedService(name, at: source.peer)
+      let shared = inputs.importedService(name, at: source.peer)
       cluster.name = scope.name(of: name, at: source.peer)
       cluster.service = name
       cluster.tls = scope.tls(to: shared)
@@ -48,20 +49,23 @@ extension UpstreamPlan {
     return cluster
   }
 
-  /// What happens to those who connect to such an upstream.
-  func way(to cluster: ProxyCluster, tracing: String) -> ListenerChain {
-    var way = ListenerChain()
-    let place =
-      destination == .query ? "prepared_query_\(name)" : "\(name).default.\(upstream.destinationPeer)"
-    way.label = destination == .query ? "upstream.\(place)" : "upstream_peered.\(place)"
+  /// The filter chain for connections to such an upstream.
+  func filterChain(to cluster: ProxyCluster, tracing: String) -> ListenerChain {
+    var filterChain = ListenerChain()
+    if destination == .query {
+      filterChain.label = "upstream.prepared_query_\(name)"
+    } else {
+      let service = PeeredServiceName(name, peer: upstream.destinationPeer)
+      filterChain.label = "upstream_peered.\(MeshNames.shortName(imported: service))"
+    }
     guard ServiceProtocol.hasRequests(cluster.protocol) else {
-      way.cluster = cluster.name
-      return way
+      filterChain.cluster = cluster.name
+      return filterChain
     }
     var http = HTTPHandling(cluster.protocol, RouteTable(id, to: cluster.name))
     http.envoyTracingJSON = tracing
     http.builtIn = BuiltInRequestOptions(opaque: upstream.config)
-    way.http = http
-    return way
+    filterChain.http = http
+    return filterChain
   }
 }

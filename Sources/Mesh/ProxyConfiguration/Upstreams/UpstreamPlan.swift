@@ -4,7 +4,7 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 import ProconsulSubjects
 
-/// An upstream of a sidecar, with what its registration and config entries say.
+/// An upstream of a sidecar, with its settings from the registration and config entries.
 struct UpstreamPlan {
   enum Destination: Equatable { case service, query, peer }
 
@@ -14,20 +14,23 @@ struct UpstreamPlan {
   /// Through which mesh gateways other datacenters are reached.
   let gateways: MeshGatewayConfig
 
-  /// - Parameter gateways: what holds for all upstreams of the proxy.
+  /// - Parameter gateways: the default for all upstreams of the proxy.
   init(_ upstream: Upstream, gateways: MeshGatewayConfig) {
     self.upstream = upstream
     var config = UpstreamConfig(opaque: upstream.config)
     config.protocol = config.protocol.lowercased()
     self.config = config
-    destination =
-      upstream.destinationType == "prepared_query" ? .query : upstream.destinationPeer.isEmpty ? .service : .peer
+    if upstream.knownType == .preparedQuery {
+      destination = .query
+    } else {
+      destination = upstream.destinationPeer.isEmpty ? .service : .peer
+    }
     let modes = [upstream.meshGateway, config.meshGateway, gateways]
     self.gateways = modes.first { !$0.mode.isEmpty } ?? MeshGatewayConfig()
   }
 
   var name: String { upstream.destinationName }
-  /// Whether it is reached at a port or socket of its own.
+  /// Whether it is reached at a dedicated port or socket.
   var hasOwnListener: Bool { upstream.hasOwnListener }
 
   /// Names its listener and its routes.
@@ -39,9 +42,9 @@ struct UpstreamPlan {
     }
   }
 
-  /// The discovery chain as this caller wants it; nil while nobody has answered.
+  /// The discovery chain with this caller's overrides; nil while the query is pending.
   ///
-  /// - Throws: `ServerError` for config entries that make no chain.
+  /// - Throws: `ServerError` if the config entries do not compile.
   func parts(_ scope: MeshScope, from inputs: inout some ProxyInputs) throws(ServerError) -> ChainParts? {
     let overrides = DiscoveryChainOverrides(
       protocol: config.protocol, connectTimeout: GoDuration(configured: config.connectTimeoutMs), meshGateway: gateways)
@@ -50,13 +53,13 @@ struct UpstreamPlan {
     guard let chain = try inputs.answer(query)?.get() else { return nil }
     var parts = ChainParts(chain: chain, config: config, scope: scope)
     for target in chain.targets.values where !target.peer.isEmpty {
-      parts.peers[target.id] = inputs.sharedService(target.service, at: target.peer)
+      parts.peers[target.id] = inputs.importedService(target.service, at: target.peer)
     }
     return parts
   }
 
-  /// - Parameter way: what happens to connections.
-  func listener(_ way: ListenerChain, envoyJSON: String) -> ProxyListener {
+  /// - Parameter filterChain: the listener's only filter chain.
+  func listener(_ filterChain: ListenerChain, envoyJSON: String) -> ProxyListener {
     let address = upstream.localBindAddress.isEmpty ? "127.0.0.1" : upstream.localBindAddress
     var listener = ProxyListener(id, address, upstream.localBindPort, .outbound)
     if upstream.localBindPort == 0 {
@@ -64,7 +67,7 @@ struct UpstreamPlan {
       listener.socketPath = upstream.localBindSocketPath
       listener.socketMode = upstream.localBindSocketMode
     }
-    listener.chains = [way]
+    listener.chains = [filterChain]
     listener.balancesConnections = config.balanceOutboundConnections == exactBalance
     listener.envoyJSON = envoyJSON
     return listener
@@ -76,8 +79,8 @@ extension Upstream {
 }
 
 extension ProxyInputs {
-  /// What another cluster says of a service that it shares; nil while it says nothing.
-  mutating func sharedService(_ name: String, at peer: String) -> PeeringServiceMeta? {
+  /// The metadata of an imported service; nil while no instance has any.
+  mutating func importedService(_ name: String, at peer: String) -> PeeringServiceMeta? {
     var query = HealthServiceNodes(service: name, connect: true)
     query.peer = peer
     return answer(query)?.lazy.compactMap { $0.service.value.connect.value.peerMeta?.value }.first

@@ -1,10 +1,10 @@
 import Model
 
-/// What the opaque `Config` of an upstream says to the built-in proxy. Config entries have no fields for it.
+/// The built-in proxy's options in the opaque `Config` of an upstream. Config entries have no fields for them.
 package struct BuiltInRequestOptions: Record {
-  /// How long one try may take until its response begins; 0 for as long as the whole request.
+  /// The time allowed for each attempt until its response starts; 0 applies only the request timeout.
   package var perTryTimeoutMs = 0
-  /// Another upstream of the proxy, which gets copies of requests.
+  /// Another upstream of the proxy to which requests are mirrored.
   package var mirrorTo = ""
   package var mirrorPercent = 100.0
 

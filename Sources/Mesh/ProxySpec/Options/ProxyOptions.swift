@@ -1,26 +1,27 @@
 import Model
 
-/// What the opaque `Config` of a sidecar says, with what config entries add to it. Consul documents the names with Envoy.
+/// The options in a sidecar's opaque `Config`, merged with config entries. The names are those of Consul's Envoy
+/// reference.
 package struct ProxyOptions: Record {
   /// `tcp`, `http`, `http2` or `grpc`, in any case; "" is `tcp`.
   package var `protocol` = ""
-  /// Where callers connect; "" leaves it to the registration.
+  /// The address of the public listener; "" uses the registration's.
   package var bindAddress = ""
   package var bindPort = 0
   /// Milliseconds.
   package var localConnectTimeoutMs = 0
-  /// Milliseconds; 0 waits for ever, nil leaves it to the proxy.
+  /// Milliseconds; 0 disables the timeout, nil keeps the proxy's default.
   package var localRequestTimeoutMs: Int?
-  /// Milliseconds; 0 waits for ever, nil leaves it to the proxy.
+  /// Milliseconds; 0 disables the timeout, nil keeps the proxy's default.
   package var localIdleTimeoutMs: Int?
   package var maxInboundConnections = 0
   /// "" or `exact_balance`.
   package var balanceInboundConnections = ""
   /// Milliseconds.
   package var xdsFetchTimeoutMs = 0
-  /// What Envoy gets in place of the public listener.
+  /// Replaces Envoy's public listener.
   package var envoyPublicListenerJSON = ""
-  /// What Envoy gets in place of the cluster of the service itself.
+  /// Replaces Envoy's cluster for the local service.
   package var envoyLocalClusterJSON = ""
   package var envoyListenerTracingJSON = ""
   package var envoyPrometheusBindAddr = ""
@@ -45,8 +46,8 @@ package struct ProxyOptions: Record {
 }
 
 extension Record {
-  /// Reads opaque settings as users write them: case and underscores of names do not count, numbers may be text, and a value
-  /// that does not fit counts as not given.
+  /// Reads opaque settings leniently: names ignore case and underscores, numbers may be strings, and invalid values are
+  /// skipped.
   package init(opaque settings: DynamicMap) {
     self.init()
     for member in settings.members {
@@ -56,10 +57,10 @@ extension Record {
     }
   }
 
-  /// Why opaque settings cannot be enforced; nil where all of these have a value that fits, or none.
+  /// Why opaque settings cannot be enforced; nil if each of the named settings is valid or absent.
   ///
-  /// - Parameter names: of settings that restrict something, so that they must not count as not given.
-  package static func complaint(about names: [String], in settings: DynamicMap) -> String? {
+  /// - Parameter names: the settings that restrict something, and so must not be skipped when they are invalid.
+  package static func problem(about names: [String], in settings: DynamicMap) -> String? {
     func folded(_ name: String) -> String { name.lowercased().filter { $0 != "_" } }
     for member in settings.members where names.contains(where: { folded($0) == folded(member.key) }) {
       var whole = Self()
@@ -72,11 +73,11 @@ extension Record {
 }
 
 extension GoDuration {
-  /// Milliseconds that users wrote, up to some three weeks.
+  /// User-supplied milliseconds, clamped to about 25 days.
   package init(configured milliseconds: Int) {
     self.init(nanoseconds: Int64(Int32(clamping: milliseconds)) * 1_000_000)
   }
 }
 
-/// How connections are shared among the threads of a proxy, where users want that.
+/// The option value that balances connections evenly across a proxy's threads.
 package let exactBalance = "exact_balance"

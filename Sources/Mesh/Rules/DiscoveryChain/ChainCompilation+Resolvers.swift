@@ -13,7 +13,7 @@ extension ChainCompilation {
   mutating func resolver(_ address: TargetAddress) throws(DiscoveryChainError) -> String {
     let resolution = try resolve(address)
     var node = DiscoveryGraphNode()
-    node.type = DiscoveryGraphNode.resolver
+    node.type = DiscoveryNodeType.resolver.rawValue
     node.name = resolution.address.id
     if nodes[node.key] != nil { return node.key }
     let target = target(resolution)
@@ -21,7 +21,7 @@ extension ChainCompilation {
     var resolver = DiscoveryResolver()
     resolver.connectTimeout = target.connectTimeout
     resolver.requestTimeout = entry?.requestTimeout ?? .zero
-    resolver.isDefault = entry?.saysNothing ?? true
+    resolver.isDefault = entry?.hasNoEffect ?? true
     resolver.target = target.id
     resolver.failover = try failover(resolution)
     node.resolver = resolver
@@ -162,7 +162,7 @@ extension TargetAddress {
 
 extension ServiceResolver {
   /// Whether the entry has no effect on the resolution.
-  fileprivate var saysNothing: Bool {
+  fileprivate var hasNoEffect: Bool {
     var bare = ServiceResolver()
     bare.common = common
     return self == bare

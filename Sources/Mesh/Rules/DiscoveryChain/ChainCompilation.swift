@@ -95,8 +95,8 @@ extension ChainCompilation {
     try visit(service)
     usesAdvancedRouting = true
     var node = DiscoveryGraphNode()
-    node.type = DiscoveryGraphNode.router
-    node.name = "\(service).default.default"
+    node.type = DiscoveryNodeType.router.rawValue
+    node.name = MeshNames.qualifiedName(ServiceName(service))
     for definition in router.routes + [catchAll] {
       var route = DiscoveryRoute()
       route.definition = definition
@@ -116,8 +116,8 @@ extension ChainCompilation {
     match.pathPrefix = "/"
     var destination = ServiceRouteDestination()
     destination.service = service
-    destination.namespace = "default"
-    destination.partition = "default"
+    destination.namespace = ServiceName(service).namespace
+    destination.partition = ServiceName(service).partition
     var route = ServiceRoute()
     route.match = ServiceRouteMatch()
     route.match?.http = match
@@ -136,8 +136,8 @@ extension ChainCompilation {
 
   private mutating func splitter(_ entry: ServiceSplitter, depth: Int) throws(DiscoveryChainError) -> String {
     var node = DiscoveryGraphNode()
-    node.type = DiscoveryGraphNode.splitter
-    node.name = "\(entry.name).default.default"
+    node.type = DiscoveryNodeType.splitter.rawValue
+    node.name = MeshNames.qualifiedName(ServiceName(entry.name))
     if nodes[node.key] != nil { return node.key }
     guard depth < DiscoveryChainCompiler.maximumDepth else {
       throw .tooDeep(chain: service, limit: DiscoveryChainCompiler.maximumDepth)
@@ -183,5 +183,5 @@ extension DiscoveryChainOverrides {
 
 extension LoadBalancer {
   /// Whether the policy selects instances by properties of the request.
-  fileprivate var isHashBased: Bool { policy == "ring_hash" || policy == "maglev" }
+  fileprivate var isHashBased: Bool { knownPolicy?.isHashBased ?? false }
 }

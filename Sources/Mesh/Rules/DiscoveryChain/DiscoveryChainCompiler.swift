@@ -63,17 +63,20 @@ package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .noAdvancedRouting(let chain, let `protocol`):
-      "discovery chain \(chain.goQuoted) uses a protocol \(`protocol`.goQuoted) that does not permit advanced routing "
-        + "or splitting behavior"
+      "routers and splitters need HTTP, but \(chain.goQuoted) has protocol \(`protocol`.goQuoted); set "
+        + "Protocol to http, http2 or grpc in its service-defaults"
     case .inconsistentProtocols(let chain, let service, let `protocol`, let expected):
-      "discovery chain \(chain.goQuoted) uses inconsistent protocols; service \(service.goQuoted) has "
-        + "\(`protocol`.goQuoted) which is not \(expected.goQuoted)"
+      "\(chain.goQuoted) leads to \(service.goQuoted), whose protocol \(`protocol`.goQuoted) differs from "
+        + "\(expected.goQuoted); give both the same Protocol in their service-defaults"
     case .missingSubset(let service, let subset):
-      "service \(service.goQuoted) does not have a subset named \(subset.goQuoted)"
-    case .circularRedirect(let targets): "detected circular resolver redirect: [\(targets.joined(separator: " -> "))]"
-    case .circularReference(let nodes): "detected circular reference: [\(nodes.joined(separator: " -> "))]"
+      "\(service.goQuoted) has no subset \(subset.goQuoted); define it in the service-resolver of that service"
+    case .circularRedirect(let targets):
+      "resolver redirects form a loop: [\(targets.joined(separator: " -> "))]; remove one of them"
+    case .circularReference(let nodes):
+      "splitters form a loop: [\(nodes.joined(separator: " -> "))]; remove one of the splits"
     case .external(let service, let feature):
-      "service \(service.goQuoted) has an external SNI set; cannot define \(feature) for external services"
+      "\(service.goQuoted) is outside the mesh, so its resolver cannot have \(feature); remove either that "
+        + "or the service's ExternalSNI"
     case .tooDeep(let chain, let limit):
       "discovery chain \(chain.goQuoted) has more than \(limit) nested splitters"
     case .tooManyRedirects(let chain, let limit):

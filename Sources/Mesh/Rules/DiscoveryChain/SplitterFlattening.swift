@@ -20,7 +20,7 @@ struct SplitterFlattening {
   }
 
   mutating func run(from start: String) throws(DiscoveryChainError) {
-    guard let node = nodes[start], node.type == DiscoveryGraphNode.router else { return try reach(start) }
+    guard let node = nodes[start], node.knownType == .router else { return try reach(start) }
     reached[start] = node
     path = [start]
     for route in node.routes { try reach(route.nextNode) }
@@ -28,7 +28,7 @@ struct SplitterFlattening {
 
   private mutating func reach(_ key: String) throws(DiscoveryChainError) {
     guard reached[key] == nil, var node = nodes[key] else { return }
-    if node.type == DiscoveryGraphNode.splitter {
+    if node.knownType == .splitter {
       node.splits = try splits(of: key)
       for split in node.splits { reached[split.nextNode] = nodes[split.nextNode] }
     }
@@ -43,7 +43,7 @@ struct SplitterFlattening {
     defer { path.removeLast() }
     var result: [DiscoverySplit] = []
     for split in nodes[key]?.splits ?? [] {
-      if nodes[split.nextNode]?.type == DiscoveryGraphNode.splitter {
+      if nodes[split.nextNode]?.knownType == .splitter {
         for inner in try splits(of: split.nextNode) {
           modifiers += split.modifierCount + inner.modifierCount
           guard modifiers <= DiscoveryChainCompiler.maximumModifiers else {

@@ -15,16 +15,14 @@ package struct TargetAddress: Hashable {
     self.peer = peer
   }
 
-  /// The id of the target. Namespace and partition are always `default`.
   package var id: String {
-    let place = peer.isEmpty ? datacenter : "external.\(peer)"
-    return "\(subset.isEmpty ? "" : subset + ".")\(service).default.default.\(place)"
+    MeshNames.targetID(PeeredServiceName(service, peer: peer), subset: subset, datacenter: datacenter)
   }
 
   /// The name and SNI of the target in proxies. "" for a peer, which has its own trust domain.
   package func serverName(trustDomain: String) -> String {
     guard peer.isEmpty else { return "" }
-    return "\(subset.isEmpty ? "" : subset + ".")\(service).default.\(datacenter).internal.\(trustDomain)"
+    return MeshNames(trustDomain: trustDomain).serverName(ServiceName(service), subset: subset, datacenter: datacenter)
   }
 
   /// The address with some parts replaced.

@@ -13,11 +13,11 @@ extension APIGateway: EntryRules {
 
   func validate() throws(ConfigEntryError) {
     try checkMeta()
-    try require(!listeners.isEmpty, "api gateway must have at least one listener")
+    try require(!listeners.isEmpty, "Listeners is empty; add a listener with a Name, a Port and a Protocol")
     try checkNames()
     try checkPorts()
     for listener in listeners { try listener.check() }
-    try requireServiceName()
+    try requireName()
   }
 
   private func checkNames() throws(ConfigEntryError) {
@@ -25,10 +25,9 @@ extension APIGateway: EntryRules {
     for listener in listeners {
       try require(
         !listener.name.isEmpty && listener.name.utf8.allSatisfy { $0.isAlphanumeric || $0 == UInt8(ascii: "-") },
-        "listener name \(listener.name.goQuoted) is invalid, must be at least 1 character and contain only letters, "
-          + "numbers, or dashes")
+        "\(listener.name.goQuoted) cannot name a listener; use one or more letters, digits and dashes")
       try require(
-        names.insert(listener.name).inserted, "found multiple listeners with the name \(listener.name.goQuoted)")
+        names.insert(listener.name).inserted, "two listeners are named \(listener.name.goQuoted); rename one")
     }
   }
 
@@ -39,7 +38,8 @@ extension APIGateway: EntryRules {
       if let other = byPort[listener.port] {
         try require(
           other.protocol == listener.protocol && other.hostname == listener.hostname,
-          "listeners \(other.name.goQuoted) and \(listener.name.goQuoted) cannot be merged")
+          "listeners \(other.name.goQuoted) and \(listener.name.goQuoted) share a port but differ in Protocol or "
+            + "Hostname; align them or use separate ports")
       }
       byPort[listener.port] = listener
     }
@@ -49,22 +49,26 @@ extension APIGateway: EntryRules {
 extension APIGatewayListener {
   fileprivate func check() throws(ConfigEntryError) {
     try require(
-      ["tcp", "http"].contains(`protocol`),
-      "unsupported listener protocol \(`protocol`.goQuoted), must be one of 'tcp', or 'http'")
+      [.tcp, .http].contains(ServiceProtocol(rawValue: `protocol`)),
+      "an API gateway cannot listen for \(`protocol`.goQuoted); set Protocol to http or tcp")
     try require(
-      hostname.isEmpty || `protocol` != "tcp", "hostname specification is not supported when using TCP")
-    try require((1...65535).contains(port), "listener port \(port) not in the range 1-65535")
-    try require(hostname.isEmpty || hostname.isDomainName, "host \(hostname.goQuoted) must be a valid DNS hostname")
+      hostname.isEmpty || ServiceProtocol.hasRequests(`protocol`),
+      "a tcp listener cannot match a Hostname; remove it, or use the http protocol")
+    try require((1...65535).contains(port), "listener Port \(port) is out of range; use 1 to 65535")
+    try require(
+      hostname.isEmpty || hostname.isDomainName,
+      "Hostname \(hostname.goQuoted) is not a valid DNS name; use labels of 1 to 63 bytes, separated by dots")
     try require(
       hostname == "*" || hostname.hasOnlyLeadingWildcard,
-      "host \(hostname.goQuoted) is not valid, a wildcard specifier is only allowed as the left-most label")
+      "Hostname \(hostname.goQuoted) has a misplaced '*'; use it as the whole first label, as in *.example.com")
     for certificate in tls.certificates {
       let kinds = [ConfigEntryKind.inlineCertificate, .fileSystemCertificate].map(\.rawValue)
       try require(
         kinds.contains(certificate.kind),
-        "unsupported certificate kind: \(certificate.kind.goQuoted), "
-          + "must be 'file-system-certificate' or 'inline-certificate'")
-      try require(!certificate.name.isEmpty, "certificate reference must have a name")
+        "an entry of kind \(certificate.kind.goQuoted) holds no certificate; refer to an inline-certificate or "
+          + "a file-system-certificate")
+      try require(
+        !certificate.name.isEmpty, "a certificate of a listener has no Name; name the config entry that holds it")
     }
     try TLSRules.check(minimum: tls.minVersion, maximum: tls.maxVersion, suites: tls.cipherSuites)
   }
@@ -72,12 +76,12 @@ extension APIGatewayListener {
 
 /// Written only by the servers.
 extension BoundAPIGateway: EntryRules {
-  func validate() throws(ConfigEntryError) { try requireServiceName() }
+  func validate() throws(ConfigEntryError) { try requireName() }
 }
 
 extension FileSystemCertificate: EntryRules {
   func validate() throws(ConfigEntryError) {
     try checkMeta()
-    try requireServiceName()
+    try requireName()
   }
 }

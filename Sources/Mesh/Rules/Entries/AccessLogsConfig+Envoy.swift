@@ -1,19 +1,19 @@
 import Model
 
 extension AccessLogsConfig {
-  /// The settings of the logger that Envoy has for these, as the JSON of a message.
+  /// The configuration of the corresponding Envoy access logger, as ProtoJSON.
   ///
-  /// - Throws: `JSONError` for a `jsonFormat` that is none.
+  /// - Throws: `JSONError` if `jsonFormat` is not valid JSON.
   package func envoyLogger() throws(JSONError) -> Dynamic {
     let logger =
-      switch type {
-      case "file": "file.v3.FileAccessLog"
-      case "stderr": "stream.v3.StderrAccessLog"
-      default: "stream.v3.StdoutAccessLog"
+      switch knownType {
+      case .file: "file.v3.FileAccessLog"
+      case .stderr: "stream.v3.StderrAccessLog"
+      case .stdout, nil: "stream.v3.StdoutAccessLog"
       }
     var members = DynamicObject()
     members.append("@type", .string("type.googleapis.com/envoy.extensions.access_loggers.\(logger)"))
-    if type == "file" { members.append("path", .string(path)) }
+    if knownType == .file { members.append("path", .string(path)) }
     members.append("logFormat", try format())
     return .object(members)
   }

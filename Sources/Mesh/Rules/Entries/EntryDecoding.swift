@@ -12,7 +12,7 @@ extension ConfigEntry {
     switch body {
     case .object(let object): members = object
     case .null: members = DynamicObject()
-    default: throw ConfigEntryError("'' expected a map, got '\(body.kindName(blocks: blocks))'")
+    default: throw ConfigEntryError("a config entry must be an object, not \(body.typeName)")
     }
     let kind = try Self.kind(of: members)
     func read<Kind: ConfigEntryRecord>(_ type: Kind.Type) throws(ConfigEntryError) -> any ConfigEntryRecord {
@@ -35,10 +35,11 @@ extension ConfigEntry {
 
   private static func kind(of members: DynamicObject) throws(ConfigEntryError) -> ConfigEntryKind {
     guard let value = members["Kind"] ?? members["kind"] else {
-      throw ConfigEntryError("Payload does not contain a kind/Kind key at the top level")
+      throw ConfigEntryError("the config entry has no Kind; add one, such as \"service-defaults\"")
     }
-    guard let name = value.string else { throw ConfigEntryError("Kind value in payload is not a string") }
+    guard let name = value.string else { throw ConfigEntryError("Kind must be a string, such as \"service-defaults\"") }
     guard let kind = ConfigEntryKind(rawValue: name) else {
+      // Clients match this phrase to detect servers that do not know a kind.
       throw ConfigEntryError("invalid config entry kind: \(name)")
     }
     return kind
@@ -53,16 +54,6 @@ extension ServiceIntentions {
       sources[index].legacyMeta = StringMap()
       sources[index].legacyCreateTime = nil
       sources[index].legacyUpdateTime = nil
-    }
-  }
-}
-
-extension ConfigEntryKind {
-  /// Whether input may use `service_subset` for `ServiceSubset`. The API gateway kinds only accept the latter.
-  var allowsUnderscores: Bool {
-    switch self {
-    case .apiGateway, .boundAPIGateway, .httpRoute, .tcpRoute, .inlineCertificate, .fileSystemCertificate: false
-    default: true
     }
   }
 }

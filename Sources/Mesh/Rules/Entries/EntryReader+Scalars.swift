@@ -21,7 +21,7 @@ extension EntryReader {
     case (.double, .string(let text)):
       if text.isEmpty { return .int(0) }
       if let number = Double(text), number.isFinite { return .double(number) }
-      return refuse("cannot parse '\(path)' as float: strconv.ParseFloat: parsing \(text.goQuoted): invalid syntax")
+      return refuse("'\(path)' must be a number, not \(text.goQuoted)")
     default: return mismatch(value, shape, path: path)
     }
   }
@@ -31,7 +31,7 @@ extension EntryReader {
     case "1", "t", "T", "true", "TRUE", "True": return .bool(true)
     case "", "0", "f", "F", "false", "FALSE", "False": return .bool(false)
     default:
-      return refuse("cannot parse '\(path)' as bool: strconv.ParseBool: parsing \(text.goQuoted): invalid syntax")
+      return refuse("'\(path)' must be true or false, not \(text.goQuoted)")
     }
   }
 
@@ -40,12 +40,12 @@ extension EntryReader {
     switch value {
     case .int(let number):
       if isSigned || number >= 0 { return value }
-      return refuse("cannot parse '\(path)', \(blocks ? "\(number)" : "\(number).000000") overflows uint")
+      return refuse("'\(path)' must be 0 or more, not \(number)")
     case .uint(let number): return isSigned ? .int(Int64(clamping: number)) : value
     case .double(let number):
-      if !isSigned, number < 0 { return refuse("cannot parse '\(path)', \(number.sixDecimals) overflows uint") }
+      if !isSigned, number < 0 { return refuse("'\(path)' must be 0 or more, not \(number.plainText)") }
       guard let whole = Int64(exactly: number.rounded(.towardZero)) else {
-        return refuse("cannot parse '\(path)', \(number.sixDecimals) is out of range")
+        return refuse("'\(path)' is too large for a whole number: \(number.plainText)")
       }
       return .int(whole)
     case .bool(let flag): return .int(flag ? 1 : 0)
@@ -53,8 +53,7 @@ extension EntryReader {
       if text.isEmpty { return .int(0) }
       if isSigned, let number = Int64(text) { return .int(number) }
       if !isSigned, let number = UInt64(text) { return .uint(number) }
-      let (word, function) = isSigned ? ("int", "ParseInt") : ("uint", "ParseUint")
-      return refuse("cannot parse '\(path)' as \(word): strconv.\(function): parsing \(text.goQuoted): invalid syntax")
+      return refuse("'\(path)' must be a whole number\(isSigned ? "" : " of 0 or more"), not \(text.goQuoted)")
     default: return mismatch(value, shape, path: path)
     }
   }
@@ -62,15 +61,12 @@ extension EntryReader {
   private mutating func mismatch(_ value: Dynamic, _ shape: Shape, path: String) -> Dynamic {
     let expected =
       switch shape {
-      case .string: "string"
-      case .bool: "bool"
-      case .int: "int"
-      case .uint: "uint32"
-      default: "float32"
+      case .string: "a string"
+      case .bool: "true or false"
+      case .int, .uint: "a whole number"
+      default: "a number"
       }
-    return refuse(
-      "'\(path)' expected type '\(expected)', got unconvertible type '\(value.typeName(blocks: blocks))', "
-        + "value: '\(value.plainText)'")
+    return refuse("'\(path)' must be \(expected), not \(value.typeName)")
   }
 
   // MARK: Opaque maps
@@ -81,7 +77,7 @@ extension EntryReader {
     switch value {
     case .null: return .null
     case .object: return opaque(value, path: path)
-    default: return refuse("'\(path)' expected a map, got '\(value.kindName(blocks: blocks))'")
+    default: return refuse("'\(path)' must be an object, not \(value.typeName)")
     }
   }
 
@@ -106,42 +102,27 @@ extension EntryReader {
 }
 
 extension Dynamic {
-  /// The kind of a value in Consul's error texts.
-  func kindName(blocks: Bool) -> String {
+  /// The type of a value, for error messages.
+  var typeName: String {
     switch self {
-    case .null: "invalid"
-    case .bool: "bool"
-    case .int, .uint: blocks ? "int" : "float64"
-    case .double: "float64"
-    case .string: "string"
-    case .array: "slice"
-    case .object: "map"
+    case .null: "null"
+    case .bool: "a boolean"
+    case .int, .uint, .double: "a number"
+    case .string: "a string"
+    case .array: "a list"
+    case .object: "an object"
     }
   }
 
-  /// The type of a value in Consul's error texts.
-  func typeName(blocks: Bool) -> String {
-    switch self {
-    case .array: "[]interface {}"
-    case .object: "map[string]interface {}"
-    default: kindName(blocks: blocks)
-    }
-  }
-
-  /// The value on one line, as in Consul's errors.
+  /// A scalar as a string, without quotes; other values as JSON.
   var plainText: String {
     switch self {
-    case .null: "<nil>"
     case .bool(let flag): flag ? "true" : "false"
     case .int(let number): String(number)
     case .uint(let number): String(number)
     case .double(let number): number.plainText
     case .string(let text): text
-    case .array(let elements): "[" + elements.map(\.plainText).joined(separator: " ") + "]"
-    case .object(let members):
-      "map["
-        + members.sorted { bytewiseLess($0.key, $1.key) }.map { "\($0.key):\($0.value.plainText)" }
-        .joined(separator: " ") + "]"
+    case .null, .array, .object: json
     }
   }
 }
@@ -151,14 +132,5 @@ extension Double {
   var plainText: String {
     if let whole = Int64(exactly: self) { return String(whole) }
     return "\(self)"
-  }
-
-  /// With six decimal places.
-  var sixDecimals: String {
-    guard isFinite, magnitude < 1e12 else { return "\(self)" }
-    let scaled = Int64((magnitude * 1e6).rounded())
-    let fraction = String(scaled % 1_000_000)
-    let padded = String(repeating: "0", count: 6 - fraction.utf8.count) + fraction
-    return (self < 0 ? "-" : "") + "\(scaled / 1_000_000).\(padded)"
   }
 }

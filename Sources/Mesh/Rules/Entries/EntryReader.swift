@@ -11,14 +11,14 @@ struct EntryReader {
   private var unknown: [String] = []
 
   init(_ kind: ConfigEntryKind, blocks: Bool) {
-    underscores = kind.allowsUnderscores
+    underscores = kind.traits.acceptsSnakeCase
     self.blocks = blocks
   }
 
   /// - Throws: `ConfigEntryError` if there were any errors.
   func finish() throws(ConfigEntryError) {
     if !problems.isEmpty { throw ConfigEntryError(Self.report(problems)) }
-    if !unknown.isEmpty { throw ConfigEntryError(list: unknown.map(complaint)) }
+    if !unknown.isEmpty { throw ConfigEntryError(list: unknown.map(unknownKeyMessage)) }
   }
 
   /// Records an error for a value and returns null.
@@ -32,15 +32,15 @@ struct EntryReader {
       + problems.map { "* \($0)" }.sorted(by: bytewiseLess).joined(separator: "\n")
   }
 
-  private func complaint(_ path: String) -> String {
+  private func unknownKeyMessage(_ path: String) -> String {
     let folded = path.lowercased()
     let text = "invalid config key \(path.goQuoted)"
     if folded == "namespace" || folded.hasSuffix(".namespace") {
-      return text + ", namespaces are a consul enterprise feature"
+      return text + ": namespaces are not supported; remove the key"
     }
     // Only the API gateway kinds have an empty `JWT` field.
     let isGatewayToken = !underscores && folded.contains(".jwt.")
-    return isGatewayToken ? text + ", api-gateway jwt validation is a consul enterprise feature" : text
+    return isGatewayToken ? text + ": API gateways do not verify JWTs; require them in intentions instead" : text
   }
 
   // MARK: Records
@@ -48,10 +48,10 @@ struct EntryReader {
   mutating func record(_ members: DynamicObject, _ fields: [Field], path: String) -> DynamicObject {
     var result = DynamicObject()
     var written: [(field: Int, value: Dynamic)] = []
-    var strangers: [String] = []
+    var unknownKeys: [String] = []
     for (key, value) in members {
       guard let index = index(of: key, in: fields) else {
-        strangers.append(Self.member(path, key))
+        unknownKeys.append(Self.member(path, key))
         continue
       }
       written.append((index, value))
@@ -62,7 +62,7 @@ struct EntryReader {
         result.append(field.name, value)
       }
     }
-    unknown += strangers
+    unknown += unknownKeys
     return result
   }
 
@@ -94,7 +94,7 @@ struct EntryReader {
       // A number, or a type with its own parser, such as durations.
       switch field.problem(with: value, DecodingContext(.configuration, path: path)) {
       case nil: return value
-      case .invalid(let path, let reason)?: return refuse("error decoding '\(path)': \(reason)")
+      case .invalid(let path, let reason)?: return refuse("'\(path)' is invalid: \(reason)")
       default: break
       }
     }
@@ -127,9 +127,9 @@ struct EntryReader {
 
   static func text(of problem: DecodingError) -> String {
     switch problem {
-    case .invalid(let path, let reason): "error decoding '\(path)': \(reason)"
+    case .invalid(let path, let reason): "'\(path)' is invalid: \(reason)"
     case .mismatch(let path, let found, let expected):
-      "'\(path)' expected type '\(expected)', got unconvertible type '\(found)'"
+      "'\(path)' must be of type \(expected), not \(found)"
     case .unknownField(let path, let name): "'\(path)' has no field '\(name)'"
     }
   }
@@ -159,7 +159,7 @@ struct EntryReader {
     case .object(let members): return .object(read(&self, members, path))
     case .null: return .object(DynamicObject())
     default:
-      return refuse("'\(path)' expected a map, got '\(value.kindName(blocks: blocks))'")
+      return refuse("'\(path)' must be an object, not \(value.typeName)")
     }
   }
 

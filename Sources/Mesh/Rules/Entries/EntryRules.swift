@@ -1,6 +1,6 @@
 import Model
 
-/// The rules of one kind of config entry. Every kind has its own file.
+/// The rules of one kind of config entry.
 protocol EntryRules: ConfigEntryRecord {
   /// Fills in defaults and normalises values.
   mutating func normalize()
@@ -33,47 +33,45 @@ extension ConfigEntry {
 
 extension ConfigEntryError {
   /// Formats several errors like Consul.
-  init(list complaints: [String]) { self.init(Self.list(complaints)) }
+  init(list problems: [String]) { self.init(Self.list(problems)) }
 
-  static func list(_ complaints: [String]) -> String {
-    let head = complaints.count == 1 ? "1 error occurred:" : "\(complaints.count) errors occurred:"
-    return head + "\n" + complaints.map { "\t* \($0)\n" }.joined() + "\n"
+  static func list(_ problems: [String]) -> String {
+    let head = problems.count == 1 ? "1 error occurred:" : "\(problems.count) errors occurred:"
+    return head + "\n" + problems.map { "\t* \($0)\n" }.joined() + "\n"
   }
 }
 
 /// Throws an error unless the condition holds.
-func require(_ condition: Bool, _ complaint: @autoclosure () -> String) throws(ConfigEntryError) {
-  if !condition { throw ConfigEntryError(complaint()) }
+func require(_ condition: Bool, _ problem: @autoclosure () -> String) throws(ConfigEntryError) {
+  if !condition { throw ConfigEntryError(problem()) }
 }
 
 extension ConfigEntryRecord {
   func requireName() throws(ConfigEntryError) { try require(!name.isEmpty, "Name is required") }
 
-  /// For kinds where Consul checks the name last, as the name of the service.
-  func requireServiceName() throws(ConfigEntryError) { try require(!name.isEmpty, "serviceName is required") }
-
   /// Validates the metadata of an entry; lengths are in bytes.
   func checkMeta() throws(ConfigEntryError) {
-    let (countLimit, keyLimit) = (MetadataRules.pairLimit, MetadataRules.keyLimit)
+    let countLimit = MetadataRules.pairLimit
+    let keyLimit = MetadataRules.keyLimit
     let valueLimit = MetadataRules.valueLimit
-    var complaints: [String] = []
-    if meta.count > countLimit { complaints.append("Meta exceeds maximum element count \(countLimit)") }
+    var problems: [String] = []
+    if meta.count > countLimit { problems.append("Meta has too many pairs; reduce them to \(countLimit) or fewer") }
     for entry in meta {
       if entry.key.utf8.count > keyLimit {
-        complaints.append("Meta key \(entry.key.goQuoted) exceeds maximum length \(keyLimit)")
+        problems.append("the Meta key \(entry.key.goQuoted) is too long; shorten it to \(keyLimit) bytes")
       }
       if entry.value.utf8.count > valueLimit {
-        complaints.append("Meta value for key \(entry.key.goQuoted) exceeds maximum length \(valueLimit)")
+        problems.append("the Meta value of \(entry.key.goQuoted) is too long; shorten it to \(valueLimit) bytes")
       }
     }
-    if !complaints.isEmpty { throw ConfigEntryError(list: complaints) }
+    if !problems.isEmpty { throw ConfigEntryError(list: problems) }
   }
 }
 
-/// Rejects fields that only Consul Enterprise accepts.
-func refuseEnterprise(_ fields: [(name: String, value: String)], _ prefix: String) throws(ConfigEntryError) {
+/// Rejects fields for namespaces, partitions and sameness groups if they are set.
+func refuseUnsupported(_ fields: [(name: String, value: String)], _ prefix: String) throws(ConfigEntryError) {
   for field in fields where !field.value.isEmpty {
-    throw ConfigEntryError("\(prefix): Setting \(field.name) requires Consul Enterprise")
+    throw ConfigEntryError("\(prefix): \(field.name) is not supported; remove it")
   }
 }
 
@@ -84,7 +82,9 @@ let httpMethods: Set<String> = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE",
 func checkMethods(_ methods: [String], _ prefix: String) throws(ConfigEntryError) {
   var seen: Set<String> = []
   for method in methods {
-    try require(httpMethods.contains(method), "\(prefix) contains an invalid method \(method.goQuoted)")
-    try require(seen.insert(method).inserted, "\(prefix) contains \(method.goQuoted) more than once")
+    try require(
+      httpMethods.contains(method),
+      "\(prefix) lists \(method.goQuoted), which is not an HTTP method; use GET, POST or another standard one")
+    try require(seen.insert(method).inserted, "\(prefix) lists \(method.goQuoted) twice; remove one")
   }
 }

@@ -2,15 +2,16 @@ import Model
 
 /// Validates the arguments of the built-in Envoy extensions (Consul documentation, "Envoy extensions").
 enum EnvoyExtensionRules {
-  static func complaints(_ extensions: [EnvoyExtension]) -> [String] {
+  static func problems(_ extensions: [EnvoyExtension]) -> [String] {
     extensions.enumerated().compactMap { index, item in
       let place = "invalid EnvoyExtensions[\(index)]"
       if item.name.isEmpty { return "\(place): Name is required" }
       guard let rules = builtIn[item.name] else {
-        return "\(place)[\(item.name)]: name \(item.name.goQuoted) is not a built-in extension"
+        let names = builtIn.keys.sorted().joined(separator: ", ")
+        return "\(place)[\(item.name)]: unknown extension; use one of \(names)"
       }
-      let complaints = rules(ExtensionArguments(item.arguments.members))
-      return complaints.isEmpty ? nil : "\(place)[\(item.name)]: " + ConfigEntryError.list(complaints)
+      let problems = rules(ExtensionArguments(item.arguments.members))
+      return problems.isEmpty ? nil : "\(place)[\(item.name)]: " + ConfigEntryError.list(problems)
     }
   }
 
@@ -23,61 +24,63 @@ enum EnvoyExtensionRules {
   // MARK: Extensions
 
   @Sendable private static func lambda(_ arguments: ExtensionArguments) -> [String] {
-    var complaints: [String] = []
-    if arguments["ARN"].isEmpty { complaints.append("ARN is required") }
+    var problems: [String] = []
+    if arguments["ARN"].isEmpty { problems.append("ARN is missing; set the ARN of the function to call") }
     if !["", "synchronous", "asynchronous"].contains(arguments["InvocationMode"].lowercased()) {
-      complaints.append("unexpected InvocationMode \(arguments["InvocationMode"].goQuoted)")
+      problems.append("unknown InvocationMode \(arguments["InvocationMode"].goQuoted); use synchronous or asynchronous")
     }
-    return complaints
+    return problems
   }
 
   @Sendable private static func lua(_ arguments: ExtensionArguments) -> [String] {
-    var complaints: [String] = []
-    if arguments["Script"].isEmpty { complaints.append("missing Script value") }
+    var problems: [String] = []
+    if arguments["Script"].isEmpty { problems.append("Script is missing; set it to the Lua source") }
     if !["connect-proxy", "api-gateway"].contains(arguments["ProxyType"]) {
-      complaints.append("unexpected ProxyType \(arguments["ProxyType"].goQuoted)")
+      problems.append("unknown ProxyType \(arguments["ProxyType"].goQuoted); use connect-proxy or api-gateway")
     }
     if !["inbound", "outbound"].contains(arguments["Listener"]) {
-      complaints.append("unexpected Listener \(arguments["Listener"].goQuoted)")
+      problems.append("unknown Listener \(arguments["Listener"].goQuoted); use inbound or outbound")
     }
-    return complaints
+    return problems
   }
 
   @Sendable private static func wasm(_ arguments: ExtensionArguments) -> [String] {
-    var complaints: [String] = []
+    var problems: [String] = []
     if !["tcp", "http"].contains(arguments["Protocol"]) {
-      complaints.append("unsupported Protocol \(arguments["Protocol"].goQuoted), expected \"tcp\" or \"http\"")
+      problems.append("unknown Protocol \(arguments["Protocol"].goQuoted); use tcp or http")
     }
     if !["inbound", "outbound"].contains(arguments["ListenerType"]) {
-      complaints.append(
-        "unsupported ListenerType \(arguments["ListenerType"].goQuoted), expected \"inbound\" or \"outbound\"")
+      problems.append(
+        "unknown ListenerType \(arguments["ListenerType"].goQuoted); use inbound or outbound")
     }
     if !["", "connect-proxy", "api-gateway"].contains(arguments["ProxyType"]) {
-      complaints.append("unsupported ProxyType \(arguments["ProxyType"].goQuoted), expected \"connect-proxy\"")
+      problems.append("unknown ProxyType \(arguments["ProxyType"].goQuoted); use connect-proxy or api-gateway")
     }
     let code = arguments.at("PluginConfig", "VmConfig", "Code")
     let local = code.at("Local")
     let remote = code.at("Remote")
     if local.isEmpty == remote.isEmpty {
-      complaints.append("VmConfig.Code must provide exactly one of Local or Remote data source")
+      problems.append("VmConfig.Code needs a single source; set either Local or Remote")
     }
     if local.isEmpty {
       let uri = remote.at("HttpURI")
       if uri["URI"].isEmpty || uri.at("Service")["Name"].isEmpty {
-        complaints.append("both Service and URI are required for Remote data sources")
+        problems.append("the plugin cannot be downloaded; set Remote.HttpURI.Service and Remote.HttpURI.URI")
       }
-      if remote["SHA256"].isEmpty { complaints.append("SHA256 checksum is required for Remote data sources") }
+      if remote["SHA256"].isEmpty { problems.append("a downloaded plugin must be verified; set Remote.SHA256") }
     } else if local["Filename"].isEmpty {
-      complaints.append("filename is required for Local data sources")
+      problems.append("Local.Filename is missing; set the path of the plugin on the proxy's host")
     }
-    return complaints
+    return problems
   }
 
   @Sendable private static func authorization(_ arguments: ExtensionArguments) -> [String] {
     let config = arguments.at("Config")
     let services = [config.at("GrpcService"), config.at("HttpService")].filter { !$0.isEmpty }
     guard let service = services.first, services.count == 1 else {
-      return proxyType(arguments) + ["exactly one of GrpcService or HttpService must be set"]
+      return proxyType(arguments) + [
+        "Config needs a single authorization service; set either GrpcService or HttpService"
+      ]
     }
     return proxyType(arguments) + target(service.at("Target"))
   }
@@ -90,31 +93,33 @@ enum EnvoyExtensionRules {
   @Sendable private static func propertyOverride(_ arguments: ExtensionArguments) -> [String] {
     let patches = arguments.list("Patches")
     if patches.isEmpty {
-      return proxyType(arguments) + ["at least one patch is required"]
+      return proxyType(arguments) + ["Patches is empty; add a patch, or remove the extension"]
     }
     return proxyType(arguments)
       + patches.enumerated().compactMap { index, patch in
-        let complaint = patchComplaint(patch)
-        return complaint.map { "invalid Patches[\(index)]: \($0)" }
+        let problem = patchProblem(patch)
+        return problem.map { "invalid Patches[\(index)]: \($0)" }
       }
   }
 
-  private static func patchComplaint(_ patch: ExtensionArguments) -> String? {
+  private static func patchProblem(_ patch: ExtensionArguments) -> String? {
     let filter = patch.at("ResourceFilter")
     let types = ["cluster", "cluster-load-assignment", "listener", "route"]
     if !types.contains(filter["ResourceType"]) {
-      return "invalid ResourceType; expected one of: \(types.joined(separator: ", "))"
+      return "unknown ResourceType; use one of \(types.joined(separator: ", "))"
     }
     if !["inbound", "outbound"].contains(filter["TrafficDirection"]) {
-      return "invalid TrafficDirection; expected one of: inbound, outbound"
+      return "unknown TrafficDirection; use inbound or outbound"
     }
-    if !["add", "remove"].contains(patch["Op"]) { return "invalid Op; expected one of: add, remove" }
-    if patch["Path"].isEmpty { return "field Path is required" }
-    if patch["Op"] == "add", patch.value("Value") == nil { return "field Value is required for op add" }
-    if patch["Op"] == "remove", patch.value("Value") != nil { return "field Value is not supported for op remove" }
+    if !["add", "remove"].contains(patch["Op"]) { return "unknown Op; use add or remove" }
+    if patch["Path"].isEmpty { return "Path is missing; name the field to patch" }
+    if patch["Op"] == "add", patch.value("Value") == nil {
+      return "an add has no Value; set what the field should become"
+    }
+    if patch["Op"] == "remove", patch.value("Value") != nil { return "a remove takes no Value; delete it" }
     let target = patch["Path"].split(separator: "/").last.map(String.init) ?? ""
     if patch["Op"] == "add", durations.contains(target) {
-      return "unsupported target field type 'google.protobuf.Duration'"
+      return "Path names a duration, and patches cannot set durations"
     }
     return nil
   }
@@ -133,16 +138,21 @@ enum EnvoyExtensionRules {
 
   private static func proxyType(_ arguments: ExtensionArguments) -> [String] {
     let type = arguments["ProxyType"]
-    return ["", "connect-proxy", "api-gateway"].contains(type) ? [] : ["unsupported ProxyType \(type.goQuoted)"]
+    return ["", "connect-proxy", "api-gateway"].contains(type)
+      ? [] : ["unknown ProxyType \(type.goQuoted); use connect-proxy or api-gateway"]
   }
 
   private static func target(_ target: ExtensionArguments) -> [String] {
     let uri = target["URI"]
     if target.at("Service")["Name"].isEmpty == uri.isEmpty {
-      return ["exactly one of Target.Service or Target.URI must be set"]
+      return ["Target needs a single destination; set either Service or URI"]
     }
     let isLocal = uri.isEmpty || ["localhost:", "127.0.0.1:", "::1:"].contains { uri.hasPrefix($0) }
     return isLocal
-      ? [] : ["invalid host for Target.URI \(uri.goQuoted): expected \"localhost\", \"127.0.0.1\", or \"::1\""]
+      ? []
+      : [
+        "Target.URI \(uri.goQuoted) is not on the proxy's host; use localhost, 127.0.0.1 or ::1, or set "
+          + "Target.Service"
+      ]
   }
 }

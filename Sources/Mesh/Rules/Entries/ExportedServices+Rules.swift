@@ -2,7 +2,7 @@ import Model
 
 extension ExportedServices: EntryRules {
   func validate() throws(ConfigEntryError) {
-    try require(name == "default", "exported-services Name must be \"default\"")
+    try require(name == "default", "there is a single exported-services entry; name it \"default\"")
     try checkMeta()
     for (index, service) in services.enumerated() { try service.check("Services[\(index)]") }
   }
@@ -10,22 +10,22 @@ extension ExportedServices: EntryRules {
 
 extension ExportedService {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
-    try require(!name.isEmpty, "\(place): service name cannot be empty")
-    try require(!consumers.isEmpty, "\(place): must have at least one consumer")
+    try require(!name.isEmpty, "\(place): Name is missing; name the service to export, or use \"*\"")
+    try require(!consumers.isEmpty, "\(place): Consumers is empty; add the peers that may use the service")
     for (index, consumer) in consumers.enumerated() {
       let place = "\(place).Consumers[\(index)]"
       try require(
         [consumer.partition, consumer.peer, consumer.samenessGroup].count { !$0.isEmpty } < 2,
-        "\(place): must define at most one of Peer, Partition, or SamenessGroup")
-      try require(consumer.samenessGroup.isEmpty, "\(place): sameness-groups are an enterprise-only feature")
-      try require(consumer.partition != "*", "\(place): exporting to all partitions (wildcard) is not supported")
-      try require(consumer.peer != "*", "\(place): exporting to all peers (wildcard) is not supported")
+        "\(place): a consumer is a single Peer, Partition or SamenessGroup; list them separately")
+      try require(consumer.samenessGroup.isEmpty, "\(place): sameness groups are not supported; list the peers instead")
+      try require(consumer.partition != "*", "\(place): Partition cannot be a wildcard; name it")
+      try require(consumer.peer != "*", "\(place): Peer cannot be a wildcard; list each peer")
     }
   }
 }
 
 extension SamenessGroup: EntryRules {
   func validate() throws(ConfigEntryError) {
-    throw ConfigEntryError("sameness-groups are an enterprise-only feature")
+    throw ConfigEntryError("sameness groups are not supported; list peers in failover targets and exports instead")
   }
 }

@@ -14,7 +14,7 @@ package struct ExtensionArguments: Sendable {
     return members.members.last { $0.key.lowercased().filter { $0 != "_" } == name }?.value
   }
 
-  /// A scalar as text.
+  /// A scalar argument as a string.
   package subscript(name: String) -> String {
     switch value(name) {
     case .null?, .array?, .object?, nil: ""
@@ -29,7 +29,7 @@ package struct ExtensionArguments: Sendable {
     }
   }
 
-  /// Objects of a list; a single one need not be in a list.
+  /// The objects in a list. A single object counts as a list of one.
   package func list(_ name: String) -> [ExtensionArguments] {
     switch value(name) {
     case .array(let elements)?: elements.map { ExtensionArguments($0.object ?? DynamicObject()) }

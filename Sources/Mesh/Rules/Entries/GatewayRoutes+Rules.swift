@@ -15,13 +15,17 @@ extension HTTPRoute: EntryRules {
     try checkMeta()
     try checkParents(parents)
     for host in hostnames {
-      try require(host.isDomainName, "host \(host.goQuoted) must be a valid DNS hostname")
-      try require(!host.utf8.contains(UInt8(ascii: "*")), "host \(host.goQuoted) must not be a wildcard")
+      try require(
+        host.isDomainName,
+        "the hostname \(host.goQuoted) is not a valid DNS name; use labels of 1 to 63 bytes, separated by dots")
+      try require(
+        !host.utf8.contains(UInt8(ascii: "*")),
+        "the hostname \(host.goQuoted) contains a wildcard; list each name, or set the wildcard on the listener")
     }
     for (rule, content) in rules.enumerated() {
       for (index, match) in content.matches.enumerated() { try match.check("Rule[\(rule)], Match[\(index)]") }
     }
-    try requireServiceName()
+    try requireName()
   }
 }
 
@@ -31,8 +35,8 @@ extension TCPRoute: EntryRules {
   func validate() throws(ConfigEntryError) {
     try checkMeta()
     try checkParents(parents)
-    try require(services.count <= 1, "tcp-route currently only supports one service")
-    try requireServiceName()
+    try require(services.count <= 1, "a tcp-route leads to a single service; remove the others from Services")
+    try requireName()
   }
 }
 
@@ -47,8 +51,10 @@ private func checkParents(_ parents: [ResourceReference]) throws(ConfigEntryErro
   for parent in parents {
     try require(
       parent.kind == ConfigEntryKind.apiGateway.rawValue,
-      "unsupported parent kind: \(parent.kind.goQuoted), must be 'api-gateway'")
-    try require(seen.insert([parent.name, parent.sectionName]).inserted, "route parents must be unique")
+      "a route cannot attach to an entry of kind \(parent.kind.goQuoted); use api-gateway")
+    try require(
+      seen.insert([parent.name, parent.sectionName]).inserted,
+      "Parents lists the same gateway and listener twice; remove one")
   }
 }
 
@@ -63,26 +69,27 @@ extension HTTPMatch {
 
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
     try require(
-      method.isEmpty || httpMethods.contains(method), "\(place), Method contains an invalid method \(method.goQuoted)")
+      method.isEmpty || httpMethods.contains(method),
+      "\(place), Method: \(method.goQuoted) is not an HTTP method; use GET, POST or another standard one")
     switch path.match {
     case "exact", "prefix":
       try require(
         path.value.utf8.first == UInt8(ascii: "/"),
-        "\(place), Path, \(path.match) type match doesn't start with '/': \(path.value.goQuoted)")
+        "\(place), Path: the \(path.match) match \(path.value.goQuoted) can never apply; start it with '/'")
     case "regex": break
-    default: throw ConfigEntryError("\(place), Path, match type should be one of exact, prefix, or regex")
+    default: throw ConfigEntryError("\(place), Path: unknown Match; use exact, prefix or regex")
     }
     for (index, header) in headers.enumerated() {
-      try require(!header.name.isEmpty, "\(place), Headers[\(index)], missing required Name field")
+      try require(!header.name.isEmpty, "\(place), Headers[\(index)]: Name is required")
       try require(
         ["present", "exact", "prefix", "suffix", "regex"].contains(header.match),
-        "\(place), Headers[\(index)], match type should be one of present, exact, prefix, suffix, or regex")
+        "\(place), Headers[\(index)]: unknown Match; use exact, prefix, suffix, regex or present")
     }
     for (index, parameter) in query.enumerated() {
-      try require(!parameter.name.isEmpty, "\(place), Query[\(index)], missing required Name field")
+      try require(!parameter.name.isEmpty, "\(place), Query[\(index)]: Name is required")
       try require(
         ["present", "exact", "regex"].contains(parameter.match),
-        "\(place), Query[\(index)], match type should be one of present, exact, or regex")
+        "\(place), Query[\(index)]: unknown Match; use exact, regex or present")
     }
   }
 }

@@ -4,7 +4,7 @@ extension IngressGateway: EntryRules {
   mutating func normalize() {
     for index in listeners.indices {
       let text = listeners[index].protocol.lowercased()
-      listeners[index].protocol = text.isEmpty ? "tcp" : text
+      listeners[index].protocol = text.isEmpty ? ServiceProtocol.fallback : text
     }
   }
 
@@ -13,11 +13,11 @@ extension IngressGateway: EntryRules {
     try TLSRules.check(minimum: tls.tlsMinVersion, maximum: tls.tlsMaxVersion, suites: tls.cipherSuites)
     var ports: Set<Int> = []
     for listener in listeners {
-      try require(ports.insert(listener.port).inserted, "port \(listener.port) declared on two listeners")
+      try require(
+        ports.insert(listener.port).inserted, "two listeners use port \(listener.port); merge them, or move one")
       try listener.check(gateway: tls)
     }
-    // Consul detects this when it stores the entry.
-    try require(!name.isEmpty, "failed inserting config entry: object missing primary index")
+    try require(!name.isEmpty, "Name is required")
   }
 }
 
@@ -25,51 +25,55 @@ extension IngressListener {
   fileprivate func check(gateway: GatewayTLSConfig) throws(ConfigEntryError) {
     let place = "(listener on port \(port))"
     try require(
-      ["tcp", "http", "http2", "grpc"].contains(`protocol`),
-      "protocol must be 'tcp', 'http', 'http2', or 'grpc'. '\(`protocol`)' is an unsupported protocol")
+      ServiceProtocol(rawValue: `protocol`) != nil,
+      "an ingress gateway cannot listen for '\(`protocol`)'; set Protocol to tcp, http, http2 or grpc")
     if let tls {
       try TLSRules.check(minimum: tls.tlsMinVersion, maximum: tls.tlsMaxVersion, suites: tls.cipherSuites)
       try tls.sds?.check(gateway: gateway, "listener \(place)")
     }
-    try require(!services.isEmpty, "No service declared for listener with port \(port)")
+    try require(!services.isEmpty, "the listener on port \(port) has no Services; add one, or remove the listener")
     try require(
-      `protocol` != "tcp" || services.count == 1,
-      "Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' \(place)")
+      ServiceProtocol.hasRequests(`protocol`) || services.count == 1,
+      "a tcp listener cannot tell services apart; give each its own port, or use an HTTP protocol \(place)")
     var names: Set<String> = []
     var hosts: Set<String> = []
     let hasTLS = gateway.enabled || tls?.enabled == true
     for service in services {
-      try service.check(listener: `protocol`, place)
+      try service.check(hasRequests: ServiceProtocol.hasRequests(`protocol`), place)
       try require(
-        names.insert(service.name).inserted, "Service \(service.name) cannot be added multiple times \(place)")
+        names.insert(service.name).inserted, "the service \(service.name) is listed twice; remove one \(place)")
       try service.tls?.sds?.check(gateway: gateway, "service \(service.name.goQuoted) on listener on port \(port)")
       try require(
         service.tls?.sds?.certResource.isEmpty != false || !service.hosts.isEmpty,
-        "A service specifying TLS.SDS.CertResource must have at least one item in Hosts "
+        "a service's own certificate is selected by host name; add Hosts, or remove TLS.SDS.CertResource "
           + "(service \(service.name.goQuoted) on listener on port \(port))")
       for host in service.hosts {
-        try require(hosts.insert(host).inserted, "Hosts must be unique within a specific listener \(place)")
+        try require(hosts.insert(host).inserted, "a host is listed twice; assign each host to one service \(place)")
         try require(
           host != "*" || !hasTLS,
-          "Host '*' is not allowed when TLS is enabled, all hosts must be valid DNS records to add as a DNSSAN")
-        try require(host.isDomainName, "Host \(host.goQuoted) must be a valid DNS hostname")
+          "the gateway's TLS certificate cannot cover the host '*'; list DNS names instead")
+        try require(
+          host.isDomainName,
+          "the host \(host.goQuoted) is not a valid DNS name; use labels of 1 to 63 bytes, separated by dots")
         try require(
           host == "*" || host.hasOnlyLeadingWildcard,
-          "Host \(host.goQuoted) is not valid, a wildcard specifier is only allowed as the leftmost label")
+          "the host \(host.goQuoted) has a misplaced '*'; use it as the whole first label, as in *.example.com")
       }
     }
   }
 }
 
 extension IngressService {
-  fileprivate func check(listener: String, _ place: String) throws(ConfigEntryError) {
-    try require(!name.isEmpty, "Service name cannot be blank \(place)")
+  fileprivate func check(hasRequests: Bool, _ place: String) throws(ConfigEntryError) {
+    try require(!name.isEmpty, "a service has no Name; name it, or use \"*\" for all services \(place)")
     try require(
-      name != "*" || listener != "tcp", "Wildcard service name is only valid for protocol = 'http' \(place)")
+      name != "*" || hasRequests,
+      "a tcp listener leads to a single service; name it in place of \"*\", or use an HTTP protocol \(place)")
     try require(
-      hosts.isEmpty || listener != "tcp",
-      "Associating hosts to a service is not supported for the tcp protocol \(place)")
-    try require(hosts.isEmpty || name != "*", "Associating hosts to a wildcard service is not supported \(place)")
+      hosts.isEmpty || hasRequests,
+      "a tcp listener cannot match Hosts; remove them, or use an HTTP protocol \(place)")
+    try require(
+      hosts.isEmpty || name != "*", "Hosts cannot lead to the service \"*\"; name a service, or remove them \(place)")
   }
 }
 
@@ -78,10 +82,10 @@ extension GatewayTLSSDSConfig {
   fileprivate func check(gateway: GatewayTLSConfig, _ place: String) throws(ConfigEntryError) {
     try require(
       clusterName.isEmpty || !certResource.isEmpty,
-      "TLS.SDS.CertResource is required if ClusterName is set for \(place)")
+      "TLS.SDS names a cluster but no certificate; add CertResource to the \(place)")
     try require(
       certResource.isEmpty || !clusterName.isEmpty || gateway.sds?.clusterName.isEmpty == false,
-      "TLS.SDS.ClusterName is required if CertResource is set for \(place)")
+      "TLS.SDS names a certificate but no cluster that serves it; add ClusterName to the \(place)")
   }
 }
 

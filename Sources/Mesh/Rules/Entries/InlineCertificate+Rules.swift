@@ -2,10 +2,10 @@ import Model
 
 /// Parses certificates and keys, for rules about their content.
 package protocol CertificateInspection {
-  /// The first private key in a PEM text; nil if there is no valid one.
+  /// The first private key in a PEM string; nil if there is no valid one.
   func privateKey(pem: String) -> KeyFacts?
 
-  /// The public key of the first certificate in a PEM text; nil if there is no valid one.
+  /// The public key of the first certificate in a PEM string; nil if there is no valid one.
   func certificateKey(pem: String) -> KeyFacts?
 }
 
@@ -26,19 +26,24 @@ extension InlineCertificate: EntryRules {
   /// - Throws: `ConfigEntryError` if certificate or key are invalid, do not match, or are too weak.
   package func check(_ inspection: some CertificateInspection) throws(ConfigEntryError) {
     guard let key = inspection.privateKey(pem: privateKey) else {
-      throw ConfigEntryError("failed to parse private key PEM")
+      throw ConfigEntryError("PrivateKey holds no readable key; paste it in PEM format")
     }
-    if let bits = key.rsaBits { try require(bits >= 2048, "key length must be at least 2048 bits") }
+    if let bits = key.rsaBits {
+      try require(bits >= 2048, "the RSA key is too weak; generate one with 2048 bits or more")
+    }
     guard let certified = inspection.certificateKey(pem: certificate) else {
-      throw ConfigEntryError("failed to parse certificate PEM")
+      throw ConfigEntryError("Certificate holds no readable certificate; paste it in PEM format")
     }
     try require(
-      (certified.rsaBits == nil) == (key.rsaBits == nil), "tls: private key type does not match public key type")
-    try require(certified.publicKey == key.publicKey, "tls: private key does not match public key")
+      (certified.rsaBits == nil) == (key.rsaBits == nil),
+      "PrivateKey and Certificate use different algorithms; supply the key that the certificate was issued for")
+    try require(
+      certified.publicKey == key.publicKey,
+      "PrivateKey belongs to another certificate; supply the key that Certificate was issued for")
   }
 
   func validate() throws(ConfigEntryError) {
     try checkMeta()
-    try requireServiceName()
+    try requireName()
   }
 }

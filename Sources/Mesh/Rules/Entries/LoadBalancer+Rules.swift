@@ -3,36 +3,40 @@ import Model
 extension LoadBalancer {
   func check() throws(ConfigEntryError) {
     try require(
-      ["", "random", "round_robin", "least_request", "ring_hash", "maglev"].contains(policy),
-      "Bad LoadBalancer policy: \(policy.goQuoted) is not supported")
+      knownPolicy != nil,
+      "unknown LoadBalancer.Policy \(policy.goQuoted); use round_robin, least_request, random, ring_hash or "
+        + "maglev")
     try require(
-      ringHashConfig == nil || policy == "ring_hash",
-      "Bad LoadBalancer configuration. RingHashConfig specified for incompatible load balancing policy "
-        + policy.goQuoted)
+      ringHashConfig == nil || knownPolicy == .ringHash,
+      "LoadBalancer.RingHashConfig has no effect with Policy \(policy.goQuoted); remove it, or use ring_hash")
     try require(
-      leastRequestConfig == nil || policy == "least_request",
-      "Bad LoadBalancer configuration. LeastRequestConfig specified for incompatible load balancing policy "
-        + policy.goQuoted)
+      leastRequestConfig == nil || knownPolicy == .leastRequest,
+      "LoadBalancer.LeastRequestConfig has no effect with Policy \(policy.goQuoted); remove it, or use least_request")
     try require(
-      hashPolicies.isEmpty || ["ring_hash", "maglev"].contains(policy),
-      "Bad LoadBalancer configuration: HashPolicies specified for non-hash-based Policy: \(policy.goQuoted)")
-    for (index, policy) in hashPolicies.enumerated() { try policy.check("Bad LoadBalancer HashPolicy[\(index)]: ") }
+      hashPolicies.isEmpty || knownPolicy?.isHashBased == true,
+      "LoadBalancer.HashPolicies have no effect with Policy \(policy.goQuoted); remove them, or use "
+        + "ring_hash or maglev")
+    for (index, policy) in hashPolicies.enumerated() { try policy.check("LoadBalancer.HashPolicies[\(index)]: ") }
   }
 }
 
 extension HashPolicy {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
     try require(
-      ["", "header", "cookie", "query_parameter"].contains(field), "\(place)\(field.goQuoted) is not a supported field")
+      knownField != nil, "\(place)unknown Field \(field.goQuoted); use header, cookie or query_parameter")
     try require(
       !sourceIP || field.isEmpty,
-      "\(place)A single hash policy cannot hash both a source address and a \(field.goQuoted)")
+      "\(place)SourceIP and Field \(field.goQuoted) are both set; split them into two policies")
     try require(
-      field.isEmpty || !fieldValue.isEmpty, "\(place)Field \(field.goQuoted) was specified without a FieldValue")
-    try require(!field.isEmpty || fieldValue.isEmpty, "\(place)FieldValue requires a Field to apply to")
+      field.isEmpty || !fieldValue.isEmpty, "\(place)Field \(field.goQuoted) has no FieldValue; name the one to hash")
+    try require(
+      !field.isEmpty || fieldValue.isEmpty,
+      "\(place)FieldValue is set without Field; say whether it is a header, a cookie or a query_parameter")
     guard let cookieConfig else { return }
-    try require(field == "cookie", "\(place)cookie_config provided for \(field.goQuoted)")
     try require(
-      !cookieConfig.session || cookieConfig.ttl == .zero, "\(place)a session cookie cannot have an associated TTL")
+      knownField == .cookie, "\(place)CookieConfig has no effect with Field \(field.goQuoted); remove it, or use cookie"
+    )
+    try require(
+      !cookieConfig.session || cookieConfig.ttl == .zero, "\(place)CookieConfig sets both Session and TTL; keep one")
   }
 }

@@ -1,6 +1,6 @@
 import Model
 
-/// The arguments of the extension that limits how many requests each instance of a service gets: a token bucket.
+/// The arguments of the extension that limits the request rate of each service instance with a token bucket.
 package struct LocalRateLimit: Sendable, Equatable {
   package static let name = "builtin/http/localratelimit"
 
@@ -8,11 +8,11 @@ package struct LocalRateLimit: Sendable, Equatable {
   package private(set) var tokensPerFill = 0
   /// Seconds.
   package private(set) var fillInterval = 0
-  /// Of all requests, the percentage that takes a token.
+  /// The percentage of requests that consume a token.
   package private(set) var enabled = 0
-  /// Of the requests that find no token, the percentage that is refused.
+  /// The percentage of requests without a token that are rejected.
   package private(set) var enforced = 0
-  /// What is wrong with the arguments.
+  /// The errors in the arguments.
   package private(set) var complaints: [String] = []
 
   package init(_ arguments: ExtensionArguments) {

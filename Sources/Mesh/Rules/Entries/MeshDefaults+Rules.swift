@@ -7,7 +7,7 @@ extension MeshDefaults: EntryRules {
       guard let settings else { continue }
       try TLSRules.check(
         minimum: settings.tlsMinVersion, maximum: settings.tlsMaxVersion, suites: settings.cipherSuites,
-        prefix: "error in \(direction) TLS configuration: ")
+        prefix: "TLS.\(direction): ")
     }
     try http?.incoming?.requestNormalization?.check()
   }
@@ -28,7 +28,6 @@ extension RequestNormalization {
   private func check(_ field: String, _ action: String, _ known: [String]) throws(ConfigEntryError) {
     try require(
       action.isEmpty || known.contains(action),
-      "error in HTTP incoming request normalization configuration: no matching \(field) value found for \(action), "
-        + "please specify one of [\(known.joined(separator: ", "))]")
+      "unknown RequestNormalization.\(field) \(action); use one of \(known.joined(separator: ", "))")
   }
 }

@@ -12,15 +12,16 @@ extension ProxyDefaults: EntryRules {
   }
 
   func validate() throws(ConfigEntryError) {
-    try require(name == "global", "invalid name (\(name.goQuoted)), only \"global\" is supported")
+    try require(
+      name == "global", "there is a single proxy-defaults entry; name it \"global\" instead of \(name.goQuoted)")
     try checkMeta()
     try accessLogs.check()
-    let complaints = EnvoyExtensionRules.complaints(envoyExtensions)
-    if !complaints.isEmpty { throw ConfigEntryError(list: complaints) }
+    let problems = EnvoyExtensionRules.problems(envoyExtensions)
+    if !problems.isEmpty { throw ConfigEntryError(list: problems) }
     if let failoverPolicy {
       try require(
         ["", "sequential", "order-by-locality"].contains(failoverPolicy.mode),
-        "Failover-policy mode must be one of '', 'sequential', or 'order-by-locality'")
+        "unknown FailoverPolicy.Mode; use sequential or order-by-locality")
     }
     try checkLocalityPreference(prioritizeByLocality)
     try checkMutualTLSMode(mutualTLSMode)
@@ -28,41 +29,31 @@ extension ProxyDefaults: EntryRules {
 }
 
 func checkLocalityPreference(_ preference: LocalityPreference?) throws(ConfigEntryError) {
-  // The trailing space is part of Consul's text.
-  try require(preference == nil, "Prioritize-by-locality requires Consul Enterprise ")
+  try require(preference == nil, "PrioritizeByLocality is not supported; remove it")
 }
 
 extension AccessLogsConfig {
   fileprivate func check() throws(ConfigEntryError) {
-    switch type {
-    case "", "stdout", "stderr": try require(path.isEmpty, "path is only valid for file type access logs")
-    case "file": try require(!path.isEmpty, "path must be specified when using file type access logs")
-    default: throw ConfigEntryError("invalid access log type: \(type)")
+    switch knownType {
+    case .stdout, .stderr:
+      try require(path.isEmpty, "AccessLogs.Path has no effect with this Type; remove it, or set Type to file")
+    case .file: try require(!path.isEmpty, "AccessLogs.Type is file, but Path is missing; name the file to write")
+    case nil: throw ConfigEntryError("unknown AccessLogs.Type \(type.goQuoted); use stdout, stderr or file")
     }
-    try require(jsonFormat.isEmpty || textFormat.isEmpty, "cannot specify both access log JSONFormat and TextFormat")
+    try require(jsonFormat.isEmpty || textFormat.isEmpty, "AccessLogs sets both JSONFormat and TextFormat; keep one")
     if !jsonFormat.isEmpty { try checkJSONFormat() }
   }
 
   private func checkJSONFormat() throws(ConfigEntryError) {
-    let place = "invalid access log json for JSON format: "
     let format: Dynamic
     do throws(JSONError) {
       format = try Dynamic(json: Array(jsonFormat.utf8))
     } catch {
-      throw ConfigEntryError(place + error.description)
+      throw ConfigEntryError("AccessLogs.JSONFormat is not valid JSON: \(error.description)")
     }
     switch format {
     case .object, .null: return
-    default:
-      let found =
-        switch format {
-        case .array: "array"
-        case .string: "string"
-        case .bool: "bool"
-        default: "number"
-        }
-      throw ConfigEntryError(
-        "\(place)json: cannot unmarshal \(found) into Go value of type map[string]interface {}")
+    default: throw ConfigEntryError("AccessLogs.JSONFormat must be a JSON object, not \(format.typeName)")
     }
   }
 }

@@ -11,26 +11,28 @@ extension ServiceDefaults: EntryRules {
 
   func validate() throws(ConfigEntryError) {
     try requireName()
-    try require(name != "*", "service-defaults name must be the name of a service, and not a wildcard")
+    try require(name != "*", "Name cannot be \"*\"; name one service, or use proxy-defaults for all of them")
     try checkMeta()
     try checkMutualTLSMode(mutualTLSMode)
-    var complaints: [String] = []
-    if !["", "tcp", "http", "http2", "grpc"].contains(`protocol`) {
-      complaints.append("invalid value for protocol: \(`protocol`)")
+    var problems: [String] = []
+    if !`protocol`.isEmpty, ServiceProtocol(rawValue: `protocol`) == nil {
+      problems.append("unknown Protocol \(`protocol`); use tcp, http, http2 or grpc")
     }
     if !balanceModes.contains(balanceInboundConnections) {
-      complaints.append("invalid value for balance_inbound_connections: \(balanceInboundConnections)")
+      problems.append("unknown BalanceInboundConnections \(balanceInboundConnections); use exact_balance, or omit it")
     }
-    complaints += upstreamConfig?.complaints ?? []
-    complaints += destination?.complaints ?? []
+    problems += upstreamConfig?.problems ?? []
+    problems += destination?.problems ?? []
     if upstreamConfig != nil, destination != nil {
-      complaints.append("UpstreamConfig and Destination are mutually exclusive for service defaults")
+      problems.append(
+        "a service with a Destination is outside the mesh and has no upstreams; remove UpstreamConfig or "
+          + "Destination")
     }
-    complaints += EnvoyExtensionRules.complaints(envoyExtensions)
+    problems += EnvoyExtensionRules.problems(envoyExtensions)
     if rateLimits != nil {
-      complaints.append("invalid rate_limits config. Rate limiting is a consul enterprise feature")
+      problems.append("RateLimits is not supported; use the Envoy extension builtin/http/localratelimit")
     }
-    if !complaints.isEmpty { throw ConfigEntryError(list: complaints) }
+    if !problems.isEmpty { throw ConfigEntryError(list: problems) }
   }
 }
 
@@ -39,32 +41,32 @@ private let balanceModes: Set<String> = ["", "exact_balance"]
 
 func checkMutualTLSMode(_ mode: String) throws(ConfigEntryError) {
   try require(
-    ["", "strict", "permissive"].contains(mode),
-    "Invalid MutualTLSMode \(mode.goQuoted). Must be one of \"\", \"strict\", or \"permissive\".")
+    MutualTLSMode(rawValue: mode) != nil,
+    "unknown MutualTLSMode \(mode.goQuoted); use strict or permissive")
 }
 
 extension UpstreamConfiguration {
-  fileprivate var complaints: [String] {
-    var complaints: [String] = []
+  fileprivate var problems: [String] {
+    var problems: [String] = []
     for upstream in overrides {
-      let place = "error in upstream override for \(upstream.name):\(upstream.peer): "
+      let place = "UpstreamConfig.Overrides[\(upstream.name):\(upstream.peer)]: "
       if upstream.name.isEmpty {
-        complaints.append(place + "Name is required")
+        problems.append(place + "Name is required")
       } else if upstream.name == "*" {
-        complaints.append(place + "Wildcard name is not supported")
-      } else if !upstream.complaints.isEmpty {
-        complaints.append(place + ConfigEntryError.list(upstream.complaints))
+        problems.append(place + "Name cannot be \"*\"; use UpstreamConfig.Defaults for all upstreams")
+      } else if !upstream.problems.isEmpty {
+        problems.append(place + ConfigEntryError.list(upstream.problems))
       }
     }
     if let defaults {
-      let place = "error in upstream defaults: "
+      let place = "UpstreamConfig.Defaults: "
       if !defaults.name.isEmpty {
-        complaints.append(place + "Name must be empty")
-      } else if !defaults.complaints.isEmpty {
-        complaints.append(place + ConfigEntryError.list(defaults.complaints))
+        problems.append(place + "defaults apply to all upstreams; remove Name, or move the settings to Overrides")
+      } else if !defaults.problems.isEmpty {
+        problems.append(place + ConfigEntryError.list(defaults.problems))
       }
     }
-    return complaints
+    return problems
   }
 }
 
@@ -74,59 +76,61 @@ extension UpstreamConfig {
     connectTimeoutMs = max(connectTimeoutMs, 0)
   }
 
-  fileprivate var complaints: [String] {
-    var complaints = passiveHealthCheck?.complaints ?? []
-    complaints += limits?.complaints ?? []
+  fileprivate var problems: [String] {
+    var problems = passiveHealthCheck?.problems ?? []
+    problems += limits?.problems ?? []
     if !balanceModes.contains(balanceOutboundConnections) {
-      complaints.append("invalid value for balance_outbound_connections: \(balanceOutboundConnections)")
+      problems.append("unknown BalanceOutboundConnections \(balanceOutboundConnections); use exact_balance, or omit it")
     }
-    return complaints
+    return problems
   }
 }
 
 extension UpstreamLimits {
-  fileprivate var complaints: [String] {
-    var complaints: [String] = []
-    if let maxConnections, maxConnections < 0 { complaints.append("max connections cannot be negative") }
-    if let maxPendingRequests, maxPendingRequests < 0 { complaints.append("max pending requests cannot be negative") }
+  fileprivate var problems: [String] {
+    var problems: [String] = []
+    if let maxConnections, maxConnections < 0 { problems.append("Limits.MaxConnections must be 0 or more") }
+    if let maxPendingRequests, maxPendingRequests < 0 { problems.append("Limits.MaxPendingRequests must be 0 or more") }
     if let maxConcurrentRequests, maxConcurrentRequests < 0 {
-      complaints.append("max concurrent requests cannot be negative")
+      problems.append("Limits.MaxConcurrentRequests must be 0 or more")
     }
-    return complaints
+    return problems
   }
 }
 
 extension PassiveHealthCheck {
-  fileprivate var complaints: [String] {
-    var complaints: [String] = []
-    if interval < .zero { complaints.append("passive health check interval cannot be negative") }
+  fileprivate var problems: [String] {
+    var problems: [String] = []
+    if interval < .zero { problems.append("PassiveHealthCheck.Interval must be 0 or more") }
     if let enforcingConsecutive5xx, enforcingConsecutive5xx > 100 {
-      complaints.append("passive health check enforcing_consecutive_5xx must be a percentage between 0 and 100")
+      problems.append("PassiveHealthCheck.EnforcingConsecutive5xx is above 100 percent; lower it")
     }
     if let maxEjectionPercent, maxEjectionPercent > 100 {
-      complaints.append("passive health check max_ejection_percent must be a percentage between 0 and 100")
+      problems.append("PassiveHealthCheck.MaxEjectionPercent is above 100 percent; lower it")
     }
     if let baseEjectionTime, baseEjectionTime < .zero {
-      complaints.append("passive health check base_ejection_time cannot be negative")
+      problems.append("PassiveHealthCheck.BaseEjectionTime must be 0 or more")
     }
-    return complaints
+    return problems
   }
 }
 
 extension DestinationConfig {
-  fileprivate var complaints: [String] {
-    var complaints: [String] = []
-    if addresses.isEmpty { complaints.append("Destination must contain at least one valid address") }
+  fileprivate var problems: [String] {
+    var problems: [String] = []
+    if addresses.isEmpty { problems.append("Destination.Addresses is empty; add a host name or an IP address") }
     var seen: Set<String> = []
     for address in addresses {
-      if !seen.insert(address).inserted { complaints.append("Duplicate address '\(address)' is not allowed") }
+      if !seen.insert(address).inserted {
+        problems.append("Destination.Addresses lists '\(address)' twice; remove one")
+      }
       if IPAddress(address) == nil, !address.isHostname {
-        complaints.append(
-          "Destination address '\(address)' is invalid Could not validate address \(address) as an IP or Hostname")
+        problems.append(
+          "Destination.Addresses lists '\(address)'; use a host name or an IP address, without wildcard or port")
       }
     }
-    if !(1...65535).contains(port) { complaints.append("Invalid Port number \(port)") }
-    return complaints
+    if !(1...65535).contains(port) { problems.append("Destination.Port \(port) is out of range; use 1 to 65535") }
+    return problems
   }
 }
 

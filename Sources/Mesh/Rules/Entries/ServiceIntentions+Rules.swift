@@ -13,7 +13,7 @@ extension ServiceIntentions: EntryRules {
     try requireName()
     try require(!name.isPartialWildcard, partialWildcard)
     try checkMeta()
-    try require(!sources.isEmpty, "At least one source is required")
+    try require(!sources.isEmpty, "Sources is empty; add a source, or delete the entry")
     try jwt?.check("JWT")
     var seen: Set<[String]> = []
     for (index, source) in sources.enumerated() {
@@ -22,12 +22,12 @@ extension ServiceIntentions: EntryRules {
       let who = source.peer.isEmpty ? "" : "peer(\(source.peer.goQuoted)) "
       try require(
         seen.insert([source.peer, source.name]).inserted,
-        "\(place) defines \(who)\(source.name.goQuoted) more than once")
+        "\(place) repeats the source \(who)\(source.name.goQuoted); merge the two")
     }
   }
 }
 
-private let partialWildcard = "Name: wildcard character '*' cannot be used with partial values"
+private let partialWildcard = "Name: '*' cannot be part of a name; use it alone, or name one service"
 
 extension String {
   fileprivate var isPartialWildcard: Bool { self != "*" && utf8.contains(UInt8(ascii: "*")) }
@@ -46,28 +46,30 @@ extension SourceIntention {
   fileprivate func check(_ place: String, hasWildcardDestination: Bool) throws(ConfigEntryError) {
     try require(!name.isEmpty, "\(place).Name is required")
     try require(!name.isPartialWildcard, "\(place).\(partialWildcard)")
-    try require(samenessGroup.isEmpty, "\(place).SamenessGroup: sameness-groups are an enterprise-only feature")
     try require(
-      !peer.utf8.contains(UInt8(ascii: "*")), "\(place).Peer: cannot use wildcard '*' in peer name")
-    try require(description.utf8.count <= 512, "\(place).Description exceeds maximum length 512")
-    try require(type == "consul", "\(place).Type must be set to 'consul'")
+      samenessGroup.isEmpty, "\(place).SamenessGroup: sameness groups are not supported; add a source for each peer")
+    try require(
+      !peer.utf8.contains(UInt8(ascii: "*")), "\(place).Peer: wildcards are not supported; add a source for each peer")
+    try require(description.utf8.count <= 512, "\(place).Description is too long; shorten it to 512 bytes")
+    try require(type == "consul", "\(place).Type is unknown; use consul, or omit it")
     if permissions.isEmpty {
-      try require(isAction(action), "\(place).Action must be set to 'allow' or 'deny'")
+      try require(knownAction != nil, "\(place).Action is missing or unknown; use allow or deny")
       return
     }
-    try require(action.isEmpty, "\(place).Action must be omitted if Permissions are specified")
+    try require(action.isEmpty, "\(place).Action conflicts with Permissions, which have their own actions; keep one")
     try require(
-      !hasWildcardDestination, "\(place).Permissions cannot be specified on intentions with wildcarded destinations")
+      !hasWildcardDestination,
+      "\(place).Permissions need a single destination; name a service in place of \"*\", or use Action")
     for (index, permission) in permissions.enumerated() { try permission.check("\(place).Permissions[\(index)]") }
   }
 }
 
-private func isAction(_ text: String) -> Bool { text == "allow" || text == "deny" }
-
 extension IntentionPermission {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
-    try require(isAction(action), "\(place).Action must be set to 'allow' or 'deny'")
-    guard let http else { throw ConfigEntryError("\(place).HTTP is required") }
+    try require(knownAction != nil, "\(place).Action is missing or unknown; use allow or deny")
+    guard let http else {
+      throw ConfigEntryError("\(place).HTTP is missing; describe the requests that the permission applies to")
+    }
     try http.check("\(place).HTTP")
     try jwt?.check("\(place).JWT")
   }
@@ -78,20 +80,20 @@ extension IntentionHTTPPermission {
     try checkPath(exact: pathExact, prefix: pathPrefix, regex: pathRegex, place, separator: ".")
     for (index, header) in header.enumerated() { try header.check("\(place).Header[\(index)]") }
     try checkMethods(methods, "\(place).Methods")
-    try require(!isEmptyValue, "\(place) should not be empty")
+    try require(!isEmptyValue, "\(place) has no conditions; add a path, a header or methods")
   }
 }
 
 extension IntentionHTTPHeaderPermission {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
-    try require(!name.isEmpty, "\(place) missing required Name field")
+    try require(!name.isEmpty, "\(place): Name is required")
     let ways = [exact, prefix, suffix, contains, regex].count { !$0.isEmpty }
     try require(
       ways + (present ? 1 : 0) == 1,
-      "\(place) should only contain one of Present, Exact, Prefix, Suffix, Contains, or Regex")
+      "\(place) needs a single condition; choose among Exact, Prefix, Suffix, Contains, Regex and Present")
     try require(
       !ignoreCase || (!present && regex.isEmpty),
-      "\(place) should set one of Exact, Prefix, Suffix, or Contains when using IgnoreCase")
+      "\(place): IgnoreCase has no effect with Present or Regex; remove it")
   }
 }
 

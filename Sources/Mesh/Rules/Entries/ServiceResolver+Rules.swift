@@ -10,7 +10,7 @@ extension ServiceResolver: EntryRules {
       try check(failover, of: subset)
     }
     for (field, timeout) in [("ConnectTimeout", connectTimeout), ("RequestTimeout", requestTimeout)] {
-      try require(timeout >= .zero, "Bad \(field) '\(timeout.description)', must be >= 0")
+      try require(timeout >= .zero, "\(field) '\(timeout.description)' is negative; use 0 or more")
     }
     try checkLocalityPreference(prioritizeByLocality)
     try loadBalancer?.check()
@@ -21,70 +21,82 @@ extension ServiceResolver: EntryRules {
 
   private func checkSubsets() throws(ConfigEntryError) {
     for (name, subset) in subsets.sorted(by: { bytewiseLess($0.key, $1.key) }) {
-      try require(!name.isEmpty, "Subset defined with empty name")
+      try require(!name.isEmpty, "a subset has an empty name; give it one, such as \"v1\"")
       try require(
         name.isSubsetName,
-        "Subset \(name.goQuoted) is invalid: must be 63 characters or fewer, begin or end with lower case alphanumeric "
-          + "characters, and contain lower case alphanumeric characters or '-' in between")
+        "the subset name \(name.goQuoted) cannot be a DNS label; use up to 63 lowercase letters, digits and "
+          + "inner dashes")
       if subset.filter.isEmpty { continue }
       do throws(FilterError) {
         try FilterSyntax.check(subset.filter)
       } catch {
-        throw ConfigEntryError("Filter for subset \(name.goQuoted) is not a valid expression: \(error.detail)")
+        throw ConfigEntryError("the Filter of subset \(name.goQuoted) cannot be parsed: \(error.detail)")
       }
     }
-    try require(has(subset: defaultSubset), "DefaultSubset \(defaultSubset.goQuoted) is not a valid subset")
+    try require(has(subset: defaultSubset), "DefaultSubset \(defaultSubset.goQuoted) is undefined; add it to Subsets")
   }
 
   private func checkRedirect() throws(ConfigEntryError) {
     guard let redirect else { return }
-    try require(failover.isEmpty, "Redirect and Failover cannot both be set")
-    try refuseEnterprise(
+    try require(
+      failover.isEmpty, "a redirected service never fails over; remove Redirect, or move Failover to its target")
+    try refuseUnsupported(
       [
         ("Namespace", redirect.namespace), ("Partition", redirect.partition), ("SamenessGroup", redirect.samenessGroup),
       ], "Redirect")
-    try require(!redirect.isEmptyValue, "Redirect is empty")
+    try require(!redirect.isEmptyValue, "Redirect leads nowhere; set a Service or a Datacenter, or remove it")
     if redirect.service.isEmpty {
-      try require(redirect.serviceSubset.isEmpty, "Redirect.ServiceSubset defined without Redirect.Service")
-      try require(redirect.peer.isEmpty, "Redirect.Peer defined without Redirect.Service")
+      try require(
+        redirect.serviceSubset.isEmpty,
+        "Redirect.ServiceSubset needs the service that it belongs to; set Redirect.Service")
+      try require(redirect.peer.isEmpty, "Redirect.Peer needs a service at that peer; set Redirect.Service")
     } else if redirect.service == name, redirect.datacenter.isEmpty, redirect.peer.isEmpty {
       try require(
         has(subset: redirect.serviceSubset),
-        "Redirect.ServiceSubset \(redirect.serviceSubset.goQuoted) is not a valid subset of \(redirect.service.goQuoted)"
+        "Redirect.ServiceSubset \(redirect.serviceSubset.goQuoted) is undefined for "
+          + "\(redirect.service.goQuoted); add it to Subsets"
       )
     }
     guard !redirect.peer.isEmpty else { return }
-    try require(redirect.serviceSubset.isEmpty, "Redirect.Peer cannot be set with Redirect.ServiceSubset")
-    try require(redirect.datacenter.isEmpty, "Redirect.Peer cannot be set with Redirect.Datacenter")
+    try require(
+      redirect.serviceSubset.isEmpty, "Redirect: a peer's services have no subsets; remove ServiceSubset or Peer")
+    try require(
+      redirect.datacenter.isEmpty,
+      "Redirect: a target is either in a datacenter or at a peer; remove Datacenter or Peer")
   }
 
   private func check(_ failover: ServiceResolverFailover, of subset: String) throws(ConfigEntryError) {
-    let place = "Bad Failover[\(subset.goQuoted)]"
-    try require(subset == "*" || (!subset.isEmpty && has(subset: subset)), "\(place): not a valid subset subset")
-    try refuseEnterprise([("Namespace", failover.namespace), ("SamenessGroup", failover.samenessGroup)], place)
+    let place = "Failover[\(subset.goQuoted)]"
+    try require(
+      subset == "*" || (!subset.isEmpty && has(subset: subset)),
+      "\(place): the key names no subset; add it to Subsets, or use \"*\"")
+    try refuseUnsupported([("Namespace", failover.namespace), ("SamenessGroup", failover.samenessGroup)], place)
     if let policy = failover.policy, !policy.isEmptyValue {
-      throw ConfigEntryError("\(place): Setting failover policies requires Consul Enterprise")
+      throw ConfigEntryError("\(place): Policy is not supported; remove it, and list Targets in the order to try")
     }
     try require(
       !failover.isEmptyValue,
-      "\(place): one of Service, ServiceSubset, Namespace, Targets, SamenessGroup, or Datacenters is required")
+      "\(place): the failover leads nowhere; set Targets, or a Service, ServiceSubset or Datacenters")
     try check(subset: failover.serviceSubset, of: failover.service, place)
-    try require(!failover.datacenters.contains(""), "\(place).Datacenters: found empty datacenter")
+    try require(!failover.datacenters.contains(""), "\(place).Datacenters: a name is empty; remove it")
     guard !failover.targets.isEmpty else { return }
-    try require(failover.service.isEmpty, "\(place): Targets cannot be set with Service")
-    try require(failover.serviceSubset.isEmpty, "\(place): Targets cannot be set with ServiceSubset")
-    try require(failover.datacenters.isEmpty, "\(place): Targets cannot be set with Datacenters")
+    try require(failover.service.isEmpty, "\(place): Service conflicts with Targets; move it into a target")
+    try require(failover.serviceSubset.isEmpty, "\(place): ServiceSubset conflicts with Targets; move it into a target")
+    try require(
+      failover.datacenters.isEmpty, "\(place): Datacenters conflicts with Targets; add a target for each datacenter")
     for (index, target) in failover.targets.enumerated() { try check(target, "\(place).Targets[\(index)]") }
   }
 
   private func check(_ target: ServiceResolverFailoverTarget, _ place: String) throws(ConfigEntryError) {
-    try refuseEnterprise([("Namespace", target.namespace), ("Partition", target.partition)], place)
+    try refuseUnsupported([("Namespace", target.namespace), ("Partition", target.partition)], place)
     if target.peer.isEmpty {
       if target.datacenter.isEmpty { try check(subset: target.serviceSubset, of: target.service, place) }
       return
     }
-    try require(target.serviceSubset.isEmpty, "\(place): Peer cannot be set with ServiceSubset")
-    try require(target.datacenter.isEmpty, "\(place): Peer cannot be set with Datacenter")
+    try require(
+      target.serviceSubset.isEmpty, "\(place): a peer's services have no subsets; remove ServiceSubset or Peer")
+    try require(
+      target.datacenter.isEmpty, "\(place): a target is either in a datacenter or at a peer; remove Datacenter or Peer")
   }
 
   /// Subsets of other services are in their own entries.
@@ -92,7 +104,7 @@ extension ServiceResolver: EntryRules {
     guard service.isEmpty || service == name else { return }
     try require(
       has(subset: subset),
-      "\(place): ServiceSubset \(subset.goQuoted) is not a valid subset of \(service.goQuoted)")
+      "\(place): ServiceSubset \(subset.goQuoted) is undefined for \(name.goQuoted); add it to Subsets")
   }
 }
 

@@ -29,10 +29,12 @@ extension ServiceRoute {
     let canRewrite = http.map { !$0.pathExact.isEmpty || !$0.pathPrefix.isEmpty } ?? false
     try require(
       destination.prefixRewrite.isEmpty || canRewrite,
-      "\(place) cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix")
+      "\(place) has no matched prefix for PrefixRewrite to replace; match on PathPrefix or PathExact")
     for condition in destination.retryOn {
+      let known = Self.retryConditions
       try require(
-        Self.retryConditions.contains(condition), "\(place) contains an invalid retry condition: \(condition.goQuoted)")
+        known.contains(condition),
+        "\(place) has the unknown RetryOn \(condition.goQuoted); use one of \(known.sorted().joined(separator: ", "))")
     }
   }
 }
@@ -41,18 +43,18 @@ extension ServiceRouteHTTPMatch {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
     try checkPath(exact: pathExact, prefix: pathPrefix, regex: pathRegex, place, separator: " ")
     for (index, header) in header.enumerated() {
-      try require(!header.name.isEmpty, "\(place) Header[\(index)] missing required Name field")
+      try require(!header.name.isEmpty, "\(place) Header[\(index)]: Name is required")
       let ways = [header.exact, header.prefix, header.suffix, header.regex].count { !$0.isEmpty }
       try require(
         ways + (header.present ? 1 : 0) == 1,
-        "\(place) Header[\(index)] should only contain one of Present, Exact, Prefix, Suffix, or Regex")
+        "\(place) Header[\(index)] needs a single condition; choose among Exact, Prefix, Suffix, Regex and Present")
     }
     for (index, parameter) in queryParam.enumerated() {
-      try require(!parameter.name.isEmpty, "\(place) QueryParam[\(index)] missing required Name field")
+      try require(!parameter.name.isEmpty, "\(place) QueryParam[\(index)]: Name is required")
       let ways = [parameter.exact, parameter.regex].count { !$0.isEmpty }
       try require(
         ways + (parameter.present ? 1 : 0) == 1,
-        "\(place) QueryParam[\(index)] should only contain one of Present, Exact, or Regex")
+        "\(place) QueryParam[\(index)] needs a single condition; choose among Exact, Regex and Present")
     }
     try checkMethods(methods, "\(place) Methods")
   }
@@ -66,9 +68,10 @@ func checkPath(
 ) throws(ConfigEntryError) {
   for (name, path) in [("PathExact", exact), ("PathPrefix", prefix)] where !path.isEmpty {
     try require(
-      path.utf8.first == UInt8(ascii: "/"), "\(place)\(separator)\(name) doesn't start with '/': \(path.goQuoted)")
+      path.utf8.first == UInt8(ascii: "/"),
+      "\(place)\(separator)\(name) \(path.goQuoted) can never match; start it with '/'")
   }
   try require(
     [exact, prefix, regex].count { !$0.isEmpty } < 2,
-    "\(place) should only contain at most one of PathExact, PathPrefix, or PathRegex")
+    "\(place) matches the path in several ways; keep one of PathPrefix, PathExact and PathRegex")
 }

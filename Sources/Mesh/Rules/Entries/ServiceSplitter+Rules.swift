@@ -8,20 +8,18 @@ extension ServiceSplitter: EntryRules {
   func validate() throws(ConfigEntryError) {
     try requireName()
     try checkMeta()
-    try require(!splits.isEmpty, "no splits configured")
+    try require(!splits.isEmpty, "Splits is empty; add splits whose weights total 100")
     var seen: Set<[String]> = []
     var total = 0.0
     for split in splits {
       let service = split.service.isEmpty ? name : split.service
       try require(
         seen.insert([service, split.serviceSubset, split.namespace, split.partition]).inserted,
-        "split destination occurs more than once: service=\(service.goQuoted), "
-          + "subset=\(split.serviceSubset.goQuoted), namespace=\(split.namespace.goQuoted), "
-          + "partition=\(split.partition.goQuoted)")
+        "two splits lead to \(service.goQuoted) (subset \(split.serviceSubset.goQuoted)); merge their weights")
       total += split.hundredths
     }
     try require(
-      total == 10_000, "the sum of all split weights must be 100, not \(Double(Float(total) / 100).sixDecimals)")
+      total == 10_000, "the weights add up to \((total / 100).plainText); adjust them to total 100")
   }
 }
 

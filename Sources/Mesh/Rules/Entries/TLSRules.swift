@@ -23,20 +23,21 @@ enum TLSRules {
     for version in [minimum, maximum] where !version.isEmpty {
       try require(
         versions.contains(version),
-        "\(prefix)no matching TLS version found for \(version), please specify one of "
-          + "[\(versions.joined(separator: ", "))]")
+        "\(prefix)unknown TLS version \(version); use one of \(versions.joined(separator: ", "))")
     }
     if let low = versions.firstIndex(of: minimum), let high = versions.firstIndex(of: maximum), high > 0, high < low {
       throw ConfigEntryError(
-        "\(prefix)configuring max version \(maximum) less than the configured min version \(minimum) is invalid")
+        "\(prefix)no TLS version fits: the maximum \(maximum) is below the minimum \(minimum); swap or change them")
     }
     guard !suites.isEmpty else { return }
     try require(
       minimum != "TLSv1_3",
-      "\(prefix)configuring CipherSuites is only applicable to connections negotiated with TLS 1.2 or earlier, "
-        + "TLSMinVersion is set to \(minimum)")
+      "\(prefix)CipherSuites have no effect from \(minimum) on; remove them, or lower the minimum version")
     for suite in suites {
-      try require(cipherSuites.contains(suite), "\(prefix)no matching Envoy TLS cipher suite found for \(suite)")
+      try require(
+        cipherSuites.contains(suite),
+        "\(prefix)Envoy does not support the cipher suite \(suite); use one such as "
+          + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
     }
   }
 }

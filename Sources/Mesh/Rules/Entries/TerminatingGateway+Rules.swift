@@ -5,15 +5,15 @@ extension TerminatingGateway: EntryRules {
     try checkMeta()
     var names: Set<String> = []
     for service in services {
-      try require(!service.name.isEmpty, "Service name cannot be blank.")
+      try require(!service.name.isEmpty, "a service has no Name; name it, or use \"*\" for all services")
       try require(
         names.insert(service.name).inserted,
-        "Service \(service.name.goQuoted) was specified more than once within a namespace")
+        "the service \(service.name.goQuoted) is listed twice; remove one")
       let presentsCertificate = !service.certFile.isEmpty || !service.keyFile.isEmpty
       try require(
         !presentsCertificate || ![service.certFile, service.keyFile, service.caFile].contains(""),
-        "Service \(service.name.goQuoted) must have a CertFile, CAFile, and KeyFile specified for TLS origination")
+        "the client certificate for \(service.name.goQuoted) is incomplete; set all of CertFile, KeyFile and CAFile")
     }
-    try requireServiceName()
+    try requireName()
   }
 }

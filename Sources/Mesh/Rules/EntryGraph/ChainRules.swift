@@ -62,8 +62,8 @@ struct ChainRules<Base: ConfigEntrySource> {
     try checkListeners(chain)
     if hasPermissions(service), !ServiceProtocol.hasRequests(chain.protocol) {
       throw ConfigEntryError(
-        "service \(service.goQuoted) has protocol \(chain.protocol.goQuoted), "
-          + "which is incompatible with L7 intentions permissions")
+        "intentions with Permissions need HTTP, but \(service.goQuoted) has protocol "
+          + "\(chain.protocol.goQuoted); set Protocol in its service-defaults, or use Action")
     }
   }
 
@@ -77,8 +77,8 @@ struct ChainRules<Base: ConfigEntrySource> {
         let expected = listener.protocol.isEmpty ? ServiceProtocol.fallback : listener.protocol
         guard expected != chain.protocol, !tolerates(chain, on: expected, of: gateway) else { continue }
         throw ConfigEntryError(
-          "service \(chain.serviceName.goQuoted) has protocol \(chain.protocol.goQuoted), "
-            + "which does not match defined listener protocol \(expected.goQuoted)")
+          "\(chain.serviceName.goQuoted) has protocol \(chain.protocol.goQuoted), but its ingress listener has "
+            + "\(expected.goQuoted); give both the same Protocol")
       }
     }
   }
@@ -95,7 +95,7 @@ struct ChainRules<Base: ConfigEntrySource> {
   /// Services exported to a peer must be local: requests from a peer are not forwarded to other datacenters or peers.
   private func checkReach(ofExported service: String) throws(ConfigEntryError) {
     func refuse(_ what: String) -> ConfigEntryError {
-      ConfigEntryError("peer exported service \(service.goQuoted) contains \(what)")
+      ConfigEntryError("\(service.goQuoted) is exported to a peer and must resolve locally; remove the \(what)")
     }
     for name in references.reached(from: service).sorted(by: bytewiseLess) {
       guard let resolver = source.entry(ServiceResolver.self, name) else { continue }
@@ -117,11 +117,11 @@ struct ChainRules<Base: ConfigEntrySource> {
       let former = try? compiler.compile(chain.serviceName, in: before)
     else { return }
     let known = Set(former.primaryTargets.map(\.service))
-    let strangers = chain.primaryTargets.filter { !known.contains($0.service) }
-    guard let stranger = strangers.map(\.id).min(by: bytewiseLess) else { return }
+    let added = chain.primaryTargets.filter { !known.contains($0.service) }
+    guard let target = added.map(\.id).min(by: bytewiseLess) else { return }
     throw ConfigEntryError(
-      "peer exported service \(chain.serviceName.goQuoted) uses protocol=\(chain.protocol.goQuoted) and cannot "
-        + "introduce new discovery chain targets like \(stranger.goQuoted)")
+      "peers that import \(chain.serviceName.goQuoted) over \(chain.protocol.goQuoted) would not trust the new target "
+        + "\(target.goQuoted); use an HTTP protocol, or end the export first")
   }
 }
 

@@ -40,10 +40,11 @@ package enum EntryGraph {
     _ entry: ConfigEntry, in source: some ConfigEntrySource
   ) throws(ConfigEntryError) {
     let mode = entry.as(ServiceDefaults.self)?.mutualTLSMode ?? entry.as(ProxyDefaults.self)?.mutualTLSMode
-    guard mode == "permissive" else { return }
+    guard mode.flatMap(MutualTLSMode.init) == .permissive else { return }
     guard source.entry(MeshDefaults.self, "mesh")?.allowEnablingPermissiveMutualTLS == true else {
       throw ConfigEntryError(
-        "cannot set MutualTLSMode=permissive because AllowEnablingPermissiveMutualTLS=false in the mesh config entry")
+        "the mesh does not allow permissive mutual TLS; first set AllowEnablingPermissiveMutualTLS in the mesh "
+          + "entry")
     }
   }
 
@@ -56,8 +57,8 @@ package enum EntryGraph {
     func exists(_ kind: any ConfigEntryRecord.Type) -> Bool { source.entry(kind, entry.name) != nil }
     for kind in kinds where kind != entry.kind && exists(kind.type) {
       throw ConfigEntryError(
-        "cannot create a \(entry.kind.rawValue.goQuoted) config entry with name \(entry.name.goQuoted), "
-          + "a \(kind.rawValue.goQuoted) config entry with that name already exists")
+        "this \(entry.kind.rawValue.goQuoted) cannot be named \(entry.name.goQuoted), because an entry of kind "
+          + "\(kind.rawValue.goQuoted) is; choose another name, or delete that entry")
     }
   }
 
@@ -66,9 +67,7 @@ package enum EntryGraph {
   ) throws(ConfigEntryError) {
     let missing = intentions.providers.filter { source.entry(JWTProvider.self, $0) == nil }
     guard !missing.isEmpty else { return }
-    let texts = missing.map { "\t* Referenced JWT Provider does not exist. Provider Name: \($0)\n" }
-    throw ConfigEntryError(
-      "\(missing.count) error\(missing.count == 1 ? "" : "s") occurred:\n\(texts.joined())\n")
+    throw ConfigEntryError(list: missing.map { "there is no jwt-provider named \($0); write that entry first" })
   }
 
   private static func checkUnused(provider: String, in source: some ConfigEntrySource) throws(ConfigEntryError) {
@@ -76,8 +75,7 @@ package enum EntryGraph {
       return
     }
     throw ConfigEntryError(
-      "cannot delete jwt provider config entry referenced by an intention. Provider name: \(provider), "
-        + "intention name: \(user.name)")
+      "the jwt-provider \(provider) is in use; first remove it from the intentions of \(user.name)")
   }
 }
 

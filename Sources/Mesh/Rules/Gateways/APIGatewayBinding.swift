@@ -54,15 +54,6 @@ package enum APIGatewayBinding {
   }
 }
 
-/// An entry with a status.
-protocol StatusRecord: ConfigEntryRecord {
-  var status: GatewayStatus { get set }
-}
-
-extension APIGateway: StatusRecord {}
-extension HTTPRoute: StatusRecord {}
-extension TCPRoute: StatusRecord {}
-
 extension ConfigEntry {
   /// The user's entry with its previous status, which users cannot write.
   package func keepingStatus(of former: ConfigEntry?) -> ConfigEntry {

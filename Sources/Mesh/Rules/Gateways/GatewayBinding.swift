@@ -43,7 +43,7 @@ struct GatewayBinding<Source: ConfigEntrySource> {
   private mutating func fault(of route: some GatewayRoute) -> GatewayCondition? {
     if route.serviceNames.isEmpty {
       return GatewayCondition(
-        "Accepted", false, "NoUpstreamServicesTargeted", "route must target at least one upstream service")
+        "Accepted", false, "NoUpstreamServicesTargeted", "the route has no services; add one")
     }
     for service in route.serviceNames {
       let message: String
@@ -79,7 +79,9 @@ struct GatewayBinding<Source: ConfigEntrySource> {
       return ("GatewayNotFound", "gateway was not found")
     }
     guard isAccepted else {
-      return ("FailedToBind", "failed to bind route to gateway \(gateway.name): route has not been accepted")
+      return (
+        "FailedToBind", "gateway \(gateway.name) ignores the route until it is accepted; see the Accepted condition"
+      )
     }
     // A route without a listener name is attached to all listeners with its protocol.
     let named = gateway.listeners.filter { parent.sectionName.isEmpty || $0.name == parent.sectionName }
@@ -90,11 +92,11 @@ struct GatewayBinding<Source: ConfigEntrySource> {
     guard fitting.isEmpty else { return nil }
     let problem: String
     if let listener = named.first, !parent.sectionName.isEmpty {
-      problem = "listener \(listener.name) is not a \(route.listenerProtocol) listener"
+      problem = "listener \(listener.name) does not speak \(route.listenerProtocol); choose another SectionName"
     } else {
-      problem = "no valid listener has name '\(parent.sectionName)' and uses \(route.listenerProtocol) protocol"
+      problem = "no \(route.listenerProtocol) listener matches '\(parent.sectionName)'; add one, or change SectionName"
     }
-    return ("FailedToBind", "failed to bind route \(route.name) to gateway \(gateway.name): \(problem)")
+    return ("FailedToBind", "gateway \(gateway.name) cannot take route \(route.name): \(problem)")
   }
 
   // MARK: Gateways
@@ -125,11 +127,11 @@ struct GatewayBinding<Source: ConfigEntrySource> {
     on listener: APIGatewayListener, of gateway: APIGateway, _ resource: ResourceReference
   ) -> GatewayCondition {
     let routes = attachments[gateway.name]?[listener.name] ?? []
-    guard listener.protocol == "tcp", Set(routes.map(\.route.name)).count > 1 else {
+    guard ServiceProtocol(rawValue: listener.protocol) == .tcp, Set(routes.map(\.route.name)).count > 1 else {
       return GatewayCondition("Conflicted", false, "NoConflict", "listener has no route conflicts", resource)
     }
     return GatewayCondition(
-      "Conflicted", true, "RouteConflict", "TCP-based listeners currently only support binding a single route",
+      "Conflicted", true, "RouteConflict", "several routes are attached to this tcp listener; keep one",
       resource)
   }
 
@@ -187,14 +189,14 @@ protocol GatewayRoute: StatusRecord {
 }
 
 extension HTTPRoute: GatewayRoute {
-  var listenerProtocol: String { "http" }
+  var listenerProtocol: String { ServiceProtocol.http.rawValue }
   var serviceNames: [String] {
     rules.flatMap { $0.services.map(\.name) }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
   }
 }
 
 extension TCPRoute: GatewayRoute {
-  var listenerProtocol: String { "tcp" }
+  var listenerProtocol: String { ServiceProtocol.tcp.rawValue }
   var serviceNames: [String] {
     services.map(\.name).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
   }

@@ -1,11 +1,11 @@
 import Model
 
 extension IngressGateway {
-  /// The DNS names under which callers know the services behind some of its listeners; none without a listener.
+  /// The DNS names of the services behind the given listeners; empty if there are no listeners.
   ///
-  /// `*.ingress.consul` is none of them: it would also stand for the servers of a datacenter called `ingress`.
+  /// `*.ingress.consul` is excluded, because it would also match the servers of a datacenter named `ingress`.
   ///
-  /// - Parameter domain: of the cluster's DNS names, without a dot at its end.
+  /// - Parameter domain: the cluster's DNS domain, without a trailing dot.
   package static func dnsNames(of listeners: [IngressListener], datacenter: String, domain: String) -> [String] {
     if listeners.isEmpty { return [] }
     let names = listeners.flatMap(\.services).flatMap { service in
@@ -16,6 +16,6 @@ extension IngressGateway {
 }
 
 extension IngressService {
-  /// Its hosts, without the ports that some of them name.
+  /// The hosts without their ports.
   package var hostNames: [String] { hosts.map { host in String(host.prefix { $0 != ":" }) } }
 }

@@ -37,7 +37,7 @@ package struct IntentionDecision: Sendable, Equatable {
       isAllowed = allowsByDefault
       return
     }
-    isAllowed = found.permissions.isEmpty ? found.action == Intention.allow : allowsPermissions
+    isAllowed = found.permissions.isEmpty ? found.knownAction == .allow : allowsPermissions
   }
 
   /// The reason, for users.

@@ -23,7 +23,7 @@ extension Intention {
       && [sourcePartition, destinationPartition].allSatisfy { $0.isEmpty || $0 == "default" }
     guard isLocal else {
       throw ConfigEntryError(
-        "intention \(id.goQuoted) is about other namespaces than \"default\": "
+        "intention \(id.goQuoted) uses a namespace other than \"default\", which is not supported: "
           + "\(sourceNS)/\(sourceName) => \(destinationNS)/\(destinationName)")
     }
   }

@@ -2,19 +2,19 @@ import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// A built-in extension at work on what a proxy is sent (Consul documentation, "Envoy extensions").
+/// One application of a built-in extension to a proxy's resources (Consul documentation, "Envoy extensions").
 ///
-/// Which versions of Envoy and Consul an extension asks for does not matter: Consul applies it all the same.
+/// An extension's Envoy and Consul version constraints are ignored, as in Consul.
 struct ExtensionRun {
   let arguments: ExtensionArguments
   /// Whether traffic stops rather than passing without the extension.
   let isRequired: Bool
-  /// The upstream whose entry asks for it; "" for the service of the proxy.
+  /// The upstream whose config entry lists it; "" for the proxy's own service.
   let upstream: String
   /// One of `ServiceKind`.
   let proxyKind: String
   var messages: [EnvoyMessage]
-  /// What the extension asks for in vain, without being wrong.
+  /// Warnings about valid settings that have no effect.
   var remarks: [String] = []
 
   private static let builtIn: [String: @Sendable (inout ExtensionRun) throws(ExtensionError) -> Void] = [
@@ -27,7 +27,7 @@ struct ExtensionRun {
     LocalRateLimit.name: { (run) throws(ExtensionError) in try run.limitRate() },
   ]
 
-  /// Changes the messages as the extension wants it.
+  /// Applies the extension to the messages.
   init(_ item: ProxyExtension, on messages: [EnvoyMessage], proxyKind: String) throws(ExtensionError) {
     arguments = ExtensionArguments(item.settings.arguments.members)
     isRequired = item.settings.required
@@ -40,7 +40,7 @@ struct ExtensionRun {
 
   // MARK: Listeners
 
-  /// Changes the filters of each chain on one side of the proxy.
+  /// Modifies the filters of every inbound or outbound chain.
   mutating func changeChains(
     _ side: String, _ change: (inout FilterChain) throws(ExtensionError) -> Void
   ) throws(ExtensionError) {
@@ -49,7 +49,7 @@ struct ExtensionRun {
     }
   }
 
-  /// All listeners of an API gateway are of one kind. Paths that are open to callers outside of the mesh stay as they are.
+  /// The listeners of an API gateway have no direction. Extensions do not apply to exposed paths.
   func isOn(_ side: String, _ message: EnvoyMessage) -> Bool {
     if proxyKind == ServiceKind.apiGateway, message.type == .listener { return true }
     return message.direction.rawValue == (side.isEmpty ? "inbound" : side) && !message.name.hasPrefix("exposed_path_")
@@ -61,12 +61,12 @@ struct ExtensionRun {
   func cluster(of service: String) throws(ExtensionError) -> String {
     let clusters = messages.filter { $0.type == .cluster && $0.direction == .outbound && $0.upstream == service }
     guard let cluster = clusters.first(where: { $0.name.hasPrefix(service + ".") }) ?? clusters.first else {
-      throw ExtensionError("\(service) is no upstream of the proxy")
+      throw ExtensionError("\(service) is not an upstream of the proxy")
     }
     return cluster.name
   }
 
-  /// The cluster that a `Target` means: an upstream, or a program beside the proxy, which gets a cluster called `name`.
+  /// The cluster for a `Target`: an upstream's, or a new one called `name` for a process on the proxy's host.
   mutating func cluster(
     _ target: ExtensionArguments, _ name: String, speaksGRPC: Bool
   ) throws(ExtensionError) -> String {
@@ -93,7 +93,7 @@ struct ExtensionRun {
   ]
 }
 
-/// Why an extension cannot do its work.
+/// Why an extension cannot be applied.
 struct ExtensionError: Error, Equatable, CustomStringConvertible {
   let description: String
 

@@ -1,20 +1,20 @@
 import Model
 
-/// The filters of one chain of a listener, and the requests' own where it understands HTTP.
+/// The network filters of a listener's chain, and its HTTP filters if it has any.
 struct FilterChain {
-  /// In the order in which connections pass them; the last one forwards.
+  /// In order; the last one is the terminal filter.
   var filters: [Dynamic]
 
   var isHTTP: Bool { manager != nil }
 
-  /// Which filter understands HTTP.
+  /// The index of the HTTP connection manager.
   var manager: Int? {
     filters.firstIndex {
       $0["typedConfig"]?["@type"]?.string?.hasSuffix(".http_connection_manager.v3.HttpConnectionManager") == true
     }
   }
 
-  /// The settings of the filter that forwards: what understands HTTP, or else what forwards bytes.
+  /// The configuration of the terminal filter: the HTTP connection manager or the TCP proxy.
   var forwarding: Dynamic {
     get { (manager ?? filters.indices.last).flatMap { filters[$0]["typedConfig"] } ?? [:] }
     set {
@@ -23,7 +23,7 @@ struct FilterChain {
     }
   }
 
-  /// Adds a filter for requests, or where there are none for connections.
+  /// Adds an HTTP filter or, on a TCP chain, a network filter.
   mutating func insert(_ filter: Dynamic, _ place: FilterPlace = FilterPlace()) throws(ExtensionError) {
     guard isHTTP else {
       filters.insert(filter, at: try place.index(in: filters, last: "envoy.filters.network.tcp_proxy"))
@@ -35,10 +35,10 @@ struct FilterChain {
   }
 }
 
-/// Where a filter goes among others (`InsertOptions`).
+/// The position at which to insert a filter (`InsertOptions`).
 struct FilterPlace {
   var location = ""
-  /// Which filter the location refers to; "" for the one that forwards.
+  /// The filter that the location is relative to; "" for the terminal filter.
   var filter = ""
 
   fileprivate func index(in filters: [Dynamic], last: String) throws(ExtensionError) -> Int {
@@ -54,7 +54,7 @@ struct FilterPlace {
     case "AfterLastMatch": if let final { return final + 1 }
     default: throw ExtensionError("unknown Location \(location.goQuoted)")
     }
-    throw ExtensionError("there is no filter \(name.goQuoted) to put it beside")
+    throw ExtensionError("there is no filter \(name.goQuoted) to insert next to")
   }
 }
 
@@ -82,7 +82,7 @@ extension EnvoyMessage {
 }
 
 extension Dynamic {
-  /// Gives a field of a message a value; nil takes it away.
+  /// Sets a field of a message; nil removes it.
   mutating func set(_ field: String, _ value: Dynamic?) {
     var members = object ?? DynamicObject()
     members[field] = value

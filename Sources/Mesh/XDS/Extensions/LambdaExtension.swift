@@ -3,12 +3,12 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 
 extension ExtensionRun {
-  /// `builtin/aws/lambda`: requests to the upstream call a function of AWS instead of an instance.
+  /// `builtin/aws/lambda`: requests to the upstream invoke an AWS Lambda function.
   mutating func callLambda() throws(ExtensionError) {
     let arn = arguments["ARN"]
     let parts = arn.split(separator: ":", omittingEmptySubsequences: false)
     guard parts.count >= 7, parts[0] == "arn", !parts[3].isEmpty else {
-      throw ExtensionError("\(arn.goQuoted) names no function")
+      throw ExtensionError("\(arn.goQuoted) is not the ARN of a function")
     }
     let host = "lambda.\(parts[3]).amazonaws.com"
     var clusters: Set<String> = []
@@ -23,7 +23,7 @@ extension ExtensionRun {
       [
         "arn": .string(arn),
         "payloadPassthrough": .flag(arguments["PayloadPassthrough"].lowercased() == "true"),
-        // Consul knows no other spelling.
+        // Case-sensitive, as in Consul.
         "invocationMode": arguments["InvocationMode"] == "asynchronous" ? "ASYNCHRONOUS" : nil,
       ])
     let tables = messages.filter { $0.type == .routes && $0.message.leads(to: clusters) }.map {
@@ -41,7 +41,7 @@ extension ExtensionRun {
         isCalled = true
       }
     }
-    if !isCalled { throw ExtensionError("no requests of HTTP go to \(upstream)") }
+    if !isCalled { throw ExtensionError("the proxy has no HTTP route to \(upstream)") }
   }
 
   private static func cluster(instead cluster: Dynamic, at host: String) -> Dynamic {

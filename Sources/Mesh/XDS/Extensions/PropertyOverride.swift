@@ -3,12 +3,12 @@ import ProconsulEnvoyMessages
 import ProconsulMeshRules
 
 extension ExtensionRun {
-  /// `builtin/property-override`: other values of single fields.
+  /// `builtin/property-override`: sets or removes individual fields.
   mutating func overrideProperties() throws(ExtensionError) {
     for patch in arguments.list("Patches") {
       let property = try Property(patch)
       if property.type == .endpoints {
-        remarks.append("\(patch["Path"]) stays as it is: all proxies that call a service share its endpoints")
+        remarks.append("\(patch["Path"]) is not patched: all proxies that call a service share its endpoints")
       }
       for index in messages.indices where concerns(patch.at("ResourceFilter"), messages[index]) {
         if messages[index].type == property.type {
@@ -29,16 +29,16 @@ extension ExtensionRun {
     guard isOn(side, message) else { return false }
     let services = filter.list("Services").map { $0["Name"] }
     if side == "outbound", !services.isEmpty { return services.contains(message.upstream) }
-    // What the proxy passes on to anywhere is no upstream.
+    // A passthrough cluster is not an upstream.
     return side != "outbound" || message.type != .cluster || !message.upstream.isEmpty
   }
 }
 
-/// A field of a resource, and what it should be.
+/// A field of a resource and its new value.
 private struct Property {
   let type: EnvoyResourceType
   private let path: [Substring]
-  /// Nil takes it away.
+  /// Nil removes the field.
   private let value: Dynamic?
 
   init(_ patch: ExtensionArguments) throws(ExtensionError) {
@@ -53,7 +53,7 @@ private struct Property {
     path = patch["Path"].split(separator: "/")
     value = patch["Op"] == "remove" ? nil : patch.value("Value")
     if path.isEmpty { throw ExtensionError("Path names no field") }
-    // Mistakes are found also where there is nothing to change.
+    // Validate the patch even if it matches no resource.
     var nothing: Dynamic = [:]
     try set(in: &nothing)
   }
@@ -69,7 +69,7 @@ private struct Property {
     guard let name = path.first, let field = type.field(String(name)) else {
       let names = type.fields.prefix(10).map(\.name).joined(separator: ", ")
       throw ExtensionError(
-        "\(type.name) has no field \(path.first ?? ""), but \(names)\(type.fields.count > 10 ? ", …" : "")")
+        "\(type.name) has no field \(path.first ?? ""); its fields are \(names)\(type.fields.count > 10 ? ", …" : "")")
     }
     let rest = path.dropFirst()
     let present = message[field.name].flatMap { $0 == .null ? nil : $0 }
@@ -80,18 +80,18 @@ private struct Property {
       guard field.shape == .single, case .message(let inner) = field.kind,
         !inner.name.hasPrefix("google.protobuf.")
       else {
-        throw ExtensionError("\(field.name) of \(type.name) has no fields that could be set")
+        throw ExtensionError("\(field.name) of \(type.name) has no fields that a patch can set")
       }
       var part = present ?? [:]
       try set(rest, in: &part, inner)
-      // What is not there does not come to be when something is taken from it.
+      // Removing a nested field must not create its parent.
       if present != nil || value != nil { message.set(field.name, part) }
     }
     guard let group = field.group, message[field.name] != nil else { return }
     for other in type.fields where other.group == group && other.name != field.name { message.set(other.name, nil) }
   }
 
-  /// The value in the form in which Envoy's messages are kept, so that later changes find its fields.
+  /// The value in canonical form, so that later patches find its fields.
   private func checked(
     _ value: Dynamic, _ field: EnvoyField, _ type: EnvoyMessageType
   ) throws(ExtensionError) -> Dynamic? {

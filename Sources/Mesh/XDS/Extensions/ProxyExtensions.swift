@@ -3,14 +3,14 @@ import ProconsulProxySpec
 
 /// What went wrong when extensions were applied.
 struct ExtensionFailures {
-  /// What is wrong with optional ones, which are left out, and what others ask for in vain.
+  /// The errors of optional extensions, which are skipped, and all warnings.
   var problems: [String] = []
-  /// Those without which their listeners must not be open.
+  /// The failed extensions whose listeners must be closed.
   var indispensable: [(item: ProxyExtension, reason: String)] = []
 }
 
 extension [EnvoyMessage] {
-  /// Lets extensions change what a proxy is sent, one after the other. One that fails changes nothing.
+  /// Applies the extensions in order. One that fails changes nothing.
   ///
   /// - Parameter proxyKind: one of `ServiceKind`
   mutating func apply(_ extensions: [ProxyExtension], proxyKind: String) -> ExtensionFailures {

@@ -2,10 +2,10 @@ import Model
 import ProconsulMeshRules
 
 extension ExtensionRun {
-  /// `builtin/http/localratelimit`. The filter stands behind the intentions, so that denied callers use up no tokens.
+  /// `builtin/http/localratelimit`. The filter comes after the intentions, so that denied callers consume no tokens.
   mutating func limitRate() throws(ExtensionError) {
     let limit = LocalRateLimit(arguments)
-    if let complaint = limit.complaints.first { throw ExtensionError(complaint) }
+    if let problem = limit.complaints.first { throw ExtensionError(problem) }
     func share(_ percent: Int) -> Dynamic { ["defaultValue": ["numerator": .int(Int64(percent))]] }
     let filter = Dynamic.part(
       "envoy.filters.http.local_ratelimit", "filters.http.local_ratelimit.v3.LocalRateLimit",

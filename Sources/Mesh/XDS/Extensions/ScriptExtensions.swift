@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 
 extension ExtensionRun {
-  /// `builtin/lua`: a script that sees requests and answers.
+  /// `builtin/lua`: a script that sees requests and responses.
   mutating func runScript() throws(ExtensionError) {
     let filter = Dynamic.part(
       "envoy.filters.http.lua", "filters.http.lua.v3.Lua",
@@ -12,7 +12,7 @@ extension ExtensionRun {
     }
   }
 
-  /// `builtin/wasm`: a plugin in WebAssembly, for services of its protocol.
+  /// `builtin/wasm`: a WebAssembly plugin, on the chains with its protocol.
   mutating func runPlugin() throws(ExtensionError) {
     let isHTTP = arguments["Protocol"] == "http"
     let plugin = arguments.at("PluginConfig")
@@ -23,7 +23,7 @@ extension ExtensionRun {
       "vmConfig": try machine(plugin.at("VmConfig")),
       "configuration": Self.packed(plugin["Configuration"]),
       "failOpen": .flag(!isRequired),
-      // What the capabilities map to has no meaning.
+      // Only the keys of the capability map matter.
       "capabilityRestrictionConfig": capabilities.map { names in
         ["allowedCapabilities": .object(DynamicObject(names.map { ($0.key, [:]) }))]
       },
@@ -66,7 +66,7 @@ extension ExtensionRun {
     ])
   }
 
-  /// A text as plugins get it.
+  /// A string wrapped in an `Any`, as plugins expect it.
   private static func packed(_ text: String) -> Dynamic? {
     text.isEmpty ? nil : ["@type": "type.googleapis.com/google.protobuf.StringValue", "value": .string(text)]
   }

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 
-// Extensions that have a proxy ask another service, or tell it something.
+// Extensions that call another service.
 
 extension ExtensionRun {
   /// `builtin/ext-authz`: another service decides which requests or connections pass.
@@ -37,7 +37,7 @@ extension ExtensionRun {
     let options = arguments.at("InsertOptions")
     let place = FilterPlace(location: options["Location"], filter: options["FilterName"])
     try changeChains(arguments["ListenerType"]) { (chain) throws(ExtensionError) in
-      if !chain.isHTTP, !isGRPC { throw ExtensionError("only a GrpcService can decide about connections of TCP") }
+      if !chain.isHTTP, !isGRPC { throw ExtensionError("TCP connections can be authorized only by a GrpcService") }
       let side = chain.isHTTP ? "http" : "network"
       var settings = chain.isHTTP ? requests : common
       settings.set("@type", .string("type.googleapis.com/envoy.extensions.filters.\(side).ext_authz.v3.ExtAuthz"))
@@ -49,7 +49,7 @@ extension ExtensionRun {
     let request = service.at("AuthorizationRequest")
     let response = service.at("AuthorizationResponse")
     return .message([
-      // Envoy takes no address without a timeout.
+      // Envoy requires a timeout here.
       "serverUri": [
         "uri": .string(cluster), "cluster": .string(cluster),
         "timeout": try .time(service.at("Target")["Timeout"], default: "1s"),
@@ -73,7 +73,7 @@ extension ExtensionRun {
     ])
   }
 
-  /// `builtin/otel-access-logging`: a collector of OpenTelemetry learns of each request or connection.
+  /// `builtin/otel-access-logging`: sends access logs to an OpenTelemetry collector.
   mutating func sendAccessLogs() throws(ExtensionError) {
     let config = arguments.at("Config")
     let service = config.at("GrpcService")
@@ -120,15 +120,15 @@ extension Dynamic {
     ])
   }
 
-  /// A length of time as users write it.
+  /// Parses a user-supplied duration.
   static func time(_ text: String, default assumed: String) throws(ExtensionError) -> Dynamic {
     guard let time = GoDuration(text.isEmpty ? assumed : text) else {
-      throw ExtensionError("\(text.goQuoted) is no length of time")
+      throw ExtensionError("\(text.goQuoted) is not a duration")
     }
     return .duration(time)
   }
 
-  /// `OpenTelemetry`'s form of a value.
+  /// The value as an OpenTelemetry `AnyValue`.
   fileprivate var telemetryValue: Dynamic {
     switch self {
     case .null: [:]

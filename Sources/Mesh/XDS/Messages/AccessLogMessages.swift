@@ -2,13 +2,13 @@ import Model
 import ProconsulMeshRules
 
 extension AccessLogsConfig {
-  /// The log that a filter keeps of each connection or request.
+  /// The access log of a filter, with an entry per connection or request.
   func filterLog() throws(JSONError) -> Dynamic? {
     guard enabled else { return nil }
     return [["name": "Consul Listener Filter Log", "typedConfig": try envoyLogger()]]
   }
 
-  /// The log of connections that no filter chain took.
+  /// The access log for connections that match no filter chain.
   func listenerLog() throws(JSONError) -> Dynamic? {
     guard enabled, !disableListenerLogs else { return nil }
     return [

@@ -1,31 +1,30 @@
 import Model
 import ProconsulProxySpec
 
-// Envoy's filters for access control hold either who is allowed or who is denied. Where the default of the datacenter allows,
-// those are named who are denied, else those who are allowed. Intentions that agree with the default need no rule of their own,
-// but they are exceptions from those that come after them.
+// An Envoy RBAC filter is either an allow list or a deny list: a deny list under default allow, and vice versa.
+// Intentions that agree with the default need no rule, but they are exceptions to the intentions after them.
 
 extension Translation {
-  /// The filter that decides about connections.
+  /// The network RBAC filter.
   func connectionRules(_ callers: CallerPolicy) -> Dynamic {
     .part(
       "envoy.filters.network.rbac", "filters.network.rbac.v3.RBAC",
       ["rules": rules(callers, readsRequests: false), "statPrefix": "connect_authz"])
   }
 
-  /// The filters that decide about requests: first tokens are read, if any intention asks for some.
+  /// The HTTP RBAC filter, preceded by the JWT filter if any intention requires a token.
   func requestRules(_ callers: CallerPolicy) -> [Dynamic] {
     let access: Dynamic = .part(
       "envoy.filters.http.rbac", Self.requestRulesType, ["rules": rules(callers, readsRequests: true)])
     return [tokenFilter(callers), access].compactMap(\.self)
   }
 
-  // A connection keeps the filters of the listener that accepted it. So its requests also pass the rules as they are now, which
-  // Envoy gets as a resource of their own; once that is withdrawn, it answers them with an error. The rules in the listener
-  // stay: their change is what makes Envoy end the streams that are under way.
+  // A connection keeps the filters of the listener that accepted it. So its requests also pass the current rules, which
+  // Envoy gets as a separate ECDS resource; once that is removed, Envoy fails them. The rules stay in the listener too,
+  // because changing them is what makes Envoy drain open streams.
 
-  /// The resources with the current rules of a chain; none where callers are not judged. Envoy cannot use one for a listener's
-  /// filter and for an upstream filter, and older connections may have the other kind.
+  /// The ECDS resources with a chain's current rules; empty if the chain does not authorize callers. Envoy cannot share
+  /// one resource between a listener filter and an upstream filter, and older connections may use the other kind.
   func currentRules(of chain: ListenerChain) -> [Dynamic] {
     guard let callers = chain.callers else { return [] }
     let rules = rules(callers, readsRequests: true)
@@ -47,10 +46,10 @@ extension Translation {
   private static let requestRulesType = "filters.http.rbac.v3.RBAC"
 
   private func rules(_ callers: CallerPolicy, readsRequests: Bool) -> Dynamic {
-    let exception = callers.allowsByDefault ? Intention.deny : Intention.allow
+    let exception: IntentionAction = callers.allowsByDefault ? .deny : .allow
     var policies = DynamicObject()
     var connections: [Dynamic] = []
-    /// The nearest last.
+    /// The callers with higher precedence, in order.
     var earlier: [(caller: Caller, principal: Dynamic)] = []
     var decided: Set<Caller> = []
 
@@ -66,19 +65,19 @@ extension Translation {
       earlier.append((caller, identity))
 
       if let tokens = self.tokens(intention.jwt, Conditions.onCallers) {
-        // A connection shows no token.
+        // A TCP connection carries no JWT.
         guard readsRequests else {
-          if exception == Intention.deny { connections.append(principal) }
+          if exception == .deny { connections.append(principal) }
           continue
         }
-        if exception == Intention.allow {
+        if exception == .allow {
           principal = Conditions.onCallers.all([principal, tokens])
         } else {
           connections.append(Conditions.onCallers.all([principal, Conditions.onCallers.not(tokens)]))
         }
       }
       if intention.permissions.isEmpty {
-        if intention.action == exception { connections.append(principal) }
+        if intention.knownAction == exception { connections.append(principal) }
       } else if readsRequests {
         let permissions = self.permissions(callers.permissions(of: intention), exception)
         if !permissions.isEmpty {
@@ -86,8 +85,8 @@ extension Translation {
             "consul-intentions-layer7-\(policies.count + connections.count)",
             ["permissions": .array(permissions), "principals": [principal]])
         }
-      } else if exception == Intention.deny {
-        // Nobody knows what is asked for, so nothing of it can be allowed.
+      } else if exception == .deny {
+        // Layer 7 permissions cannot be evaluated on TCP, so the connection is denied.
         connections.append(principal)
       }
     }
@@ -96,30 +95,31 @@ extension Translation {
         "consul-intentions-layer4", ["permissions": [["any": true]], "principals": .array(connections)])
     }
     return .message([
-      "action": exception == Intention.deny ? "DENY" : nil,
+      "action": exception == .deny ? "DENY" : nil,
       "policies": policies.isEmpty ? nil : .object(policies),
     ])
   }
 
-  /// The condition that the certificate of a caller has to meet; nil for those of clusters that are not known.
+  /// The principal that matches a caller's certificate; nil if its peer is unknown.
   private func identity(_ caller: Caller, _ callers: CallerPolicy) -> Dynamic? {
     guard let domain = caller.peer.isEmpty ? snapshot.trustDomain : callers.peers[caller.peer] else { return nil }
     let service = caller == caller.anyone ? "[^/]+" : caller.name.uriPattern
-    let pattern = "^spiffe://\(domain)/ns/default/dc/[^/]+/svc/\(service)$"
+    let namespace = ServiceName(caller.name).namespace
+    let pattern = "^spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)$"
     return ["authenticated": ["principalName": ["safeRegex": ["regex": .string(pattern)]]]]
   }
 
-  /// Which requests are the exception among those of one source. The first permission that fits decides.
-  private func permissions(_ permissions: [IntentionPermission], _ exception: String) -> [Dynamic] {
+  /// The requests of one source that get the opposite of the default. The first matching permission decides.
+  private func permissions(_ permissions: [IntentionPermission], _ exception: IntentionAction) -> [Dynamic] {
     var exempt: [Dynamic] = []
     var rules: [Dynamic] = []
     for permission in permissions {
       let tokens = self.tokens(permission.jwt, Conditions.onRequests)
       let conditions =
-        (permission.http?.conditions(isDenial: permission.action == Intention.deny) ?? [])
+        (permission.http?.conditions(isDenial: permission.knownAction == .deny) ?? [])
         + [tokens].compactMap(\.self)
       let rule: Dynamic = conditions.isEmpty ? ["any": true] : Conditions.onRequests.all(conditions)
-      if permission.action == exception {
+      if permission.knownAction == exception {
         rules.append(Conditions.onRequests.all([rule] + exempt.reversed().map(Conditions.onRequests.not)))
       } else {
         exempt.append(rule)
@@ -135,16 +135,16 @@ extension ListenerChain {
   }
 }
 
-/// Whom an intention is about.
+/// The source of an intention.
 private struct Caller: Hashable {
   var name: String
-  /// The cluster; "" for the own one.
+  /// "" for the local cluster.
   var peer: String
 
   var anyone: Caller { Caller(name: "*", peer: peer) }
 }
 
-/// Envoy joins conditions on callers and on requests in the same way, under different names.
+/// Envoy combines principals and permissions in the same way, but with different field names.
 struct Conditions {
   let allField: String
   let anyField: String
@@ -167,7 +167,7 @@ struct Conditions {
 }
 
 extension String {
-  /// A regular expression for this name as it stands in the URI of an identity.
+  /// A regular expression for this name as encoded in a SPIFFE id.
   fileprivate var uriPattern: String {
     let uri = SPIFFEIdentity(trustDomain: "", .service(namespace: "", datacenter: "", name: self)).uri
     let name = uri[(uri.lastIndex(of: "/") ?? uri.startIndex)...].dropFirst()
@@ -188,13 +188,13 @@ extension IntentionHTTPPermission {
 }
 
 extension IntentionHTTPHeaderPermission {
-  /// Envoy compares a header that comes several times as one text with commas. So a caller could add a value to one that is
-  /// denied, or hide one that must not be there (CVE-2024-10006, and CVE-2026-26308 in Envoy itself).
+  /// Envoy matches a repeated header as one comma-separated string. A caller could thus evade a denial by adding a
+  /// value, or hide a forbidden one (CVE-2024-10006, and CVE-2026-26308 in Envoy itself).
   fileprivate func conditions(isDenial: Bool) -> [Dynamic] {
     let value: Dynamic? = .textMatch(
       exact: exact, prefix: prefix, suffix: suffix, contains: contains, regex: regex, ignoresCase: ignoreCase)
     var matcher = Dynamic.header(name, value, isInverted: invert)
-    // A header that is missing has no forbidden value, and no required one either.
+    // A missing header has neither a forbidden nor a required value.
     if isDenial, invert, value != nil { matcher = matcher.with(["treatMissingHeaderAsEmpty": true]) }
     let plain: Dynamic = ["header": matcher]
     let amongOthers: [Dynamic] = self.amongOthers.map { ["header": .header(name, $0)] }
@@ -204,7 +204,7 @@ extension IntentionHTTPHeaderPermission {
       : [plain, Conditions.onRequests.not(Conditions.onRequests.any(amongOthers))]
   }
 
-  /// How the value looks when it is one of several.
+  /// Matchers for the value as one of several in a repeated header.
   private var amongOthers: [Dynamic] {
     func match(prefix: String = "", suffix: String = "", contains: String = "") -> Dynamic? {
       .textMatch(prefix: prefix, suffix: suffix, contains: contains, ignoresCase: ignoreCase)

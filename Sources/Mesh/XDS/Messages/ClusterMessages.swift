@@ -1,4 +1,5 @@
 import Model
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 extension Translation {
@@ -21,7 +22,7 @@ extension Translation {
       "outlierDetection": hasInstances && cluster.role != .local
         ? cluster.passiveHealthCheck?.message ?? [:] : nil,
       "transportSocket": cluster.tls.map(message),
-      // Without a healthy instance callers get an error at once, instead of one of the others.
+      // Disables panic mode: without healthy endpoints, callers get an error instead of an unhealthy one.
       "commonLbConfig": isUpstream && hasInstances ? ["healthyPanicThreshold": [:]] : nil,
       "altStatName": isUpstream ? .string(cluster.name) : nil,
       "loadAssignment": cluster.assignment,
@@ -29,7 +30,7 @@ extension Translation {
     ])
   }
 
-  /// Envoy asks for it over the stream on which it got what refers to it.
+  /// The config source for resources delivered over the same ADS stream.
   var fromControlPlane: Dynamic {
     .message([
       "ads": [:], "resourceApiVersion": "V3",
@@ -71,16 +72,16 @@ extension ProxyCluster {
 
   fileprivate var balancing: Dynamic? {
     if discovery == .original || discovery == .failover { return "CLUSTER_PROVIDED" }
-    return switch loadBalancer?.policy {
-    case "random": "RANDOM"
-    case "least_request": "LEAST_REQUEST"
-    case "ring_hash": "RING_HASH"
-    case "maglev": "MAGLEV"
-    default: nil
+    return switch loadBalancer?.knownPolicy {
+    case .random: "RANDOM"
+    case .leastRequest: "LEAST_REQUEST"
+    case .ringHash: "RING_HASH"
+    case .maglev: "MAGLEV"
+    case .roundRobin, nil: nil
     }
   }
 
-  /// HTTP/2, where the protocol needs it. The service behind a sidecar is spoken to as the caller speaks.
+  /// Enables HTTP/2 if the protocol needs it. A sidecar's own service gets the protocol that the caller used.
   fileprivate var protocolOptions: Dynamic? {
     guard isHTTP2(`protocol`) else { return nil }
     let isLocalService = role == .local && name == "local_app"
@@ -97,10 +98,10 @@ extension ProxyCluster {
 }
 
 /// Whether a protocol of config entries runs over HTTP/2.
-func isHTTP2(_ protocol: String) -> Bool { `protocol` == "http2" || `protocol` == "grpc" }
+func isHTTP2(_ protocol: String) -> Bool { ServiceProtocol(rawValue: `protocol`)?.isHTTP2 ?? false }
 
 extension UpstreamLimits {
-  /// Zero is a limit like any other; a number below says nothing.
+  /// Zero is a valid limit; negative values are ignored.
   fileprivate var message: Dynamic {
     func limit(_ value: Int?) -> Dynamic? { value.flatMap { $0 < 0 ? nil : .int(Int64($0)) } }
     return [
@@ -115,7 +116,8 @@ extension UpstreamLimits {
   }
 }
 
-// Envoy refuses all clusters for one value out of range, and nobody checks what registrations say of upstreams.
+// Envoy rejects all clusters if one value is out of range, and upstream settings in registrations are not validated, so
+// values are clamped.
 
 extension PassiveHealthCheck {
   fileprivate var message: Dynamic {
@@ -133,7 +135,7 @@ extension PassiveHealthCheck {
 
 extension RingHashConfig {
   fileprivate var message: Dynamic {
-    // Numbers of 64 bits are texts in the JSON of messages.
+    // ProtoJSON encodes 64-bit integers as strings.
     func size(_ value: UInt64) -> Dynamic? { value == 0 ? nil : .string(String(min(value, 8 << 20))) }
     return .message(["minimumRingSize": size(minimumRingSize), "maximumRingSize": size(maximumRingSize)])
   }

@@ -3,7 +3,7 @@ import ProconsulEnvoyMessages
 import ProconsulProxySpec
 
 extension Translation {
-  /// What a user wrote in place of a message, with the names that all other messages have.
+  /// A user-supplied message, normalized to camelCase field names.
   static func custom(_ json: String, as type: String) throws -> Dynamic {
     var written = try Dynamic(json: Array(json.utf8))
     if case .object(var members) = written {
@@ -13,13 +13,13 @@ extension Translation {
     return try EnvoyMessages.decode(EnvoyMessages.encode(written, as: type), as: type)
   }
 
-  /// The user's cluster, with the identities of the mesh.
+  /// The user's cluster with the mesh's TLS settings.
   func custom(_ cluster: ProxyCluster) throws -> Dynamic {
     try Self.custom(cluster.envoyJSON, as: "envoy.config.cluster.v3.Cluster")
       .replacing("transportSocket", cluster.tls.map(message))
   }
 
-  /// The user's listener, which lets in only whom the one would that it stands for.
+  /// The user's listener, with the TLS settings and intentions of the listener that it replaces.
   func custom(_ listener: ProxyListener) throws -> Dynamic {
     let written = try Self.custom(listener.envoyJSON, as: "envoy.config.listener.v3.Listener")
     guard let rules = listener.chains.first else { return written }

@@ -20,12 +20,14 @@ extension Dynamic {
 }
 
 extension ProxyEndpoint {
-  /// The same one with a weight, which those of services always have.
+  /// The endpoint with a weight of at least 1, as service instances always have.
   var weighted: ProxyEndpoint {
     var endpoint = self
     endpoint.weight = max(weight, 1)
     return endpoint
   }
+
+  private var healthStatus: Dynamic { isHealthy ? "HEALTHY" : "UNHEALTHY" }
 
   fileprivate var isUsable: Bool {
     !socketPath.isEmpty || ((1...65535).contains(port) && IPAddress(address) != nil)
@@ -34,19 +36,19 @@ extension ProxyEndpoint {
   fileprivate var message: Dynamic {
     .message([
       "endpoint": ["address": .address(address, port, socketPath: socketPath)],
-      "healthStatus": weight == 0 ? nil : isHealthy ? "HEALTHY" : "UNHEALTHY",
+      "healthStatus": weight == 0 ? nil : healthStatus,
       "loadBalancingWeight": .number(weight),
     ])
   }
 }
 
 extension EnvoyResource {
-  /// The instances behind a cluster, one value for all proxies that call them.
+  /// The endpoints of a cluster, shared by all proxies that use it.
   ///
-  /// Envoy refuses all addresses when it cannot use one of them, so those are left out that are none.
+  /// Envoy rejects all endpoints if one is invalid, so invalid ones are omitted.
   package init(endpoints: [ProxyEndpoint], of cluster: String) {
     let message: Dynamic = .assignment(endpoints.filter(\.isUsable).map(\.weighted), of: cluster)
-    // Names, IP addresses and ports always have a message.
+    // Encoding names, IP addresses and ports cannot fail.
     let bytes = try? EnvoyMessages.encode(message, as: EnvoyResourceType.endpoints.rawValue)
     self.init(.endpoints, cluster, bytes ?? [])
   }

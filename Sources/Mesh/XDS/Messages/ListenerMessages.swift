@@ -79,7 +79,7 @@ extension ChainMatch {
     ])
   }
 
-  /// `address/bits` as a message. Without bits it is that address alone.
+  /// `address/bits` as a `CidrRange`. Without bits, it covers only that address.
   private static func range(_ text: String) -> Dynamic {
     let parts = text.split(separator: "/", maxSplits: 1)
     let address = parts.first.map(String.init) ?? ""

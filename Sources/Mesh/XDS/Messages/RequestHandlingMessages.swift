@@ -1,8 +1,9 @@
 import Model
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 extension Translation {
-  /// The filter that understands requests, with the filters that they pass.
+  /// The HTTP connection manager with its filters.
   func connectionManager(_ requests: HTTPHandling, of chain: ListenerChain) -> Dynamic {
     var manager = Dynamic.part(
       "envoy.filters.network.http_connection_manager",
@@ -26,12 +27,12 @@ extension Translation {
     return manager
   }
 
-  /// Drops what the caller wrote into that header before Envoy appends to it: services take it for the word of their proxy.
+  /// Drops a caller-supplied `x-forwarded-client-cert` before Envoy appends to it, since services trust that header.
   private static let forgedCallerRemoval = Dynamic.part(
     "envoy.http.early_header_mutation.header_mutation", "http.early_header_mutation.header_mutation.v3.HeaderMutation",
     ["mutations": [["remove": "x-forwarded-client-cert"]]])
 
-  /// The filters that refuse requests, in the order in which they are passed.
+  /// The filters that can reject requests, in order.
   func guards(of chain: ListenerChain, _ normalization: RequestNormalization?) -> [Dynamic] {
     (chain.callers.map(requestRules) ?? []) + additionalGuards(of: chain, normalization, isUpstream: false)
   }
@@ -48,17 +49,17 @@ extension Translation {
     return filters
   }
 
-  /// Whether the additional guards are upstream filters of the router. That leaves the listener's own filters as in Consul, and
-  /// users place extensions by them. But upstream filters see a request after extensions and routes have changed it, which will
-  /// not do for intentions about paths and headers.
+  /// Whether the additional guards run as upstream filters of the router. That keeps the listener's filters the same as
+  /// Consul's, which users rely on to position extensions. But upstream filters see a request after extensions and
+  /// routes have modified it, which is unsafe for intentions on paths and headers.
   private func guardsUpstream(_ chain: ListenerChain) -> Bool {
     let changesRequests = !snapshot.extensions.isEmpty || snapshot.kind == ServiceKind.terminatingGateway
-    return hasUpstreamRBAC && !(changesRequests && chain.callers?.judgesRequests == true)
+    return hasUpstreamRBAC && !(changesRequests && chain.callers?.hasPermissions == true)
   }
 
   private func filters(_ requests: HTTPHandling, of chain: ListenerChain) -> [Dynamic] {
     var filters: [Dynamic] = []
-    if requests.protocol == "grpc" {
+    if ServiceProtocol(rawValue: requests.protocol) == .grpc {
       filters += [
         .part(
           "envoy.filters.http.grpc_stats", "filters.http.grpc_stats.v3.FilterConfig", ["statsForAllMethods": true]),
@@ -80,7 +81,7 @@ extension Translation {
     return filters + [router]
   }
 
-  /// Other filters can go by who calls, as the header with the caller's certificate says it.
+  /// Copies the caller's identity from `x-forwarded-client-cert` into metadata, for other filters.
   private static let callerMetadata: Dynamic = {
     let identity = #".*URI=spiffe://([^/]+.[^/]+)(?:/ap/([^/]+))?/ns/([^/]+)/dc/([^/]+)/svc/([^/;,]+).*"#
     let parts = ["trust-domain", "partition", "namespace", "datacenter", "service"]
@@ -100,14 +101,14 @@ extension Translation {
 }
 
 extension ListenerChain {
-  /// Rules about paths could be passed by without it, so they imply it wherever nobody decided (CVE-2024-10005).
+  /// Path rules could be bypassed without normalization, so they enable it unless it is configured (CVE-2024-10005).
   fileprivate var normalization: RequestNormalization? {
     http?.normalization ?? (goesByPaths ? RequestNormalization() : nil)
   }
 }
 
 extension RequestNormalization {
-  /// Refuses `.` and `..` that normalization has left in the path, and that a service might resolve all the same.
+  /// Rejects `.` and `..` segments that survive normalization and that a service might still resolve.
   fileprivate var dotSegmentRule: Dynamic {
     let separator = keepsEscapedSlashes ? "/" : "/|%2f|%5c"
     let pattern = #"(?i).*(\#(separator))\.\.?((\#(separator)|;|%3b).*)?"#
@@ -122,7 +123,7 @@ extension RequestNormalization {
 }
 
 extension Dynamic {
-  /// The settings of a connection manager with what the mesh entry asks for. What it leaves open stays as it is.
+  /// The connection manager's configuration with the mesh entry's normalization. Unset options stay unchanged.
   func normalizing(_ normalization: RequestNormalization?) -> Dynamic {
     guard let normalization else { return self }
     var settings = self

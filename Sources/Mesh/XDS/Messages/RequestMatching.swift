@@ -1,7 +1,7 @@
 import Model
 
 extension Dynamic {
-  /// A condition on a text; nil where none is given. The first that is given counts.
+  /// A string matcher for the first condition that is set; nil if none is.
   static func textMatch(
     exact: String = "", prefix: String = "", suffix: String = "", contains: String = "", regex: String = "",
     ignoresCase: Bool = false
@@ -12,7 +12,7 @@ extension Dynamic {
     return .message([kind: .string(text), "ignoreCase": .flag(ignoresCase)])
   }
 
-  /// A condition on a header; without one on its value it only has to be there.
+  /// A header matcher. Without a value, it checks for presence.
   static func header(_ name: String, _ value: Dynamic?, isInverted: Bool = false) -> Dynamic {
     .message([
       "name": .string(name),

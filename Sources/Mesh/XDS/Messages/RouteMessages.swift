@@ -27,14 +27,14 @@ extension ProxyRoute {
     .message([
       "match": match?.message ?? ["prefix": "/"],
       "route": clusters.isEmpty ? nil : action,
-      // Envoy refuses the whole table for a route that leads nowhere.
+      // Envoy rejects the whole table if a route has no action.
       "directResponse": clusters.isEmpty ? ["status": 503] : nil,
     ])
     .changingHeaders(handling.requestHeaders, handling.responseHeaders)
   }
 
   private var action: Dynamic {
-    // Headers of a cluster have no other place than beside its weight.
+    // Per-cluster headers are only possible on weighted clusters.
     let isPlain = clusters.count == 1 && clusters[0].requestHeaders == nil && clusters[0].responseHeaders == nil
     let shares = clusters.map { $0.message(weight: clusters.count == 1 ? 10_000 : $0.weight) }
     return .message([
@@ -61,7 +61,7 @@ extension WeightedCluster {
 }
 
 extension Dynamic {
-  /// The same message with headers that are changed on the way there and back.
+  /// The message with request and response header modifications.
   fileprivate func changingHeaders(_ request: HTTPHeaderModifiers?, _ response: HTTPHeaderModifiers?) -> Dynamic {
     with([
       "requestHeadersToAdd": request?.additions, "requestHeadersToRemove": .list(request?.remove ?? []),
@@ -96,17 +96,20 @@ extension ServiceRouteDestination {
 extension HashPolicy {
   fileprivate var message: Dynamic {
     .message([
-      "header": field == "header" ? ["headerName": .string(fieldValue)] : nil,
-      "queryParameter": field == "query_parameter" ? ["name": .string(fieldValue)] : nil,
-      "cookie": field == "cookie" ? cookie : nil,
+      "header": knownField == .header ? ["headerName": .string(fieldValue)] : nil,
+      "queryParameter": knownField == .queryParameter ? ["name": .string(fieldValue)] : nil,
+      "cookie": knownField == .cookie ? cookie : nil,
       "connectionProperties": sourceIP ? ["sourceIp": true] : nil,
       "terminal": .flag(terminal),
     ])
   }
 
-  /// A cookie with a lifetime is set for callers without it; one without a length lasts as long as their session.
+  /// Envoy sets the cookie for clients that lack it if there is a TTL. A TTL of zero makes it a session cookie.
   private var cookie: Dynamic {
-    let lifetime = cookieConfig.flatMap { $0.session ? .zero : $0.ttl == .zero ? nil : $0.ttl }
+    var lifetime: GoDuration?
+    if let cookieConfig, cookieConfig.session || cookieConfig.ttl != .zero {
+      lifetime = cookieConfig.session ? .zero : cookieConfig.ttl
+    }
     return .message([
       "name": .string(fieldValue), "ttl": lifetime.map { .duration($0) }, "path": .text(cookieConfig?.path ?? ""),
     ])

@@ -1,7 +1,7 @@
 import Model
 import ProconsulProxySpec
 
-/// The certificate of a proxy and the roots that it trusts, made once for all clusters and listeners.
+/// A proxy's certificate and trusted roots, built once for all clusters and listeners.
 struct IdentityMessages {
   let certificates: Dynamic
   let roots: Dynamic
@@ -17,7 +17,7 @@ extension Translation {
   /// TLS for connections that a proxy opens.
   func message(_ tls: ClusterTLS) -> Dynamic {
     let names: [Dynamic] = tls.identities.flatMap { identity -> [Dynamic] in
-      // What a certificate outside of the mesh calls its owner by is not known beforehand.
+      // An external certificate may carry the name in any SAN type.
       let kinds: [Dynamic] = tls.files == nil ? ["URI"] : ["URI", "DNS", "EMAIL", "IP_ADDRESS"]
       return kinds.map { ["sanType": $0, "matcher": ["exact": .string(identity)]] }
     }
@@ -84,7 +84,7 @@ extension TLSFiles {
 }
 
 extension ProxyCertificate {
-  /// Certificates that are files where the proxy runs are sent by name, so that it notices when they change.
+  /// File-based certificates are delivered through SDS, so that Envoy reloads them when they change.
   var secret: Dynamic? {
     guard certificate.isEmpty, let certificate: Dynamic = .file(certificateFile),
       let privateKey: Dynamic = .file(privateKeyFile)
@@ -96,7 +96,7 @@ extension ProxyCertificate {
 }
 
 extension GatewayTLSSDSConfig {
-  /// A server of the user's, which is a cluster in the configuration with which Envoy starts.
+  /// A user-run SDS server, which is a cluster in Envoy's bootstrap configuration.
   fileprivate var source: Dynamic {
     let server: Dynamic = ["envoyGrpc": ["clusterName": .string(clusterName)], "timeout": "5s"]
     return [
@@ -116,7 +116,7 @@ extension MeshDirectionalTLSConfig {
     ])
   }
 
-  /// What Envoy calls the suites that config entries name as RFC 8446 and its predecessors do.
+  /// Maps the IANA names of cipher suites, which config entries use, to Envoy's.
   private static let envoyNames = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256": "ECDHE-ECDSA-AES128-GCM-SHA256",
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256": "ECDHE-ECDSA-CHACHA20-POLY1305",

@@ -3,8 +3,8 @@ import Model
 import ProconsulProxySpec
 
 extension Translation {
-  /// The filter that verifies tokens and keeps what they say, so that the rules behind it can go by that. It lets everybody
-  /// pass; nil where no intention asks for a token.
+  /// The filter that verifies JWTs and stores their claims for the RBAC filter. It rejects nothing itself. Nil if no
+  /// intention requires a token.
   func tokenFilter(_ callers: CallerPolicy) -> Dynamic? {
     let providers = callers.tokenProviderNames.compactMap { name in snapshot.tokenProviders.first { $0.name == name } }
     if providers.isEmpty { return nil }
@@ -75,7 +75,7 @@ extension JWTProvider {
 
   private var keyClusterName: String { "jwks_cluster_\(name)" }
 
-  /// The server that has the keys; nil for keys that are known beforehand.
+  /// The cluster of the JWKS server; nil for local keys.
   var keyCluster: Dynamic? {
     guard let remote = jsonWebKeySet?.remote, let server = WebAddress(remote.uri) else { return nil }
     let settings = remote.jwksCluster
@@ -106,7 +106,7 @@ extension LocalJWKS {
 }
 
 extension RemoteJWKS {
-  /// Consul passes on whole seconds of the time limit. Without any, Envoy waits.
+  /// The timeout is truncated to whole seconds, as in Consul. Zero disables it.
   fileprivate func message(cluster: String) -> Dynamic {
     .message([
       "httpUri": [

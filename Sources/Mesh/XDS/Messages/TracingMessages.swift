@@ -6,7 +6,7 @@ extension Translation {
   /// The cluster of the agent's collector. A collector whose name does not resolve must not hold up the proxy's start.
   var traceCollector: Dynamic? { snapshot.tracing?.cluster.map { message($0).with(["waitForWarmOnInit": false]) } }
 
-  /// The tracing of listeners for which users wrote none. Without a collector they begin no traces.
+  /// The tracing configuration for listeners without a user-supplied one. Without a collector, they start no traces.
   var defaultTracing: Dynamic {
     guard let tracing = snapshot.tracing, let collector = tracing.collector, let cluster = tracing.cluster else {
       return ["randomSampling": [:]]
@@ -35,17 +35,17 @@ extension Translation {
         ])
     case .otlpHTTP:
       let url = "\(collector.isSecure ? "https" : "http")://\(collector.authority)\(tracing.path)"
-      let way = Dynamic.message([
+      let http = Dynamic.message([
         "httpUri": ["uri": .string(url), "cluster": cluster, "timeout": "10s"],
         "requestHeadersToAdd": .list(headers.map { ["header": $0] as Dynamic }),
       ])
-      return tracer("opentelemetry", "OpenTelemetryConfig", ["serviceName": service, "httpService": way])
+      return tracer("opentelemetry", "OpenTelemetryConfig", ["serviceName": service, "httpService": http])
     case .otlpGRPC:
-      let way = Dynamic.message([
+      let grpc = Dynamic.message([
         "envoyGrpc": ["clusterName": cluster, "authority": .string(collector.authority)],
         "initialMetadata": .list(headers),
       ])
-      return tracer("opentelemetry", "OpenTelemetryConfig", ["serviceName": service, "grpcService": way])
+      return tracer("opentelemetry", "OpenTelemetryConfig", ["serviceName": service, "grpcService": grpc])
     }
   }
 }

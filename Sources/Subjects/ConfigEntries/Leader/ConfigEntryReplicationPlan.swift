@@ -7,8 +7,12 @@ struct ConfigEntryReplicationPlan: Equatable {
   /// In an order in which most succeed: dependencies are written first and deleted last.
   private(set) var changes: [ConfigEntryRequest] = []
 
-  /// The replicated kinds, dependencies first. Bound gateways are derived from the others.
-  static let kinds: [ConfigEntryKind] = [
+  /// The replicated kinds, dependencies first.
+  static let kinds =
+    dependencyOrder + ConfigEntryKind.allCases.filter { !dependencyOrder.contains($0) && !$0.traits.isServerManaged }
+
+  /// Kinds that are not listed are written last.
+  private static let dependencyOrder: [ConfigEntryKind] = [
     .mesh, .proxyDefaults, .serviceDefaults, .serviceResolver, .serviceSplitter, .serviceRouter, .jwtProvider,
     .serviceIntentions, .ingressGateway, .terminatingGateway, .exportedServices, .samenessGroup, .inlineCertificate,
     .fileSystemCertificate, .apiGateway, .httpRoute, .tcpRoute,

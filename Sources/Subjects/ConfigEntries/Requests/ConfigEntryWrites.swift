@@ -47,7 +47,7 @@ extension ConfigEntry {
   /// The entry with what it leaves open filled in.
   /// - Throws: `ServerError.invalid` for an entry that breaks a rule.
   func checked() throws(ServerError) -> ConfigEntry {
-    if kind == .boundAPIGateway { throw .permissionDenied("only writeable by controller") }
+    if kind.traits.isServerManaged { throw .permissionDenied("only writeable by controller") }
     do throws(ConfigEntryError) {
       return try prepared(CertificateFacts())
     } catch {
@@ -72,9 +72,9 @@ package struct ConfigEntryDelete: WriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    if kind == .boundAPIGateway { throw .permissionDenied("only writeable by controller") }
+    if kind.traits.isServerManaged { throw .permissionDenied("only writeable by controller") }
     if kind == .proxyDefaults, let only = kind.onlyName, name != only {
-      throw .invalid("invalid name (\(name.goQuoted)), only \(only.goQuoted) is supported")
+      throw .invalid("there is a single proxy-defaults entry; name it \(only.goQuoted) instead of \(name.goQuoted)")
     }
     if context.state.configEntry(kind, name).value == nil {
       try context.require(kind.writeRight(name))

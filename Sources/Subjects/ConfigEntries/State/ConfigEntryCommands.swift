@@ -13,7 +13,7 @@ extension ConfigEntryRequest: RecordCommand {
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
     [RequiredPermission(entry.kind.writeRight(entry.name))]
       + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
-      + entry.referredServices.map { RequiredPermission(.serviceRead($0)) }
+      + entry.referencedServices.map { RequiredPermission(.serviceRead($0)) }
   }
 
   package var requiredFeatures: [LogFeature] {

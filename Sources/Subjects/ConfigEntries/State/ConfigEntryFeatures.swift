@@ -12,19 +12,7 @@ extension LogFeature {
   static let sourceOfGroup = LogFeature(name: "an intention for a sameness group", consul: ReleaseNumber(1, 16))
 
   static func entry(_ kind: ConfigEntryKind) -> LogFeature {
-    let consul =
-      switch kind {
-      case .serviceDefaults, .proxyDefaults: ReleaseNumber(1, 5)
-      case .serviceRouter, .serviceSplitter, .serviceResolver: ReleaseNumber(1, 6)
-      case .ingressGateway, .terminatingGateway: ReleaseNumber(1, 8)
-      case .serviceIntentions: ReleaseNumber(1, 9)
-      case .mesh: ReleaseNumber(1, 10)
-      // Before cluster peering, only Consul Enterprise used them.
-      case .exportedServices: ReleaseNumber(1, 13)
-      case .apiGateway, .boundAPIGateway, .inlineCertificate, .httpRoute, .tcpRoute: ReleaseNumber(1, 15)
-      case .samenessGroup, .jwtProvider: ReleaseNumber(1, 16)
-      case .fileSystemCertificate: ReleaseNumber(1, 19)
-      }
+    let consul = ReleaseNumber(kind.traits.since.major, kind.traits.since.minor)
     return LogFeature(name: "a config entry of kind \(kind.rawValue)", consul: consul)
   }
 

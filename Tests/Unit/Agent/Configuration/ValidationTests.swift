@@ -52,13 +52,14 @@ import Testing
     ),
     (
       "node_meta { \"a b\" = \"c\" }",
-      "node_meta invalid: Couldn't load metadata pair ('a b', 'c'): Key contains invalid characters"
+      "node_meta invalid: invalid metadata pair ('a b', 'c'): a key may contain only letters, digits, '-' and '_'"
     ),
     (
       "node_meta { consul-x = \"c\" }",
-      "node_meta invalid: Couldn't load metadata pair ('consul-x', 'c'): Key prefix 'consul-' is reserved for internal use"
+      "node_meta invalid: invalid metadata pair ('consul-x', 'c'): keys that start with 'consul-' belong to "
+        + "the agent; choose another prefix"
     ),
-    ("node_meta { \"\" = \"v\" }", "node_meta invalid: Couldn't load metadata pair ('', 'v'): Key cannot be blank"),
+    ("node_meta { \"\" = \"v\" }", "node_meta invalid: invalid metadata pair ('', 'v'): the key is empty"),
     ("encrypt = \"short\"", "encrypt has invalid key: illegal base64 data at input byte 4"),
     ("encrypt = \"notbase64\"", "encrypt has invalid key: illegal base64 data at input byte 8"),
     ("encrypt = \"c2hvcnQ=\"", "encrypt has invalid key: key size must be 16, 24 or 32 bytes"),
@@ -116,7 +117,8 @@ import Testing
     ),
     (
       "config_entries { bootstrap { kind = \"proxy-defaults\" name = \"other\" } }",
-      "config_entries.bootstrap[0]: invalid name (\"other\"), only \"global\" is supported"
+      "config_entries.bootstrap[0]: there is a single proxy-defaults entry; name it \"global\" instead of "
+        + "\"other\""
     ),
     (
       "config_entries { bootstrap { kind = \"nonsense\" name = \"x\" } }",
@@ -124,11 +126,13 @@ import Testing
     ),
     (
       "service { name = \"bad\" port = 1 check { interval = \"10s\" } }",
-      "service \"bad\": check \"\": TTL must be > 0 for TTL checks"
+      "service \"bad\": check \"\": the check has nothing to do; set a probe such as HTTP or TCP with an "
+        + "Interval, or a positive TTL"
     ),
     (
       "service { name = \"bad\" check { http = \"http://x\" } }",
-      "service \"bad\": check \"\": Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks"
+      "service \"bad\": check \"\": the check has no positive Interval; set how often the agent should run "
+        + "it, such as \"10s\""
     ),
     ("service { port = 1 }", "service \"\": name is missing"),
     (

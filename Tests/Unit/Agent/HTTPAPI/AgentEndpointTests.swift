@@ -55,7 +55,11 @@ import Testing
       "/v1/agent/service/register", "{\"Name\":\"x\",\"Unknown\":1}", 400,
       "Request decode failed: json: unknown field \"Unknown\""
     ),
-    ("/v1/agent/check/register", "{\"Name\":\"x\"}", 400, "Invalid check: TTL must be > 0 for TTL checks"),
+    (
+      "/v1/agent/check/register", "{\"Name\":\"x\"}", 400,
+      "Invalid check: the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a "
+        + "positive TTL"
+    ),
     (
       "/v1/agent/check/register", "{\"Name\":\"x\",\"TTL\":\"1s\",\"ServiceID\":\"absent\"}", 404,
       "ServiceID \"absent\" does not exist"

@@ -97,8 +97,12 @@ import Testing
     }
     #expect(
       text(services: [#"{"name": "x"}"#, #"{"name": "bad", "check": {"interval": "10s"}}"#])
-        == "service \"bad\": check \"\": TTL must be > 0 for TTL checks")
-    #expect(text(checks: [#"{"name": "c"}"#]) == "check \"c\": TTL must be > 0 for TTL checks")
+        == "service \"bad\": check \"\": the check has nothing to do; set a probe such as HTTP or TCP with an "
+        + "Interval, or a positive TTL")
+    #expect(
+      text(checks: [#"{"name": "c"}"#])
+        == "check \"c\": the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a "
+        + "positive TTL")
     #expect(
       text(checks: [#"{"name": "c", "ttl": "1m", "service_id": "absent"}"#])
         == "check \"c\": ServiceID \"absent\" does not exist")

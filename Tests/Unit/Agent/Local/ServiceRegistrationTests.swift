@@ -97,42 +97,50 @@ import Testing
       ),
       (
         #"{"Name": "x", "Meta": {"a.b": "v"}}"#,
-        "Invalid Service Meta: Couldn't load metadata pair ('a.b', 'v'): Key contains invalid characters"
+        "Invalid Service Meta: invalid metadata pair ('a.b', 'v'): a key may contain only letters, digits, '-' "
+          + "and '_'"
       ),
       (
         #"{"Name": "x", "Meta": {"": "v"}}"#,
-        "Invalid Service Meta: Couldn't load metadata pair ('', 'v'): Key cannot be blank"
+        "Invalid Service Meta: invalid metadata pair ('', 'v'): the key is empty"
       ),
       (
         #"{"Name": "x", "Meta": {"consul-thing": "v"}}"#,
-        "Invalid Service Meta: Couldn't load metadata pair ('consul-thing', 'v'): "
-          + "Key prefix 'consul-' is reserved for internal use"
+        "Invalid Service Meta: invalid metadata pair ('consul-thing', 'v'): keys that start with 'consul-' "
+          + "belong to the agent; choose another prefix"
       ),
       (
         #"{"Name": "x", "Check": {"TTL": "10s", "Interval": "5s"}}"#,
-        "Invalid check: Interval and TTL cannot both be specified"
+        "Invalid check: the check sets both Interval and TTL; use Interval for a check that the agent runs, "
+          + "TTL for one that reports in"
       ),
-      (#"{"Name": "x", "Checks": [{}]}"#, "Invalid check: TTL must be > 0 for TTL checks"),
+      (
+        #"{"Name": "x", "Checks": [{}]}"#,
+        "Invalid check: the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a "
+          + "positive TTL"
+      ),
       (
         #"{"Name": "x", "Check": {"TTL": "10s", "Status": "bogus"}}"#,
-        "Status for checks must 'passing', 'warning', 'critical'"
+        "unknown initial check status \"bogus\"; use passing, warning or critical"
       ),
       (
         #"{"Kind": "connect-proxy", "Name": "p"}"#,
-        "Validation failed: 2 errors occurred:\n\t* Port or SocketPath must be set for a connect-proxy\n"
-          + "\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n\n"
+        "Validation failed: 2 errors occurred:\n\t* the mesh cannot reach this connect-proxy; give it a Port "
+          + "or a SocketPath\n\t* Proxy.DestinationServiceName is missing; name the service that this proxy "
+          + "represents\n\n"
       ),
       (
         #"{"Name": "bad", "Connect": {"SidecarService": {"ID": "own-id"}}}"#,
-        "Validation failed: 1 error occurred:\n"
-          + "\t* A SidecarService cannot specify an ID as this is managed by the agent\n\n"
+        "Validation failed: 1 error occurred:\n\t* the agent derives a sidecar's ID from its service; remove "
+          + "SidecarService.ID\n\n"
       ),
       (
         #"{"Name": "bad", "Connect": {"SidecarService": {"Kind": "mesh-gateway"}}}"#,
-        "Failed Validation: 4 errors occurred:\n\t* Port must be non-zero for a mesh-gateway\n"
-          + "\t* The Proxy.DestinationServiceName configuration is invalid for a mesh-gateway\n"
-          + "\t* The Proxy.DestinationServiceID configuration is invalid for a mesh-gateway\n"
-          + "\t* The Proxy.LocalServiceAddress configuration is invalid for a mesh-gateway\n\n"
+        "Failed Validation: 4 errors occurred:\n\t* the mesh-gateway has no Port; set the port on which it "
+          + "accepts connections\n\t* Proxy.DestinationServiceName applies only to sidecars; remove it from this "
+          + "mesh-gateway\n\t* Proxy.DestinationServiceID applies only to sidecars; remove it from this "
+          + "mesh-gateway\n\t* Proxy.LocalServiceAddress applies only to sidecars; remove it from this "
+          + "mesh-gateway\n\n"
       ),
     ])
   func refusals(json: String, text: String) {
@@ -270,14 +278,25 @@ import Testing
     "refusals say what is wrong",
     arguments: [
       (#"{}"#, "Missing check name"), (#"{"ID": "x", "TTL": "10s"}"#, "Missing check name"),
-      (#"{"Name": "x"}"#, "Invalid check: TTL must be > 0 for TTL checks"),
-      (#"{"Name": "x", "TTL": "-5s"}"#, "Invalid check: TTL must be > 0 for TTL checks"),
+      (
+        #"{"Name": "x"}"#,
+        "Invalid check: the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a "
+          + "positive TTL"
+      ),
+      (
+        #"{"Name": "x", "TTL": "-5s"}"#,
+        "Invalid check: the check has nothing to do; set a probe such as HTTP or TCP with an Interval, or a "
+          + "positive TTL"
+      ),
       (#"{"Name": "x", "TTL": "10s", "Status": "sideways"}"#, "Bad check status"),
       (
         #"{"Name": "x", "TCP": "127.0.0.1:1"}"#,
-        "Invalid check: Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks"
+        "Invalid check: the check has no positive Interval; set how often the agent should run it, such as \"10s\""
       ),
-      (#"{"Name": "y", "TTL": "10s", "OutputMaxSize": -1}"#, "Invalid check: MaxOutputMaxSize must be positive"),
+      (
+        #"{"Name": "y", "TTL": "10s", "OutputMaxSize": -1}"#,
+        "Invalid check: OutputMaxSize is negative; set a size in bytes, or omit it for the default"
+      ),
     ])
   func refusals(json: String, text: String) {
     let error = #expect(throws: LocalAgentError.self) { try registration(json) }

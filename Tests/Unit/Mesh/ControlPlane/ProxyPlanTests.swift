@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulGRPC
 import ProconsulProxySpec
 import ProconsulXDS
 import Testing
@@ -6,6 +7,13 @@ import Testing
 @testable import ProconsulControlPlane
 
 @Suite struct ProxyPlanTests {
+  @Test func anOutdatedEnvoyIsToldWhichVersionItNeeds() {
+    #expect(
+      EnvoyVersion(1, 20, 7).refusal
+        == GRPCStatus(.invalidArgument, "Envoy 1.20.7 lacks features that the mesh needs; upgrade to 1.21.0 or later"))
+    #expect(EnvoyVersion(1, 21, 0).refusal == nil)
+  }
+
   @Test func whatEnvoyRefusesIsClosedInsteadOfReplaced() throws {
     var snapshot = ProxySnapshot()
     var (cluster, listener) = (ProxyCluster(), ProxyListener())

@@ -103,8 +103,8 @@ import Testing
       ["filterChains": [["filters": [["typedConfig": ["name": "a"]]]]]],
       "filterChains[0].filters[0].typedConfig: @type is missing"
     ),
-    (["name": 5], "name: expected a text, not 5"),
-    (["name": ["a"]], "name: expected a text, not a list"),
+    (["name": 5], "name: expected a string, not 5"),
+    (["name": ["a"]], "name: expected a string, not a list"),
     (["stat_prefix": "a", "statPrefix": "b"], "statPrefix: given twice"),
     (
       ["address": ["pipe": ["path": "/a"], "socketAddress": ["address": "b"]]],

@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 import Testing
 
-/// The binding of routes and certificates to API gateways, with Consul's texts.
+/// The binding of routes and certificates to API gateways, with their messages.
 @Suite struct APIGatewayBindingTests {
   static let now = Timestamp(unixSeconds: 1_700_000_000)
   static let gateway =
@@ -87,18 +87,23 @@ import Testing
     RouteCase(
       route: httpRoute("r", "web", "db", section: "web"),
       conditions: [
-        mismatch, "Bound web False FailedToBind: failed to bind route to gateway gw: route has not been accepted",
+        mismatch,
+        "Bound web False FailedToBind: gateway gw ignores the route until it is accepted; see the Accepted "
+          + "condition",
       ]),
     RouteCase(
       route: httpRoute("r", section: "web"),
       conditions: [
-        "Accepted False NoUpstreamServicesTargeted: route must target at least one upstream service",
-        "Bound web False FailedToBind: failed to bind route to gateway gw: route has not been accepted",
+        "Accepted False NoUpstreamServicesTargeted: the route has no services; add one",
+        "Bound web False FailedToBind: gateway gw ignores the route until it is accepted; see the Accepted "
+          + "condition",
       ]),
     RouteCase(
       route: httpRoute("r", "calls", section: "web"),
       conditions: [
-        mismatch, "Bound web False FailedToBind: failed to bind route to gateway gw: route has not been accepted",
+        mismatch,
+        "Bound web False FailedToBind: gateway gw ignores the route until it is accepted; see the Accepted "
+          + "condition",
       ]),
     RouteCase(
       route: httpRoute("r", "web", gateway: "nowhere"),
@@ -113,14 +118,15 @@ import Testing
       route: tcpRoute("t2", section: "web"),
       conditions: [
         accepted,
-        "Bound web False FailedToBind: failed to bind route t2 to gateway gw: listener web is not a tcp listener",
+        "Bound web False FailedToBind: gateway gw cannot take route t2: listener web does not speak tcp; "
+          + "choose another SectionName",
       ]),
     RouteCase(
       route: httpRoute("r", "web", section: "absent"),
       conditions: [
         accepted,
-        "Bound absent False FailedToBind: failed to bind route r to gateway gw: no valid listener has name 'absent' "
-          + "and uses http protocol",
+        "Bound absent False FailedToBind: gateway gw cannot take route r: no http listener matches 'absent'; "
+          + "add one, or change SectionName",
       ]),
   ]
 
@@ -182,7 +188,7 @@ import Testing
     ])
     #expect(
       Self.ofGateway(entries).contains(
-        "Conflicted raw True RouteConflict: TCP-based listeners currently only support binding a single route"))
+        "Conflicted raw True RouteConflict: several routes are attached to this tcp listener; keep one"))
   }
 
   @Test func conditionsKeepTheirTransitionTime() throws {

@@ -1,6 +1,7 @@
 import Model
-import ProconsulMeshRules
 import Testing
+
+@testable import ProconsulMeshRules
 
 @Suite struct ConfigEntryRecordTests {
   @Test(arguments: ConfigEntryKind.allCases)
@@ -19,6 +20,30 @@ import Testing
     }
     #expect(decoded == entry)
     #expect(decoded?.record.json.contains(#""Kind":"\#(kind.rawValue)""#) == true)
+  }
+
+  @Test(arguments: ConfigEntryKind.allCases)
+  func everyKindHasItsOwnRecordAndRules(_ kind: ConfigEntryKind) {
+    #expect(kind.type.kind == kind)
+    #expect(kind.type is any EntryRules.Type)
+  }
+
+  @Test func onlyEntriesWithoutSecretsOrServiceNamesAreReadableWithoutPermission() {
+    #expect(ConfigEntryKind.allCases.filter { $0.traits.read == .unrestricted } == [.proxyDefaults, .mesh])
+  }
+
+  @Test func theOwnerOfAServiceMayWriteOnlyItsDefaultsAndItsChain() {
+    #expect(
+      ConfigEntryKind.allCases.filter { $0.traits.write == .service }
+        == [.serviceDefaults, .serviceRouter, .serviceSplitter, .serviceResolver])
+  }
+
+  @Test func aResolverReferencesItsLocalTargetsOnce() throws {
+    let body = #"""
+      {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Targets": [{"Service": "b"}, {"Service": "a"},
+      {"Service": "b", "Datacenter": "dc2"}, {"Service": "web"}, {"Service": "c", "Peer": "east"}, {}]}}}
+      """#
+    #expect(try ConfigEntry(body: json(body)).referencedServices == ["a", "b"])
   }
 
   @Test func theHashCoversOnlyTheContent() {

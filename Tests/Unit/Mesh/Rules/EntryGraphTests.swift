@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 import Testing
 
-/// Rejected changes, with Consul's texts.
+/// Rejected changes, with their messages.
 @Suite struct EntryGraphTests {
   struct Case: CustomTestStringConvertible, Sendable {
     let before: [String]
@@ -48,14 +48,15 @@ import Testing
   static let subsetG = Texts.resolver("g", #""Subsets": {"v3": {}}"#)
 
   static func inconsistent(_ chain: String, _ service: String, _ is: String, _ expected: String) -> String {
-    "discovery chain \"\(chain)\" uses inconsistent protocols; service \"\(service)\" has \"\(`is`)\" which is not "
-      + "\"\(expected)\""
+    "\"\(chain)\" leads to \"\(service)\", whose protocol \"\(`is`)\" differs from \"\(expected)\"; give "
+      + "both the same Protocol in their service-defaults"
   }
   static func noRouting(_ chain: String) -> String {
-    "discovery chain \"\(chain)\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior"
+    "routers and splitters need HTTP, but \"\(chain)\" has protocol \"tcp\"; set Protocol to http, http2 "
+      + "or grpc in its service-defaults"
   }
   static func noSubset(_ service: String, _ subset: String) -> String {
-    "service \"\(service)\" does not have a subset named \"\(subset)\""
+    "\"\(service)\" has no subset \"\(subset)\"; define it in the service-resolver of that service"
   }
 
   static let chains: [Case] = [
@@ -72,13 +73,13 @@ import Testing
     Case(httpWeb + [splitWeb], "service-defaults/web", inconsistent("web", "a", "http", "tcp")),
     Case(
       httpWeb + [splitWeb], Texts.splitter("a", #"{"Weight": 50}, {"Weight": 50, "Service": "web"}"#),
-      "detected circular reference: [splitter:a.default.default -> splitter:web.default.default -> "
-        + "splitter:a.default.default]"),
+      "splitters form a loop: [splitter:a.default.default -> splitter:web.default.default -> "
+        + "splitter:a.default.default]; remove one of the splits"),
     Case(
       [Texts.resolver("b", #""Redirect": {"Service": "c"}"#), Texts.resolver("c", #""Redirect": {"Service": "d"}"#)],
       Texts.resolver("d", #""Redirect": {"Service": "b"}"#),
-      "detected circular resolver redirect: [d.default.default.dc1 -> b.default.default.dc1 -> "
-        + "c.default.default.dc1 -> d.default.default.dc1]"),
+      "resolver redirects form a loop: [d.default.default.dc1 -> b.default.default.dc1 -> "
+        + "c.default.default.dc1 -> d.default.default.dc1]; remove one of them"),
     Case([], Texts.resolver("d", #""Redirect": {"Service": "d"}"#)),
     Case([], failF, noSubset("g", "v3")),
     Case([subsetG], failF),
@@ -94,19 +95,23 @@ import Testing
     Case(
       [#"{"Kind": "service-defaults", "Name": "ext", "ExternalSNI": "e.example.com"}"#],
       Texts.resolver("ext", #""Subsets": {"v1": {}}"#),
-      "service \"ext\" has an external SNI set; cannot define subsets for external services"),
+      "\"ext\" is outside the mesh, so its resolver cannot have subsets; remove either that or the service's "
+        + "ExternalSNI"),
     Case(
       [#"{"Kind": "service-defaults", "Name": "ext", "ExternalSNI": "e.example.com"}"#],
       Texts.resolver("ext", #""Failover": {"*": {"Datacenters": ["dc2"]}}"#),
-      "service \"ext\" has an external SNI set; cannot define failover for external services"),
+      "\"ext\" is outside the mesh, so its resolver cannot have failover; remove either that or the "
+        + "service's ExternalSNI"),
     Case(
       [#"{"Kind": "service-defaults", "Name": "ext", "ExternalSNI": "e.example.com"}"#],
       Texts.resolver("ext", #""Redirect": {"Service": "web"}"#),
-      "service \"ext\" has an external SNI set; cannot define redirects for external services"),
+      "\"ext\" is outside the mesh, so its resolver cannot have redirects; remove either that or the "
+        + "service's ExternalSNI"),
     Case(
       [Texts.resolver("ext", #""Subsets": {"v1": {}}"#)],
       #"{"Kind": "service-defaults", "Name": "ext", "ExternalSNI": "e.example.com"}"#,
-      "service \"ext\" has an external SNI set; cannot define subsets for external services"),
+      "\"ext\" is outside the mesh, so its resolver cannot have subsets; remove either that or the service's "
+        + "ExternalSNI"),
   ]
 
   @Test(arguments: chains)
@@ -123,41 +128,47 @@ import Testing
   static let exports: [Case] = [
     Case(
       [export("web")], Texts.resolver("web", #""Redirect": {"Datacenter": "dc2"}"#),
-      "peer exported service \"web\" contains cross-datacenter resolver redirect"),
+      "\"web\" is exported to a peer and must resolve locally; remove the cross-datacenter resolver redirect"),
     Case(
       [export("web")], Texts.resolver("web", #""Redirect": {"Service": "api", "Peer": "west"}"#),
-      "peer exported service \"web\" contains cross-peer resolver redirect"),
+      "\"web\" is exported to a peer and must resolve locally; remove the cross-peer resolver redirect"),
     Case(
       [export("web")], Texts.resolver("web", #""Failover": {"*": {"Datacenters": ["dc2"]}}"#),
-      "peer exported service \"web\" contains cross-datacenter failover"),
+      "\"web\" is exported to a peer and must resolve locally; remove the cross-datacenter failover"),
     Case(
       [export("web")], Texts.resolver("web", #""Failover": {"*": {"Targets": [{"Datacenter": "dc2"}]}}"#),
-      "peer exported service \"web\" contains cross-datacenter failover"),
+      "\"web\" is exported to a peer and must resolve locally; remove the cross-datacenter failover"),
     Case([export("web")], Texts.resolver("web", #""Failover": {"*": {"Targets": [{"Peer": "west"}]}}"#)),
     Case(
       [export("web")], Texts.resolver("web", #""Redirect": {"Service": "other"}"#),
-      "peer exported service \"web\" uses protocol=\"tcp\" and cannot introduce new discovery chain targets like "
-        + "\"other.default.default.dc1\""),
+      "peers that import \"web\" over \"tcp\" would not trust the new target \"other.default.default.dc1\"; "
+        + "use an HTTP protocol, or end the export first"),
     Case([export("web"), Texts.proxyDefaults("http")], Texts.resolver("web", #""Redirect": {"Service": "other"}"#)),
     Case([export("web")], Texts.resolver("web", #""Subsets": {"v1": {}}, "DefaultSubset": "v1""#)),
-    Case([far], export("far"), "peer exported service \"far\" contains cross-datacenter resolver redirect"),
-    Case([far], export("*"), "peer exported service \"far\" contains cross-datacenter resolver redirect"),
-    Case([export("*")], far, "peer exported service \"far\" contains cross-datacenter resolver redirect"),
+    Case(
+      [far], export("far"),
+      "\"far\" is exported to a peer and must resolve locally; remove the cross-datacenter resolver redirect"),
+    Case(
+      [far], export("*"),
+      "\"far\" is exported to a peer and must resolve locally; remove the cross-datacenter resolver redirect"),
+    Case(
+      [export("*")], far,
+      "\"far\" is exported to a peer and must resolve locally; remove the cross-datacenter resolver redirect"),
     Case([far], export("web")),
     Case([export("web")], Texts.resolver("web", #""Failover": {"*": {"Service": "other"}}"#)),
     Case([Texts.resolver("web", #""Redirect": {"Service": "other"}"#)], export("web")),
     Case(
       [export("web"), Texts.resolver("web", #""Redirect": {"Service": "other"}"#)],
       Texts.resolver("other", #""Redirect": {"Service": "third"}"#),
-      "peer exported service \"web\" uses protocol=\"tcp\" and cannot introduce new discovery chain targets like "
-        + "\"third.default.default.dc1\""),
+      "peers that import \"web\" over \"tcp\" would not trust the new target \"third.default.default.dc1\"; "
+        + "use an HTTP protocol, or end the export first"),
     Case(
       [export("web"), Texts.proxyDefaults("http"), far, Texts.router("api", #"{"Destination": {"Service": "far"}}"#)],
       Texts.splitter("web", #"{"Weight": 100, "Service": "api"}"#)),
     Case(
       [export("web"), Texts.proxyDefaults("http"), far],
       Texts.router("web", #"{"Destination": {"Service": "far"}}"#),
-      "peer exported service \"web\" contains cross-datacenter resolver redirect"),
+      "\"web\" is exported to a peer and must resolve locally; remove the cross-datacenter resolver redirect"),
   ]
 
   @Test(arguments: exports)
@@ -177,9 +188,11 @@ import Testing
     + #""Sources": [{"Name": "*", "Permissions": [{"JWT": {"Providers": [{"Name": "gone"}, {"Name": "absent"}]}}]}]}"#
   static let provider = #"{"Kind": "jwt-provider", "Name": "okta"}"#
   static let permissive = #"{"Kind": "service-defaults", "Name": "web", "MutualTLSMode": "permissive"}"#
-  static let mismatch = "service \"api\" has protocol \"tcp\", which is incompatible with L7 intentions permissions"
+  static let mismatch =
+    "intentions with Permissions need HTTP, but \"api\" has protocol \"tcp\"; set Protocol in its "
+    + "service-defaults, or use Action"
   static func listens(_ is: String, _ expected: String) -> String {
-    "service \"a\" has protocol \"\(`is`)\", which does not match defined listener protocol \"\(expected)\""
+    "\"a\" has protocol \"\(`is`)\", but its ingress listener has \"\(expected)\"; give both the same Protocol"
   }
 
   static let others: [Case] = [
@@ -195,12 +208,12 @@ import Testing
     Case([Texts.proxyDefaults("http"), ingress("http", "a")], "proxy-defaults/global", listens("tcp", "http")),
     Case(
       [ingress("tcp", "a")], #"{"Kind": "terminating-gateway", "Name": "gw"}"#,
-      "cannot create a \"terminating-gateway\" config entry with name \"gw\", "
-        + "a \"ingress-gateway\" config entry with that name already exists"),
+      "this \"terminating-gateway\" cannot be named \"gw\", because an entry of kind \"ingress-gateway\" is; "
+        + "choose another name, or delete that entry"),
     Case(
       [#"{"Kind": "terminating-gateway", "Name": "gw"}"#], ingress("tcp", "a"),
-      "cannot create a \"ingress-gateway\" config entry with name \"gw\", "
-        + "a \"terminating-gateway\" config entry with that name already exists"),
+      "this \"ingress-gateway\" cannot be named \"gw\", because an entry of kind \"terminating-gateway\" is; "
+        + "choose another name, or delete that entry"),
     Case([], permissions, mismatch),
     Case([Texts.defaults("api", "http")], permissions),
     Case([Texts.defaults("api", "http"), permissions], "service-defaults/api", mismatch),
@@ -208,15 +221,16 @@ import Testing
     Case([Texts.proxyDefaults("http"), permissions], "proxy-defaults/global", mismatch),
     Case(
       [Texts.defaults("web", "http"), provider], tokens,
-      "2 errors occurred:\n\t* Referenced JWT Provider does not exist. Provider Name: absent\n"
-        + "\t* Referenced JWT Provider does not exist. Provider Name: gone\n\n"),
+      "2 errors occurred:\n\t* there is no jwt-provider named absent; write that entry first\n\t* there is "
+        + "no jwt-provider named gone; write that entry first\n\n"),
     Case(
       [provider, tokens], "jwt-provider/okta",
-      "cannot delete jwt provider config entry referenced by an intention. Provider name: okta, intention name: web"),
+      "the jwt-provider okta is in use; first remove it from the intentions of web"),
     Case([provider], "jwt-provider/okta"),
     Case(
       [], permissive,
-      "cannot set MutualTLSMode=permissive because AllowEnablingPermissiveMutualTLS=false in the mesh config entry"),
+      "the mesh does not allow permissive mutual TLS; first set AllowEnablingPermissiveMutualTLS in the mesh "
+        + "entry"),
     Case([#"{"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": true}"#], permissive),
   ]
 

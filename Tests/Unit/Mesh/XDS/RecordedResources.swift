@@ -32,7 +32,7 @@ extension ProxySnapshot {
   }
 }
 
-/// Expects that everything that Envoy is sent for a snapshot is as Consul made it in one step of a scenario.
+/// Expects a snapshot's Envoy resources to equal those recorded from Consul in one step of a scenario.
 ///
 /// - Parameter except: parts of the places where we differ on purpose in this step.
 func expectRecorded(
@@ -51,7 +51,7 @@ func expectRecorded(
   #expect(EnvoyConfiguration(snapshot).problems == [], sourceLocation: sourceLocation)
 }
 
-/// Expects that a resource says what Consul said in one step of a scenario.
+/// Expects a resource to equal the one recorded from Consul in one step of a scenario.
 func expectRecorded(_ step: String, _ resource: EnvoyResource, sourceLocation: SourceLocation = #_sourceLocation) throws
 {
   let place = "\(step) \(kinds[resource.type] ?? "") \(resource.name)"
@@ -75,7 +75,7 @@ extension Dynamic {
   }
 }
 
-/// Where two values differ, so that nobody has to search long messages.
+/// The paths at which two values differ, to keep failures of long messages readable.
 func differences(_ value: Dynamic, _ expected: Dynamic, at place: String = "") -> [String] {
   if value == expected { return [] }
   switch (value, expected) {

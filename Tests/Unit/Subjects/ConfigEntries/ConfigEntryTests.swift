@@ -183,7 +183,8 @@ import Testing
     catalog.write(splitter("web"))
     let (before, indexes) = (catalog.entries, catalog.indexes)
     let text =
-      "discovery chain \"web\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior"
+      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; set Protocol to http, http2 or "
+      + "grpc in its service-defaults"
     #expect(catalog.write(defaults("web", "tcp")) == .failed(text))
     #expect(catalog.write(defaults("web", "tcp", index: 1), .upsertIfUnchanged) == .failed(text))
     #expect(catalog.write(defaults("web", index: 1), .deleteIfUnchanged) == .failed(text))
@@ -201,7 +202,8 @@ import Testing
     catalog.write(splitter("web"))
     #expect(catalog.configEntry(.serviceDefaults, "WEB")?.name == "web")
     let text =
-      "discovery chain \"web\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior"
+      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; set Protocol to http, http2 or "
+      + "grpc in its service-defaults"
     #expect(catalog.delete(.serviceDefaults, "WEB") == .failed(text))
     #expect(catalog.write(defaults("Web", "grpc", index: 1), .upsertIfUnchanged) == .bool(true))
     #expect(catalog.state.configEntries([.serviceDefaults]).value.map(\.name) == ["alpha", "Web"])

@@ -42,14 +42,19 @@ import Testing
     let (one, other) = (try PrivateKey.generate(.rsa(bits: 2048)), try PrivateKey.generate(.rsa(bits: 2048)))
     let curve = try PrivateKey.generate(.p256)
     let certificate = try Self.certified(one).pem
-    #expect(problem(certificate: certificate, key: other.pem) == "tls: private key does not match public key")
-    #expect(problem(certificate: certificate, key: curve.pem) == "tls: private key type does not match public key type")
-    #expect(problem(certificate: certificate, key: "abc") == "failed to parse private key PEM")
-    #expect(problem(certificate: "def", key: one.pem) == "failed to parse certificate PEM")
+    #expect(
+      problem(certificate: certificate, key: other.pem)
+        == "PrivateKey belongs to another certificate; supply the key that Certificate was issued for")
+    #expect(
+      problem(certificate: certificate, key: curve.pem)
+        == "PrivateKey and Certificate use different algorithms; supply the key that the certificate was issued for")
+    #expect(problem(certificate: certificate, key: "abc") == "PrivateKey holds no readable key; paste it in PEM format")
+    #expect(
+      problem(certificate: "def", key: one.pem) == "Certificate holds no readable certificate; paste it in PEM format")
   }
 
   @Test func `an RSA key that is too short is called so, whatever is certified`() {
-    #expect(problem(certificate: "", key: Self.short) == "key length must be at least 2048 bits")
+    #expect(problem(certificate: "", key: Self.short) == "the RSA key is too weak; generate one with 2048 bits or more")
   }
 
   /// 1024 bits.

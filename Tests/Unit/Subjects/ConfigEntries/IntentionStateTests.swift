@@ -74,12 +74,12 @@ import Testing
   // MARK: Refusals
 
   static let refusals: [(op: IntentionOp, id: String, value: SourceIntention?, text: String)] = [
-    (.create, "", intentionSource("web", "deny"), "Sources[1] defines \"web\" more than once"),
-    (.upsert, "", intentionSource("api", "maybe"), "Sources[1].Action must be set to 'allow' or 'deny'"),
+    (.create, "", intentionSource("web", "deny"), "Sources[1] repeats the source \"web\"; merge the two"),
+    (.upsert, "", intentionSource("api", "maybe"), "Sources[1].Action is missing or unknown; use allow or deny"),
     (.upsert, "", intentionSource(""), "Sources[1].Name is required"),
     (
       .upsert, "", intentionSource("a*"),
-      "Sources[1].Name: wildcard character '*' cannot be used with partial values"
+      "Sources[1].Name: '*' cannot be part of a name; use it alone, or name one service"
     ),
     (.upsert, "", nil, "Intention mutation has no value"),
     (.update, "none", intentionSource("web"), "Cannot modify non-existent intention: 'none'"),
@@ -99,7 +99,9 @@ import Testing
     (permission.action, permission.http) = ("allow", IntentionHTTPPermission())
     permission.http?.pathPrefix = "/"
     source.permissions = [permission]
-    let text = "service \"db\" has protocol \"tcp\", which is incompatible with L7 intentions permissions"
+    let text =
+      "intentions with Permissions need HTTP, but \"db\" has protocol \"tcp\"; set Protocol in its "
+      + "service-defaults, or use Action"
     #expect(catalog.intention(.upsert, "web", "db", value: source) == .failed(text))
     catalog.write(defaults("db", "http"))
     #expect(catalog.intention(.upsert, "web", "db", value: source) == .done)

@@ -91,11 +91,14 @@ import Testing
     let prefix =
       "intentions of an older release with the destination \"db\" cannot be converted to a service-intentions entry: "
     let cases = [
-      ([foreign], "intention \"id-1\" is about other namespaces than \"default\": team/web => default/db"),
-      ([unclear], "Sources[0].Action must be set to 'allow' or 'deny'"),
+      (
+        [foreign],
+        "intention \"id-1\" uses a namespace other than \"default\", which is not supported: team/web => default/db"
+      ),
+      ([unclear], "Sources[0].Action is missing or unknown; use allow or deny"),
       (
         [Self.intention("web", "db", id: "id-1"), Self.intention("web", "db", "allow", id: "id-2")],
-        "Sources[1] defines \"web\" more than once"
+        "Sources[1] repeats the source \"web\"; merge the two"
       ),
     ]
     for (rows, reason) in cases {

@@ -38,7 +38,7 @@ import Testing
       ("DNS TTL '-5000000000', must be >=0", Self.change { $0.dns.ttl = "-5s" }),
       (nil, Self.change { $0.service.nodeMeta = ["consul-network-segment": "x"] }),
       (
-        "Couldn't load metadata pair ('', 'v'): Key cannot be blank", Self.change { $0.service.nodeMeta = ["": "v"] }
+        "invalid metadata pair ('', 'v'): the key is empty", Self.change { $0.service.nodeMeta = ["": "v"] }
       ),
       (
         "Bad Token '<hidden>', it looks like a query definition with a redacted token was submitted",

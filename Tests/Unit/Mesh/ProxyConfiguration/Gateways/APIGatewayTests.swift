@@ -118,7 +118,7 @@ import Testing
       """#
     let route = Self.route(#"{"Services": [{"Name": "web"}]}"#)
     let open = try gateway(secret, route)
-    #expect(open.listeners.isEmpty && open.closed == ["port 8443: none of its certificates is there"])
+    #expect(open.listeners.isEmpty && open.closed == ["port 8443: none of its certificates exists"])
     let snapshot = try gateway(
       secret, #"{"Kind": "file-system-certificate", "Name": "fsc", "Certificate": "/c.pem", "PrivateKey": "/k.pem"}"#)
     let listener = try #require(snapshot.listeners.first)

@@ -97,7 +97,7 @@ import Testing
     #expect(listener.chains.map(\.match.serverNames) == [["web.example.com"], []])
     #expect(listener.chains.map { $0.tls?.secret?.certResource } == ["own", "all"])
     #expect(listener.chains.map { $0.tls?.secret?.clusterName } == ["sds", "sds"])
-    // With the certificate of one service nobody reaches another.
+    // One service's certificate does not give access to another.
     #expect(listener.chains.map { $0.http?.routeTable } == ["9080_web", "9080"])
     #expect(snapshot.routeTables.map { $0.hosts.map(\.name) } == [["web"], ["api"]])
     #expect(snapshot.identity.certificate == "CERTIFICATE OF edge")

@@ -37,7 +37,7 @@ import Testing
     #expect(try datacenter.endpoints(mail.source) == [ProxyEndpoint("10.9.9.9", 25, weight: 1)])
     let source = try #require(try snapshot.cluster(clusterName("one.mail")).source)
     #expect(source.isOutsideMesh && source.onlyPassing && source.filter == #"Service.Meta.v == "1""#)
-    // What the resolver says goes before the option of the gateway.
+    // The resolver's setting takes precedence over the gateway's option.
     #expect(snapshot.clusters.map(\.connectTimeout) == [.seconds(7), .seconds(4), .seconds(4)])
   }
 

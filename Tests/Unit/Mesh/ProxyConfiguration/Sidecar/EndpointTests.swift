@@ -86,7 +86,7 @@ import Testing
     }
     #expect(try addresses("") == ["10.0.0.1", "10.0.0.2"])
     #expect(try addresses("Service.Meta.version == v2") == ["10.0.0.2"])
-    // One that cannot be read selects nobody, rather than all.
+    // An invalid filter selects no instances, rather than all.
     #expect(try addresses("Service.Meta.version ==") == [])
   }
 

@@ -32,7 +32,7 @@ import Testing
     #expect(try Set(datacenter.sidecar(of: "web").identity.roots) == ["NEW", "ROOT"])
   }
 
-  /// Users write numbers as numbers or as text, and names with or without underscores.
+  /// Users write numbers as numbers or as strings, and names with or without underscores.
   @Test(arguments: [
     #"{"bind_address": "127.0.0.9", "bind_port": 21999, "max_inbound_connections": 6, "local_connect_timeout_ms": 300}"#,
     #"{"bind_address": "127.0.0.9", "bind_port": "21999", "MaxInboundConnections": "6", "LocalConnectTimeoutMs": 300.0}"#,
@@ -79,7 +79,7 @@ import Testing
     #expect(route.clusters.map(\.name) == ["local_app"] && http.routes?.name == "public_listener")
   }
 
-  /// Whoever judges requests by their path has to read it as the service will.
+  /// A proxy that authorizes by path must interpret it as the service will.
   @Test func pathsAreNormalizedBeforeCallersAreJudged() throws {
     let http = #"{"Config": {"protocol": "http"}}"#
     #expect(try publicChain(http).http?.normalization == RequestNormalization())
@@ -173,7 +173,7 @@ import Testing
     #expect(listener.chains.first?.match.sources == ["127.0.0.1/8", "192.0.2.100/32", "::1/128"])
   }
 
-  /// What is asked for is followed: answers that come later lead to the rest without a round for each.
+  /// All queries are requested in one pass, so later results do not cost one round each.
   @Test func everythingIsAskedForBeforeAnybodyAnswers() throws {
     var inputs = SilentInputs()
     let proxy = #"""

@@ -44,7 +44,7 @@ import Testing
     #expect(listener.socketPath == "/tmp/api" && listener.socketMode == "0600" && listener.address.isEmpty)
     #expect(listener.balancesConnections)
     let name = try #require(listener.chains.first?.cluster)
-    // A timeout of its own makes it another cluster than that of those who have none.
+    // An overridden timeout gives the upstream a separate cluster.
     #expect(name.hasSuffix("~\(Self.api)"))
     let cluster = try snapshot.cluster(name)
     #expect(cluster.connectTimeout == .milliseconds(555))
@@ -138,7 +138,7 @@ import Testing
     #expect(clusters.map(\.service) == ["api", "backup", "api"])
     #expect(clusters.map(\.source?.datacenter) == ["", "", "dc2"])
     #expect(clusters[2].tls?.serverName == "api.default.dc2.internal.td.consul")
-    // Only the proxy notices that nothing of another datacenter answers.
+    // Only the proxy can notice that another datacenter is down.
     #expect(clusters.map(\.passiveHealthCheck?.maxEjectionPercent) == [nil, nil, 100])
   }
 
@@ -187,7 +187,7 @@ import Testing
       #expect(chain.label == "upstream_peered.api.default.cloud")
       return try snapshot.cluster("api.default.cloud.external.td.consul")
     }
-    // Nobody is trusted before that.
+    // Until then, no certificate is trusted.
     #expect(try cluster().tls?.identities.isEmpty == false)
     datacenter.registerSidecar(of: "api", node: "gateway", port: 8443) { request, service in
       request.peerName = "cloud"
@@ -209,7 +209,7 @@ import Testing
     #expect(snapshot.listeners.map(\.name) == ["public_listener"] && snapshot.clusters.map(\.name) == ["local_app"])
   }
 
-  /// Such an entry is ignored where rules say where requests go.
+  /// Such an option is ignored if the service has a custom discovery chain.
   @Test func whatUsersWriteForEnvoyTakesThePlaceOfAnUpstream() throws {
     let upstream = #"""
       {"DestinationName": "api", PORT, "Config": {"envoy_cluster_json": "{\"name\": \"custom\"}",
@@ -225,7 +225,7 @@ import Testing
   }
 }
 
-/// Config entries that make no chain.
+/// Config entries that do not compile to a chain.
 private struct BrokenChains: ProxyInputs {
   var others: StateInputs
 

@@ -49,11 +49,11 @@ final class TestDatacenter {
     }
   }
 
-  /// Registers an instance of a service on a node of its own.
+  /// Registers an instance of a service on its own node.
   ///
   /// - Parameters:
   ///   - statuses: one for each of its checks.
-  ///   - change: what else it says.
+  ///   - change: modifies the registration.
   func register(
     _ service: String, kind: String = ServiceKind.typical, node: String, port: Int, _ statuses: [CheckStatus] = [],
     _ change: (inout RegisterRequest, inout NodeService) -> Void = { _, _ in }
@@ -113,7 +113,7 @@ final class TestDatacenter {
   }
 }
 
-/// The answers of datacenters in memory, the own one first. Others cannot be reached.
+/// Query results from in-memory datacenters, the local one first. All others are unreachable.
 struct StateInputs: ProxyInputs {
   private let datacenters: [TestDatacenter]
 
@@ -132,7 +132,7 @@ struct StateInputs: ProxyInputs {
   }
 }
 
-/// Nobody has answered yet.
+/// Inputs whose queries are all pending.
 struct SilentInputs: ProxyInputs {
   /// The methods that were called, and in brackets those that a proxy does not wait for.
   private(set) var asked: Set<String> = []

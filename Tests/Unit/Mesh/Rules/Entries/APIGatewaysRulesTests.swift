@@ -6,72 +6,72 @@ import Testing
   static let refused: [Refusal] = [
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw"}"#,
-      "api gateway must have at least one listener"),
+      "Listeners is empty; add a listener with a Name, a Port and a Protocol"),
     Refusal(
       #"{"Kind": "api-gateway", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http"}]}"#,
-      "serviceName is required"),
+      "Name is required"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http"}]}"#,
-      "listener name \"\" is invalid, must be at least 1 character and contain only letters, numbers, or dashes"),
+      "\"\" cannot name a listener; use one or more letters, digits and dashes"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a b", "Port": 80, "Protocol": "http"}]}"#,
-      "listener name \"a b\" is invalid, must be at least 1 character and contain only letters, numbers, "
-        + "or dashes"),
+      "\"a b\" cannot name a listener; use one or more letters, digits and dashes"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http"}, {
       "Name": "a", "Port": 81, "Protocol": "http"}]}
       """#,
-      "found multiple listeners with the name \"a\""),
+      "two listeners are named \"a\"; rename one"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http"}, {
       "Name": "b", "Port": 80, "Protocol": "tcp"}]}
       """#,
-      "listeners \"a\" and \"b\" cannot be merged"),
+      "listeners \"a\" and \"b\" share a port but differ in Protocol or Hostname; align them or use separate "
+        + "ports"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "grpc"}]}"#,
-      "unsupported listener protocol \"grpc\", must be one of 'tcp', or 'http'"),
+      "an API gateway cannot listen for \"grpc\"; set Protocol to http or tcp"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80}]}"#,
-      "unsupported listener protocol \"\", must be one of 'tcp', or 'http'"),
+      "an API gateway cannot listen for \"\"; set Protocol to http or tcp"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 0, "Protocol": "http"}]}"#,
-      "listener port 0 not in the range 1-65535"),
+      "listener Port 0 is out of range; use 1 to 65535"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 70000, "Protocol": "http"}]}"#,
-      "listener port 70000 not in the range 1-65535"),
+      "listener Port 70000 is out of range; use 1 to 65535"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "tcp",
       "Hostname": "x.y"}]}
       """#,
-      "hostname specification is not supported when using TCP"),
+      "a tcp listener cannot match a Hostname; remove it, or use the http protocol"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http",
       "Hostname": "a.*.y"}]}
       """#,
-      "host \"a.*.y\" is not valid, a wildcard specifier is only allowed as the left-most label"),
+      "Hostname \"a.*.y\" has a misplaced '*'; use it as the whole first label, as in *.example.com"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http", "TLS": {
       "Certificates": [{"Kind": "secret", "Name": "x"}]}}]}
       """#,
-      "unsupported certificate kind: \"secret\", must be 'file-system-certificate' or 'inline-certificate'"),
+      "an entry of kind \"secret\" holds no certificate; refer to an inline-certificate or a "
+        + "file-system-certificate"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http", "TLS": {
       "Certificates": [{"Kind": "inline-certificate"}]}}]}
       """#,
-      "certificate reference must have a name"),
+      "a certificate of a listener has no Name; name the config entry that holds it"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http", "TLS": {
       "MinVersion": "TLSv9"}}]}
       """#,
-      "no matching TLS version found for TLSv9, please specify one of [TLS_AUTO, TLSv1_0, TLSv1_1, "
-        + "TLSv1_2, TLSv1_3]"),
+      "unknown TLS version TLSv9; use one of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http",
@@ -80,47 +80,47 @@ import Testing
       "1 error occurred:\n\t* invalid config key \"Listeners[0].MaxConnections\"\n\n"),
     Refusal(
       #"{"Kind": "http-route", "Parents": [{"Name": "gw"}]}"#,
-      "serviceName is required"),
+      "Name is required"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Parents": [{"Kind": "mesh", "Name": "gw"}]}"#,
-      "unsupported parent kind: \"mesh\", must be 'api-gateway'"),
+      "a route cannot attach to an entry of kind \"mesh\"; use api-gateway"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Parents": [{"Name": "gw"}, {"Name": "gw"}]}"#,
-      "route parents must be unique"),
+      "Parents lists the same gateway and listener twice; remove one"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Hostnames": ["*"]}"#,
-      "host \"*\" must not be a wildcard"),
+      "the hostname \"*\" contains a wildcard; list each name, or set the wildcard on the listener"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Method": "FETCH"}]}]}"#,
-      "Rule[0], Match[0], Method contains an invalid method \"FETCH\""),
+      "Rule[0], Match[0], Method: \"FETCH\" is not an HTTP method; use GET, POST or another standard one"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Path": {"Match": "exact", "Value": "x"}}]}]}"#,
-      "Rule[0], Match[0], Path, exact type match doesn't start with '/': \"x\""),
+      "Rule[0], Match[0], Path: the exact match \"x\" can never apply; start it with '/'"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Path": {"Match": "glob", "Value": "/x"}}]}]}"#,
-      "Rule[0], Match[0], Path, match type should be one of exact, prefix, or regex"),
+      "Rule[0], Match[0], Path: unknown Match; use exact, prefix or regex"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Headers": [{"Match": "exact"}]}]}]}"#,
-      "Rule[0], Match[0], Headers[0], missing required Name field"),
+      "Rule[0], Match[0], Headers[0]: Name is required"),
     Refusal(
       #"""
       {"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Headers": [{"Match": "like", "Name": "x"}]}]}]}
       """#,
-      "Rule[0], Match[0], Headers[0], match type should be one of present, exact, prefix, suffix, or regex"),
+      "Rule[0], Match[0], Headers[0]: unknown Match; use exact, prefix, suffix, regex or present"),
     Refusal(
       #"""
       {"Kind": "http-route", "Name": "r", "Rules": [{"Matches": [{"Query": [{"Match": "prefix", "Name": "x"}]}]}]}
       """#,
-      "Rule[0], Match[0], Query[0], match type should be one of present, exact, or regex"),
+      "Rule[0], Match[0], Query[0]: unknown Match; use exact, regex or present"),
     Refusal(
       #"{"Kind": "tcp-route", "Name": "t", "Services": [{"Name": "a"}, {"Name": "b"}]}"#,
-      "tcp-route currently only supports one service"),
+      "a tcp-route leads to a single service; remove the others from Services"),
     Refusal(
       #"{"Kind": "tcp-route", "Name": "t", "Parents": [{"Kind": "x", "Name": "gw"}]}"#,
-      "unsupported parent kind: \"x\", must be 'api-gateway'"),
+      "a route cannot attach to an entry of kind \"x\"; use api-gateway"),
     Refusal(
       #"{"Kind": "file-system-certificate"}"#,
-      "serviceName is required"),
+      "Name is required"),
     Refusal(
       #"""
       {"kind": "http-route", "name": "snake", "hostnames": ["a.example.com", "*.b.example.com"], "parents": [{
@@ -138,19 +138,19 @@ import Testing
       {"Kind": "http-route", "Name": "jwt", "Parents": [{"Name": "gw"}], "Rules": [{"Filters": {"JWT": {
       "Providers": [{"Name": "okta"}]}}, "Services": [{"Name": "a"}]}]}
       """#,
-      "1 error occurred:\n\t* invalid config key \"Rules[0].Filters.JWT.Providers\", api-gateway jwt "
-        + "validation is a consul enterprise feature\n\n"),
+      "1 error occurred:\n\t* invalid config key \"Rules[0].Filters.JWT.Providers\": API gateways do not "
+        + "verify JWTs; require them in intentions instead\n\n"),
     Refusal(
       #"{"Kind": "http-route", "Name": "r", "Hostnames": ["*.example.com"]}"#,
-      "host \"*.example.com\" must not be a wildcard"),
+      "the hostname \"*.example.com\" contains a wildcard; list each name, or set the wildcard on the listener"),
     Refusal(
       #"""
       {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "http",
       "Default": {"JWT": {"Providers": [{"Name": "okta"}]}}}]}
       """#,
-      "1 error occurred:\n\t* invalid config key \"Listeners[0].Default.JWT.Providers\", "
-        + "api-gateway jwt validation is a consul enterprise feature\n\n"),
-    Refusal(#"{"Kind": "tcp-route", "Services": [{"Name": "a"}]}"#, "serviceName is required"),
+      "1 error occurred:\n\t* invalid config key \"Listeners[0].Default.JWT.Providers\": API gateways do not "
+        + "verify JWTs; require them in intentions instead\n\n"),
+    Refusal(#"{"Kind": "tcp-route", "Services": [{"Name": "a"}]}"#, "Name is required"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

@@ -4,14 +4,15 @@ import Testing
 
 @Suite struct EntryDecodingTests {
   static let refused: [Refusal] = [
-    Refusal("[]", "'' expected a map, got 'slice'"),
-    Refusal("\"text\"", "'' expected a map, got 'string'"),
-    Refusal("3", "'' expected a map, got 'float64'"),
-    Refusal("null", "Payload does not contain a kind/Kind key at the top level"),
-    Refusal(#"{"Name": "web"}"#, "Payload does not contain a kind/Kind key at the top level"),
+    Refusal("[]", "a config entry must be an object, not a list"),
+    Refusal("\"text\"", "a config entry must be an object, not a string"),
+    Refusal("3", "a config entry must be an object, not a number"),
+    Refusal("null", "the config entry has no Kind; add one, such as \"service-defaults\""),
+    Refusal(#"{"Name": "web"}"#, "the config entry has no Kind; add one, such as \"service-defaults\""),
     Refusal(
-      #"{"KIND": "service-defaults", "NAME": "upper"}"#, "Payload does not contain a kind/Kind key at the top level"),
-    Refusal(#"{"Kind": 3, "Name": "web"}"#, "Kind value in payload is not a string"),
+      #"{"KIND": "service-defaults", "NAME": "upper"}"#,
+      "the config entry has no Kind; add one, such as \"service-defaults\""),
+    Refusal(#"{"Kind": 3, "Name": "web"}"#, "Kind must be a string, such as \"service-defaults\""),
     Refusal(#"{"Kind": "", "Name": "web"}"#, "invalid config entry kind: "),
     Refusal(#"{"Kind": "service-default", "Name": "web"}"#, "invalid config entry kind: service-default"),
     Refusal(#"{"Kind": "Service-Defaults", "Name": "web"}"#, "invalid config entry kind: Service-Defaults"),
@@ -20,8 +21,8 @@ import Testing
       "invalid config entry kind: control-plane-request-limit"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "a", "Partition": "b"}"#,
-      "2 errors occurred:\n\t* invalid config key \"Namespace\", namespaces are a consul enterprise feature\n"
-        + "\t* invalid config key \"Partition\"\n\n"),
+      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the "
+        + "key\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Bogus": 1}}}"#,
       "1 error occurred:\n\t* invalid config key \"Subsets[v1].Bogus\"\n\n"),
@@ -30,22 +31,21 @@ import Testing
       """
       2 error(s) decoding:
 
-      * 'Meta[a]' expected type 'string', got unconvertible type 'map[string]interface {}', value: 'map[b:c]'
-      * cannot parse 'MaxInboundConnections' as int: strconv.ParseInt: parsing "many": invalid syntax
+      * 'MaxInboundConnections' must be a whole number, not "many"
+      * 'Meta[a]' must be a string, not an object
       """),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "TransparentProxy": {"DialedDirectly": "perhaps"}}"#,
-      "1 error(s) decoding:\n\n* cannot parse 'TransparentProxy.DialedDirectly' as bool: "
-        + "strconv.ParseBool: parsing \"perhaps\": invalid syntax"),
+      "1 error(s) decoding:\n\n* 'TransparentProxy.DialedDirectly' must be true or false, not \"perhaps\""),
     Refusal(
       #"{"Kind": "ingress-gateway", "Name": "gw", "Defaults": {"MaxConnections": -1}}"#,
-      "1 error(s) decoding:\n\n* cannot parse 'Defaults.MaxConnections', -1.000000 overflows uint"),
+      "1 error(s) decoding:\n\n* 'Defaults.MaxConnections' must be 0 or more, not -1"),
     Refusal(
       #"{"Kind": "service-splitter", "Name": "web", "Splits": "all"}"#,
-      "1 error(s) decoding:\n\n* 'Splits[0]' expected a map, got 'string'"),
+      "1 error(s) decoding:\n\n* 'Splits[0]' must be an object, not a string"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Config": "text"}"#,
-      "1 error(s) decoding:\n\n* 'Config' expected a map, got 'string'"),
+      "1 error(s) decoding:\n\n* 'Config' must be an object, not a string"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Config": {"a": {"b": [1, null]}}}"#,
       "1 error(s) decoding:\n\n* 'Config[a][b][1]' must not be null"),

@@ -33,15 +33,16 @@ import Testing
   @Test func `metadata has limits`() throws {
     var defaults = ServiceDefaults(name: "web")
     defaults.common.meta = StringMap((0..<65).map { (key: "key-\($0)", value: "") })
-    #expect(throws: ConfigEntryError("1 error occurred:\n\t* Meta exceeds maximum element count 64\n\n")) {
+    #expect(throws: ConfigEntryError("1 error occurred:\n\t* Meta has too many pairs; reduce them to 64 or fewer\n\n"))
+    {
       try ConfigEntry(defaults).prepared()
     }
     let key = String(repeating: "k", count: 129)
     defaults.common.meta = StringMap([(key: key, value: String(repeating: "v", count: 513))])
     #expect(
       throws: ConfigEntryError(
-        "2 errors occurred:\n\t* Meta key \"\(key)\" exceeds maximum length 128\n"
-          + "\t* Meta value for key \"\(key)\" exceeds maximum length 512\n\n")
+        "2 errors occurred:\n\t* the Meta key \"\(key)\" is too long; shorten it to 128 bytes\n\t* the Meta "
+          + "value of \"\(key)\" is too long; shorten it to 512 bytes\n\n")
     ) { try ConfigEntry(defaults).prepared() }
   }
 
@@ -72,14 +73,18 @@ import Testing
     let curve = KeyFacts(publicKey: [2])
     #expect(check(Inspection(key: strong, certificate: strong)) == nil)
     #expect(check(Inspection(key: curve, certificate: curve)) == nil)
-    #expect(check(Inspection(key: strong), key: "") == "failed to parse private key PEM")
-    #expect(check(Inspection(key: strong, certificate: strong), certificate: "") == "failed to parse certificate PEM")
-    let weak = KeyFacts(rsaBits: 1024, publicKey: [1])
-    #expect(check(Inspection(key: weak, certificate: weak)) == "key length must be at least 2048 bits")
+    #expect(check(Inspection(key: strong), key: "") == "PrivateKey holds no readable key; paste it in PEM format")
     #expect(
-      check(Inspection(key: curve, certificate: strong)) == "tls: private key type does not match public key type")
+      check(Inspection(key: strong, certificate: strong), certificate: "")
+        == "Certificate holds no readable certificate; paste it in PEM format")
+    let weak = KeyFacts(rsaBits: 1024, publicKey: [1])
+    #expect(
+      check(Inspection(key: weak, certificate: weak)) == "the RSA key is too weak; generate one with 2048 bits or more")
+    #expect(
+      check(Inspection(key: curve, certificate: strong))
+        == "PrivateKey and Certificate use different algorithms; supply the key that the certificate was issued for")
     #expect(
       check(Inspection(key: KeyFacts(publicKey: [3]), certificate: curve))
-        == "tls: private key does not match public key")
+        == "PrivateKey belongs to another certificate; supply the key that Certificate was issued for")
   }
 }

@@ -6,33 +6,40 @@ import Testing
   /// An extension and its error.
   static let refused: [Refusal] = [
     Refusal(#"{"Arguments": {}}"#, ": Name is required"),
-    Refusal(#"{"Name": "no/such"}"#, "[no/such]: name \"no/such\" is not a built-in extension"),
+    Refusal(
+      #"{"Name": "no/such"}"#,
+      "[no/such]: unknown extension; use one of builtin/aws/lambda, builtin/ext-authz, "
+        + "builtin/http/localratelimit, builtin/lua, builtin/otel-access-logging, builtin/property-override, "
+        + "builtin/wasm"),
     Refusal(
       #"{"Name": "builtin/lua", "Arguments": {"ProxyType": "connect-proxy"}}"#,
-      "[builtin/lua]: 2 errors occurred:\n\t* missing Script value\n\t* unexpected Listener \"\"\n\n"),
+      "[builtin/lua]: 2 errors occurred:\n\t* Script is missing; set it to the Lua source\n\t* unknown "
+        + "Listener \"\"; use inbound or outbound\n\n"),
     Refusal(
       #"{"Name": "builtin/wasm", "Required": true, "Arguments": {"PluginConfig": {}}}"#,
-      "[builtin/wasm]: 5 errors occurred:\n\t* unsupported Protocol \"\", expected \"tcp\" or \"http\"\n"
-        + "\t* unsupported ListenerType \"\", expected \"inbound\" or \"outbound\"\n"
-        + "\t* VmConfig.Code must provide exactly one of Local or Remote data source\n"
-        + "\t* both Service and URI are required for Remote data sources\n"
-        + "\t* SHA256 checksum is required for Remote data sources\n\n"),
+      "[builtin/wasm]: 5 errors occurred:\n\t* unknown Protocol \"\"; use tcp or http\n\t* unknown "
+        + "ListenerType \"\"; use inbound or outbound\n\t* VmConfig.Code needs a single source; set either Local "
+        + "or Remote\n\t* the plugin cannot be downloaded; set Remote.HttpURI.Service and "
+        + "Remote.HttpURI.URI\n\t* a downloaded plugin must be verified; set Remote.SHA256\n\n"),
     Refusal(
       #"""
       {"Name": "builtin/property-override", "Arguments": {"ProxyType": "connect-proxy", "Patches":
       [{"ResourceFilter": {"ResourceType": "cluster", "TrafficDirection": "outbound"}, "Op": "add",
       "Path": "/outlier_detection/max_ejection_time", "Value": "120s"}]}}
       """#,
-      "[builtin/property-override]: 1 error occurred:\n"
-        + "\t* invalid Patches[0]: unsupported target field type 'google.protobuf.Duration'\n\n"),
+      "[builtin/property-override]: 1 error occurred:\n\t* invalid Patches[0]: Path names a duration, and "
+        + "patches cannot set durations\n\n"),
     Refusal(
       #"{"Name": "builtin/property-override", "Arguments": {"Patches": []}}"#,
-      "[builtin/property-override]: 1 error occurred:\n\t* at least one patch is required\n\n"),
+      "[builtin/property-override]: 1 error occurred:\n\t* Patches is empty; add a patch, or remove the "
+        + "extension\n\n"),
     Refusal(
       #"{"Name": "builtin/ext-authz", "Arguments": {"Config": {"HttpService": {"Target": {"URI": "10.0.0.1:80"}}}}}"#,
-      "[builtin/ext-authz]: 1 error occurred:\n\t* invalid host for Target.URI \"10.0.0.1:80\": "
-        + "expected \"localhost\", \"127.0.0.1\", or \"::1\"\n\n"),
-    Refusal(#"{"Name": "builtin/aws/lambda"}"#, "[builtin/aws/lambda]: 1 error occurred:\n\t* ARN is required\n\n"),
+      "[builtin/ext-authz]: 1 error occurred:\n\t* Target.URI \"10.0.0.1:80\" is not on the proxy's host; "
+        + "use localhost, 127.0.0.1 or ::1, or set Target.Service\n\n"),
+    Refusal(
+      #"{"Name": "builtin/aws/lambda"}"#,
+      "[builtin/aws/lambda]: 1 error occurred:\n\t* ARN is missing; set the ARN of the function to call\n\n"),
   ]
 
   @Test("incomplete extensions are rejected", arguments: refused)

@@ -6,43 +6,43 @@ import Testing
   static let refused: [Refusal] = [
     Refusal(
       #"{"Kind": "sameness-group", "Name": "group", "Members": [{"Peer": "east"}]}"#,
-      "sameness-groups are an enterprise-only feature"),
+      "sameness groups are not supported; list peers in failover targets and exports instead"),
     Refusal(
       #"{"Kind": "exported-services"}"#,
-      "exported-services Name must be \"default\""),
+      "there is a single exported-services entry; name it \"default\""),
     Refusal(
       #"{"Kind": "exported-services", "Name": "team", "Services": []}"#,
-      "exported-services Name must be \"default\""),
+      "there is a single exported-services entry; name it \"default\""),
     Refusal(
       #"{"Kind": "exported-services", "Name": "default", "Services": [{"Consumers": [{"Peer": "east"}]}]}"#,
-      "Services[0]: service name cannot be empty"),
+      "Services[0]: Name is missing; name the service to export, or use \"*\""),
     Refusal(
       #"{"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web"}]}"#,
-      "Services[0]: must have at least one consumer"),
+      "Services[0]: Consumers is empty; add the peers that may use the service"),
     Refusal(
       #"""
       {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web", "Consumers": [{
       "Peer": "*"}]}]}
       """#,
-      "Services[0].Consumers[0]: exporting to all peers (wildcard) is not supported"),
+      "Services[0].Consumers[0]: Peer cannot be a wildcard; list each peer"),
     Refusal(
       #"""
       {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web", "Consumers": [{
       "Partition": "*"}]}]}
       """#,
-      "Services[0].Consumers[0]: exporting to all partitions (wildcard) is not supported"),
+      "Services[0].Consumers[0]: Partition cannot be a wildcard; name it"),
     Refusal(
       #"""
       {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web", "Consumers": [{"Peer": "a",
       "Partition": "b"}]}]}
       """#,
-      "Services[0].Consumers[0]: must define at most one of Peer, Partition, or SamenessGroup"),
+      "Services[0].Consumers[0]: a consumer is a single Peer, Partition or SamenessGroup; list them separately"),
     Refusal(
       #"""
       {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web", "Consumers": [{
       "SamenessGroup": "b"}]}]}
       """#,
-      "Services[0].Consumers[0]: sameness-groups are an enterprise-only feature"),
+      "Services[0].Consumers[0]: sameness groups are not supported; list the peers instead"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

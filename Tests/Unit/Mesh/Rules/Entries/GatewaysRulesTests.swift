@@ -6,130 +6,132 @@ import Testing
   static let refused: [Refusal] = [
     Refusal(
       #"{"Kind": "ingress-gateway"}"#,
-      "failed inserting config entry: object missing primary index"),
+      "Name is required"),
     Refusal(
       #"{"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80}]}"#,
-      "No service declared for listener with port 80"),
+      "the listener on port 80 has no Services; add one, or remove the listener"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "udp", "Services": [{
       "Name": "db"}]}]}
       """#,
-      "protocol must be 'tcp', 'http', 'http2', or 'grpc'. 'udp' is an unsupported protocol"),
+      "an ingress gateway cannot listen for 'udp'; set Protocol to tcp, http, http2 or grpc"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "a"}]}, {"Port": 80, "Protocol": "http", "Services": [{"Name": "b"}]}]}
       """#,
-      "port 80 declared on two listeners"),
+      "two listeners use port 80; merge them, or move one"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "tcp", "Services": [{
       "Name": "a"}, {"Name": "b"}]}]}
       """#,
-      "Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' "
-        + "(listener on port 80)"),
+      "a tcp listener cannot tell services apart; give each its own port, or use an HTTP protocol (listener "
+        + "on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "tcp", "Services": [{
       "Name": "*"}]}]}
       """#,
-      "Wildcard service name is only valid for protocol = 'http' (listener on port 80)"),
+      "a tcp listener leads to a single service; name it in place of \"*\", or use an HTTP protocol "
+        + "(listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "tcp", "Services": [{
       "Name": "a", "Hosts": ["a.b"]}]}]}
       """#,
-      "Associating hosts to a service is not supported for the tcp protocol (listener on port 80)"),
+      "a tcp listener cannot match Hosts; remove them, or use an HTTP protocol (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{}]}]}
       """#,
-      "Service name cannot be blank (listener on port 80)"),
+      "a service has no Name; name it, or use \"*\" for all services (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "*", "Hosts": ["a"]}]}]}
       """#,
-      "Associating hosts to a wildcard service is not supported (listener on port 80)"),
+      "Hosts cannot lead to the service \"*\"; name a service, or remove them (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "a"}, {"Name": "a"}]}]}
       """#,
-      "Service a cannot be added multiple times (listener on port 80)"),
+      "the service a is listed twice; remove one (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "a", "Hosts": ["x.y"]}, {"Name": "b", "Hosts": ["x.y"]}]}]}
       """#,
-      "Hosts must be unique within a specific listener (listener on port 80)"),
+      "a host is listed twice; assign each host to one service (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "a", "Hosts": ["a.*.b"]}]}]}
       """#,
-      "Host \"a.*.b\" is not valid, a wildcard specifier is only allowed as the leftmost label"),
+      "the host \"a.*.b\" has a misplaced '*'; use it as the whole first label, as in *.example.com"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "TLS": {"Enabled": true}, "Listeners": [{"Port": 80,
       "Protocol": "http", "Services": [{"Name": "a", "Hosts": ["*"]}]}]}
       """#,
-      "Host '*' is not allowed when TLS is enabled, all hosts must be valid DNS records to add as a DNSSAN"),
+      "the gateway's TLS certificate cannot cover the host '*'; list DNS names instead"),
     Refusal(
       #"{"Kind": "ingress-gateway", "Name": "gw", "TLS": {"TLSMinVersion": "TLSv9"}, "Listeners": []}"#,
-      "no matching TLS version found for TLSv9, please specify one of [TLS_AUTO, TLSv1_0, TLSv1_1, "
-        + "TLSv1_2, TLSv1_3]"),
+      "unknown TLS version TLSv9; use one of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "TLS": {"SDS": {
       "ClusterName": "c"}}, "Services": [{"Name": "a"}]}]}
       """#,
-      "TLS.SDS.CertResource is required if ClusterName is set for listener (listener on port 80)"),
+      "TLS.SDS names a cluster but no certificate; add CertResource to the listener (listener on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{
       "Name": "a", "TLS": {"SDS": {"CertResource": "c", "ClusterName": "d"}}}]}]}
       """#,
-      "A service specifying TLS.SDS.CertResource must have at least one item in Hosts (service \"a\" on "
-        + "listener on port 80)"),
+      "a service's own certificate is selected by host name; add Hosts, or remove TLS.SDS.CertResource "
+        + "(service \"a\" on listener on port 80)"),
     Refusal(
       #"{"Kind": "terminating-gateway"}"#,
-      "serviceName is required"),
+      "Name is required"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{}]}"#,
-      "Service name cannot be blank."),
+      "a service has no Name; name it, or use \"*\" for all services"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{"Name": "a"}, {"Name": "a"}]}"#,
-      "Service \"a\" was specified more than once within a namespace"),
+      "the service \"a\" is listed twice; remove one"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{"Name": "a", "CertFile": "/x"}]}"#,
-      "Service \"a\" must have a CertFile, CAFile, and KeyFile specified for TLS origination"),
+      "the client certificate for \"a\" is incomplete; set all of CertFile, KeyFile and CAFile"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{"Name": "a", "KeyFile": "/x", "CAFile": "/y"}]}"#,
-      "Service \"a\" must have a CertFile, CAFile, and KeyFile specified for TLS origination"),
+      "the client certificate for \"a\" is incomplete; set all of CertFile, KeyFile and CAFile"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{"Name": "a", "Namespace": "other"}]}"#,
-      "1 error occurred:\n\t* invalid config key \"Services[0].Namespace\", namespaces are a consul "
-        + "enterprise feature\n\n"),
+      "1 error occurred:\n\t* invalid config key \"Services[0].Namespace\": namespaces are not supported; "
+        + "remove the key\n\n"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http",
       "TLS": {"SDS": {"CertResource": "c"}}, "Services": [{"Name": "a"}]}]}
       """#,
-      "TLS.SDS.ClusterName is required if CertResource is set for listener (listener on port 80)"),
+      "TLS.SDS names a certificate but no cluster that serves it; add ClusterName to the listener (listener "
+        + "on port 80)"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services":
       [{"Name": "a", "Hosts": ["*-suffix.example.com"]}]}]}
       """#,
-      "Host \"*-suffix.example.com\" is not valid, a wildcard specifier is only allowed as the leftmost label"),
+      "the host \"*-suffix.example.com\" has a misplaced '*'; use it as the whole first label, as in "
+        + "*.example.com"),
     Refusal(
       #"""
       {"Kind": "ingress-gateway", "Name": "gw", "Listeners": [{"Port": 80, "Protocol": "http", "Services":
       [{"Name": "a", "Hosts": [""]}]}]}
       """#,
-      "Host \"\" must be a valid DNS hostname"),
+      "the host \"\" is not a valid DNS name; use labels of 1 to 63 bytes, separated by dots"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

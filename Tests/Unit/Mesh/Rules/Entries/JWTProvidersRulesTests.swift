@@ -9,84 +9,84 @@ import Testing
       "Name is required"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta"}"#,
-      "JSONWebKeySet is required"),
+      "tokens cannot be verified without keys; add a JSONWebKeySet"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {}}"#,
-      "must specify exactly one of Local or Remote JSON Web key set"),
+      "JSONWebKeySet needs a single source; set either Local or Remote"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {}}}"#,
-      "must specify exactly one of String or filename for local keyset"),
+      "JSONWebKeySet.Local needs a single source; set either JWKS or Filename"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"JWKS": "%%%"}}}"#,
-      "JWKS must be valid base64 encoded string"),
+      "JSONWebKeySet.Local.JWKS cannot be decoded; encode the key set in base64"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"JWKS": "eyJrZXlzIjogW119",
       "Filename": "/a"}}}
       """#,
-      "must specify exactly one of String or filename for local keyset"),
+      "JSONWebKeySet.Local needs a single source; set either JWKS or Filename"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {}}}"#,
-      "Remote JWKS URI is required"),
+      "JSONWebKeySet.Remote has no URI; set the URL of the key set"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {"URI": "not a uri"}}}"#,
-      "Remote JWKS URI is invalid: parse \"not a uri\": invalid URI for request, uri: not a uri"),
+      "JSONWebKeySet.Remote.URI \"not a uri\" has no scheme; use a URL such as https://example.com/jwks.json"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}, "Remote": {
       "URI": "https://a.example.com"}}}
       """#,
-      "must specify exactly one of Local or Remote JSON Web key set"),
+      "JSONWebKeySet needs a single source; set either Local or Remote"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {"URI": "https://a.example.com",
       "RetryPolicy": {"NumRetries": 2, "RetryPolicyBackOff": {"BaseInterval": "10s", "MaxInterval": "1s"}}}}}
       """#,
-      "retry policy backoff's MaxInterval should be greater or equal to BaseInterval"),
+      "RetryPolicyBackOff.MaxInterval is shorter than BaseInterval; raise it, or omit it"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {"URI": "https://a.example.com",
       "JWKSCluster": {"DiscoveryType": "MAGIC"}}}}
       """#,
-      "unsupported jwks cluster discovery type: \"MAGIC\""),
+      "unknown JWKSCluster.DiscoveryType \"MAGIC\"; use STRICT_DNS, LOGICAL_DNS, STATIC, EDS or ORIGINAL_DST"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}}, "Locations": [{}]}
       """#,
-      "1 error occurred:\n\t* must set exactly one of: JWT location header, query param or cookie\n\n"),
+      "1 error occurred:\n\t* a location is a single Header, QueryParam or Cookie; list each separately\n\n"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}}, "Locations": [{
       "Header": {}}]}
       """#,
-      "1 error occurred:\n\t* JWT location header name must be specified\n\n"),
+      "1 error occurred:\n\t* a Header location has no Name; name the header that carries the token\n\n"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}}, "Locations": [{
       "QueryParam": {}}]}
       """#,
-      "1 error occurred:\n\t* JWT location query param name must be specified\n\n"),
+      "1 error occurred:\n\t* a QueryParam location has no Name; name the parameter that carries the token\n\n"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}}, "Locations": [{
       "Cookie": {}}]}
       """#,
-      "1 error occurred:\n\t* JWT location cookie name must be specified\n\n"),
+      "1 error occurred:\n\t* a Cookie location has no Name; name the cookie that carries the token\n\n"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Local": {"Filename": "/a"}}, "Forwarding": {
       "PadForwardPayloadHeader": true}}
       """#,
-      "Header name required for forwarding config"),
+      "Forwarding has no HeaderName; name the header that should carry the payload"),
     Refusal(
       #"""
       {"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {"URI": "https://a.example.com",
       "JWKSCluster": {"TLSCertificates": {}}}}}
       """#,
-      "must specify exactly one of: CaCertificateProviderInstance or TrustedCA for JKWS' TLSCertificates"),
+      "JWKSCluster.TLSCertificates needs a single source; set either TrustedCA or CaCertificateProviderInstance"),
     Refusal(
       #"{"Kind": "jwt-provider", "Name": "okta", "JSONWebKeySet": {"Remote": {"URI": "://a"}}}"#,
-      "Remote JWKS URI is invalid: parse \"://a\": missing protocol scheme, uri: ://a"),
+      "JSONWebKeySet.Remote.URI \"://a\" has no scheme; use a URL such as https://example.com/jwks.json"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

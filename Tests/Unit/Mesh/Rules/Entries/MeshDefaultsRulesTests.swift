@@ -9,33 +9,29 @@ import Testing
       "1 error occurred:\n\t* invalid config key \"Name\"\n\n"),
     Refusal(
       #"{"Kind": "mesh", "TLS": {"Incoming": {"TLSMinVersion": "TLSv2"}}}"#,
-      "error in incoming TLS configuration: no matching TLS version found for TLSv2, please specify one "
-        + "of [TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3]"),
+      "TLS.incoming: unknown TLS version TLSv2; use one of TLS_AUTO, TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3"),
     Refusal(
       #"{"Kind": "mesh", "TLS": {"Incoming": {"TLSMinVersion": "TLSv1_3", "TLSMaxVersion": "TLSv1_2"}}}"#,
-      "error in incoming TLS configuration: configuring max version TLSv1_2 less than the configured min "
-        + "version TLSv1_3 is invalid"),
+      "TLS.incoming: no TLS version fits: the maximum TLSv1_2 is below the minimum TLSv1_3; swap or change them"),
     Refusal(
       #"""
       {"Kind": "mesh", "TLS": {"Outgoing": {"TLSMinVersion": "TLSv1_3", "CipherSuites": [
       "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"]}}}
       """#,
-      "error in outgoing TLS configuration: configuring CipherSuites is only applicable to connections "
-        + "negotiated with TLS 1.2 or earlier, TLSMinVersion is set to TLSv1_3"),
+      "TLS.outgoing: CipherSuites have no effect from TLSv1_3 on; remove them, or lower the minimum version"),
     Refusal(
       #"{"Kind": "mesh", "TLS": {"Outgoing": {"CipherSuites": ["ROT13"]}}}"#,
-      "error in outgoing TLS configuration: no matching Envoy TLS cipher suite found for ROT13"),
+      "TLS.outgoing: Envoy does not support the cipher suite ROT13; use one such as "
+        + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"),
     Refusal(
       #"{"Kind": "mesh", "HTTP": {"Incoming": {"RequestNormalization": {"PathWithEscapedSlashesAction": "EAT"}}}}"#,
-      "error in HTTP incoming request normalization configuration: no matching "
-        + "PathWithEscapedSlashesAction value found for EAT, please specify one of "
-        + "[IMPLEMENTATION_SPECIFIC_DEFAULT, KEEP_UNCHANGED, REJECT_REQUEST, UNESCAPE_AND_REDIRECT, "
-        + "UNESCAPE_AND_FORWARD]"),
+      "unknown RequestNormalization.PathWithEscapedSlashesAction EAT; use one of "
+        + "IMPLEMENTATION_SPECIFIC_DEFAULT, KEEP_UNCHANGED, REJECT_REQUEST, UNESCAPE_AND_REDIRECT, "
+        + "UNESCAPE_AND_FORWARD"),
     Refusal(
       #"{"Kind": "mesh", "HTTP": {"Incoming": {"RequestNormalization": {"HeadersWithUnderscoresAction": "EAT"}}}}"#,
-      "error in HTTP incoming request normalization configuration: no matching "
-        + "HeadersWithUnderscoresAction value found for EAT, please specify one of [ALLOW, REJECT_REQUEST, "
-        + "DROP_HEADER]"),
+      "unknown RequestNormalization.HeadersWithUnderscoresAction EAT; use one of ALLOW, REJECT_REQUEST, "
+        + "DROP_HEADER"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

@@ -6,38 +6,39 @@ import Testing
   static let refused: [Refusal] = [
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "local"}"#,
-      "invalid name (\"local\"), only \"global\" is supported"),
+      "there is a single proxy-defaults entry; name it \"global\" instead of \"local\""),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true, "Type": "file"}}"#,
-      "path must be specified when using file type access logs"),
+      "AccessLogs.Type is file, but Path is missing; name the file to write"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true, "Type": "syslog"}}"#,
-      "invalid access log type: syslog"),
+      "unknown AccessLogs.Type \"syslog\"; use stdout, stderr or file"),
     Refusal(
       #"""
       {"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true, "Type": "stdout",
       "Path": "/x"}}
       """#,
-      "path is only valid for file type access logs"),
+      "AccessLogs.Path has no effect with this Type; remove it, or set Type to file"),
     Refusal(
       #"""
       {"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true, "TextFormat": "a",
       "JSONFormat": "{\"a\":\"b\"}"}}
       """#,
-      "cannot specify both access log JSONFormat and TextFormat"),
+      "AccessLogs sets both JSONFormat and TextFormat; keep one"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true, "JSONFormat": "{not json"}}"#,
-      "invalid access log json for JSON format: invalid character 'n' looking for beginning of object key string"),
+      "AccessLogs.JSONFormat is not valid JSON: invalid character 'n' looking for beginning of object key string"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "FailoverPolicy": {"Mode": "whatever"}}"#,
-      "Failover-policy mode must be one of '', 'sequential', or 'order-by-locality'"),
+      "unknown FailoverPolicy.Mode; use sequential or order-by-locality"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "PrioritizeByLocality": {"Mode": "failover"}}"#,
-      "Prioritize-by-locality requires Consul Enterprise "),
+      "PrioritizeByLocality is not supported; remove it"),
     Refusal(
       #"{"Kind": "proxy-defaults", "Name": "global", "EnvoyExtensions": [{"Name": "builtin/none"}]}"#,
-      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/none]: name \"builtin/none\" is not a "
-        + "built-in extension\n\n"),
+      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/none]: unknown extension; use one of "
+        + "builtin/aws/lambda, builtin/ext-authz, builtin/http/localratelimit, builtin/lua, "
+        + "builtin/otel-access-logging, builtin/property-override, builtin/wasm\n\n"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

@@ -6,8 +6,7 @@ import Testing
   static let refused: [Refusal] = [
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Meta": {"a": {"b": "c"}}}"#,
-      "1 error(s) decoding:\n\n* 'Meta[a]' expected type 'string', got unconvertible type "
-        + "'map[string]interface {}', value: 'map[b:c]'"),
+      "1 error(s) decoding:\n\n* 'Meta[a]' must be a string, not an object"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "plain", "unknownField": 3}"#,
       "1 error occurred:\n\t* invalid config key \"unknownField\"\n\n"),
@@ -19,111 +18,115 @@ import Testing
       "Name is required"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "*"}"#,
-      "service-defaults name must be the name of a service, and not a wildcard"),
+      "Name cannot be \"*\"; name one service, or use proxy-defaults for all of them"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Protocol": "smtp"}"#,
-      "1 error occurred:\n\t* invalid value for protocol: smtp\n\n"),
+      "1 error occurred:\n\t* unknown Protocol smtp; use tcp, http, http2 or grpc\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "BalanceInboundConnections": "round_robin"}"#,
-      "1 error occurred:\n\t* invalid value for balance_inbound_connections: round_robin\n\n"),
+      "1 error occurred:\n\t* unknown BalanceInboundConnections round_robin; use exact_balance, or omit it\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "MutualTLSMode": "lax"}"#,
-      "Invalid MutualTLSMode \"lax\". Must be one of \"\", \"strict\", or \"permissive\"."),
+      "unknown MutualTLSMode \"lax\"; use strict or permissive"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Overrides": [{"Protocol": "http"}]}}"#,
-      "1 error occurred:\n\t* error in upstream override for :: Name is required\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Overrides[:]: Name is required\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Overrides": [{"Name": "*",
       "Protocol": "http"}]}}
       """#,
-      "1 error occurred:\n\t* error in upstream override for *:: Wildcard name is not supported\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Overrides[*:]: Name cannot be \"*\"; use "
+        + "UpstreamConfig.Defaults for all upstreams\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"Name": "web"}}}"#,
-      "1 error occurred:\n\t* error in upstream defaults: Name must be empty\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: defaults apply to all upstreams; remove Name, or move "
+        + "the settings to Overrides\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"Limits": {
       "MaxConnections": -1}}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* max connections cannot "
-        + "be negative\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* Limits.MaxConnections must be "
+        + "0 or more\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"Limits": {
       "MaxPendingRequests": -1}}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* max pending requests "
-        + "cannot be negative\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* Limits.MaxPendingRequests must "
+        + "be 0 or more\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"PassiveHealthCheck": {
       "Interval": "-1s"}}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* passive health check "
-        + "interval cannot be negative\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* PassiveHealthCheck.Interval "
+        + "must be 0 or more\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"PassiveHealthCheck": {
       "EnforcingConsecutive5xx": 101}}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* passive health check "
-        + "enforcing_consecutive_5xx must be a percentage between 0 and 100\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* "
+        + "PassiveHealthCheck.EnforcingConsecutive5xx is above 100 percent; lower it\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"PassiveHealthCheck": {
       "MaxEjectionPercent": 200}}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* passive health check "
-        + "max_ejection_percent must be a percentage between 0 and 100\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* "
+        + "PassiveHealthCheck.MaxEjectionPercent is above 100 percent; lower it\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {
       "BalanceOutboundConnections": "perhaps"}}}
       """#,
-      "1 error occurred:\n\t* error in upstream defaults: 1 error occurred:\n\t* invalid value for "
-        + "balance_outbound_connections: perhaps\n\n\n\n"),
+      "1 error occurred:\n\t* UpstreamConfig.Defaults: 1 error occurred:\n\t* unknown "
+        + "BalanceOutboundConnections perhaps; use exact_balance, or omit it\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "UpstreamConfig": {"Defaults": {"Limits": {
       "MaxConnections": -1}, "PassiveHealthCheck": {"MaxEjectionPercent": 200}}, "Overrides": [{"Name": "a",
       "Limits": {"MaxConcurrentRequests": -2}}, {"Name": "*"}]}}
       """#,
-      "3 errors occurred:\n\t* error in upstream override for a:: 1 error occurred:\n\t* max concurrent "
-        + "requests cannot be negative\n\n\n\t* error in upstream override for *:: Wildcard name is not "
-        + "supported\n\t* error in upstream defaults: 2 errors occurred:\n\t* passive health check "
-        + "max_ejection_percent must be a percentage between 0 and 100\n\t* max connections cannot be "
-        + "negative\n\n\n\n"),
+      "3 errors occurred:\n\t* UpstreamConfig.Overrides[a:]: 1 error occurred:\n\t* "
+        + "Limits.MaxConcurrentRequests must be 0 or more\n\n\n\t* UpstreamConfig.Overrides[*:]: Name cannot be "
+        + "\"*\"; use UpstreamConfig.Defaults for all upstreams\n\t* UpstreamConfig.Defaults: 2 errors "
+        + "occurred:\n\t* PassiveHealthCheck.MaxEjectionPercent is above 100 percent; lower it\n\t* "
+        + "Limits.MaxConnections must be 0 or more\n\n\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": [], "Port": 443}}"#,
-      "1 error occurred:\n\t* Destination must contain at least one valid address\n\n"),
+      "1 error occurred:\n\t* Destination.Addresses is empty; add a host name or an IP address\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": ["10.0.0.1", "10.0.0.1"],
       "Port": 443}}
       """#,
-      "1 error occurred:\n\t* Duplicate address '10.0.0.1' is not allowed\n\n"),
+      "1 error occurred:\n\t* Destination.Addresses lists '10.0.0.1' twice; remove one\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": ["*.example.com"], "Port": 443}}"#,
-      "1 error occurred:\n\t* Destination address '*.example.com' is invalid Could not validate address "
-        + "*.example.com as an IP or Hostname\n\n"),
+      "1 error occurred:\n\t* Destination.Addresses lists '*.example.com'; use a host name or an IP address, "
+        + "without wildcard or port\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": [""], "Port": 443}}"#,
-      "1 error occurred:\n\t* Destination address '' is invalid Could not validate address  as an IP or "
-        + "Hostname\n\n"),
+      "1 error occurred:\n\t* Destination.Addresses lists ''; use a host name or an IP address, without "
+        + "wildcard or port\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": ["a.example.com"], "Port": 0}}"#,
-      "1 error occurred:\n\t* Invalid Port number 0\n\n"),
+      "1 error occurred:\n\t* Destination.Port 0 is out of range; use 1 to 65535\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "Destination": {"Addresses": ["a.example.com"], "Port": 443},
       "UpstreamConfig": {"Defaults": {"Protocol": "http"}}}
       """#,
-      "1 error occurred:\n\t* UpstreamConfig and Destination are mutually exclusive for service defaults\n\n"),
+      "1 error occurred:\n\t* a service with a Destination is outside the mesh and has no upstreams; remove "
+        + "UpstreamConfig or Destination\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "EnvoyExtensions": [{"Name": "no/such"}]}"#,
-      "1 error occurred:\n\t* invalid EnvoyExtensions[0][no/such]: name \"no/such\" is not a built-in "
-        + "extension\n\n"),
+      "1 error occurred:\n\t* invalid EnvoyExtensions[0][no/such]: unknown extension; use one of "
+        + "builtin/aws/lambda, builtin/ext-authz, builtin/http/localratelimit, builtin/lua, "
+        + "builtin/otel-access-logging, builtin/property-override, builtin/wasm\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "EnvoyExtensions": [{"Arguments": {}}]}"#,
       "1 error occurred:\n\t* invalid EnvoyExtensions[0]: Name is required\n\n"),
@@ -132,27 +135,29 @@ import Testing
       {"Kind": "service-defaults", "Name": "web", "EnvoyExtensions": [{"Name": "builtin/lua", "Arguments": {
       "ProxyType": "connect-proxy"}}]}
       """#,
-      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/lua]: 2 errors occurred:\n\t* missing "
-        + "Script value\n\t* unexpected Listener \"\"\n\n\n\n"),
+      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/lua]: 2 errors occurred:\n\t* Script is "
+        + "missing; set it to the Lua source\n\t* unknown Listener \"\"; use inbound or outbound\n\n\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "RateLimits": {"InstanceLevel": {"RequestsPerSecond": -1}}}"#,
-      "1 error occurred:\n\t* invalid rate_limits config. Rate limiting is a consul enterprise feature\n\n"),
+      "1 error occurred:\n\t* RateLimits is not supported; use the Envoy extension "
+        + "builtin/http/localratelimit\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "RateLimits": {"InstanceLevel": {"Routes": [{"PathExact": "/a",
       "PathPrefix": "/b", "RequestsPerSecond": 1}]}}}
       """#,
-      "1 error occurred:\n\t* invalid rate_limits config. Rate limiting is a consul enterprise feature\n\n"),
+      "1 error occurred:\n\t* RateLimits is not supported; use the Envoy extension "
+        + "builtin/http/localratelimit\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "team"}"#,
-      "1 error occurred:\n\t* invalid config key \"Namespace\", namespaces are a consul enterprise feature\n\n"),
+      "1 error occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the key\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Partition": "team"}"#,
       "1 error occurred:\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "default", "Partition": "default"}"#,
-      "2 errors occurred:\n\t* invalid config key \"Namespace\", namespaces are a consul enterprise "
-        + "feature\n\t* invalid config key \"Partition\"\n\n"),
+      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the "
+        + "key\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "Protocol": "http", "EnvoyExtensions": [{
@@ -160,19 +165,18 @@ import Testing
       "ResourceFilter": {"ResourceType": "cluster", "TrafficDirection": "outbound"}, "Op": "add",
       "Path": "/outlier_detection/max_ejection_time", "Value": "120s"}]}}]}
       """#,
-      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/property-override]: 1 error "
-        + "occurred:\n\t* invalid Patches[0]: unsupported target field type 'google.protobuf.Duration'\n\n\n"
-        + "\n"),
+      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/property-override]: 1 error occurred:\n\t* "
+        + "invalid Patches[0]: Path names a duration, and patches cannot set durations\n\n\n\n"),
     Refusal(
       #"""
       {"Kind": "service-defaults", "Name": "web", "Protocol": "http", "EnvoyExtensions": [{"Name": "builtin/wasm",
       "Required": true, "Arguments": {"PluginConfig": {}}}]}
       """#,
-      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/wasm]: 5 errors occurred:\n\t* "
-        + "unsupported Protocol \"\", expected \"tcp\" or \"http\"\n\t* unsupported ListenerType \"\", "
-        + "expected \"inbound\" or \"outbound\"\n\t* VmConfig.Code must provide exactly one of Local or "
-        + "Remote data source\n\t* both Service and URI are required for Remote data sources\n\t* SHA256 "
-        + "checksum is required for Remote data sources\n\n\n\n"),
+      "1 error occurred:\n\t* invalid EnvoyExtensions[0][builtin/wasm]: 5 errors occurred:\n\t* unknown "
+        + "Protocol \"\"; use tcp or http\n\t* unknown ListenerType \"\"; use inbound or outbound\n\t* "
+        + "VmConfig.Code needs a single source; set either Local or Remote\n\t* the plugin cannot be downloaded; "
+        + "set Remote.HttpURI.Service and Remote.HttpURI.URI\n\t* a downloaded plugin must be verified; set "
+        + "Remote.SHA256\n\n\n\n"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

@@ -5,54 +5,58 @@ import Testing
 @Suite struct ServiceIntentionsRulesTests {
   /// The member `Sources` of an entry for `db`, and the reason for its rejection.
   static let refused: [Refusal] = [
-    Refusal("[]", "At least one source is required"),
+    Refusal("[]", "Sources is empty; add a source, or delete the entry"),
     Refusal(#"[{"Action": "allow"}]"#, "Sources[0].Name is required"),
     Refusal(
       #"[{"Name": "w*", "Action": "allow"}]"#,
-      "Sources[0].Name: wildcard character '*' cannot be used with partial values"),
-    Refusal(#"[{"Name": "web"}]"#, "Sources[0].Action must be set to 'allow' or 'deny'"),
-    Refusal(#"[{"Name": "web", "Action": "permit"}]"#, "Sources[0].Action must be set to 'allow' or 'deny'"),
-    Refusal(#"[{"Name": "web", "Action": "allow", "Type": "external"}]"#, "Sources[0].Type must be set to 'consul'"),
+      "Sources[0].Name: '*' cannot be part of a name; use it alone, or name one service"),
+    Refusal(#"[{"Name": "web"}]"#, "Sources[0].Action is missing or unknown; use allow or deny"),
+    Refusal(#"[{"Name": "web", "Action": "permit"}]"#, "Sources[0].Action is missing or unknown; use allow or deny"),
+    Refusal(
+      #"[{"Name": "web", "Action": "allow", "Type": "external"}]"#, "Sources[0].Type is unknown; use consul, or omit it"
+    ),
     Refusal(
       #"[{"Name": "web", "Action": "allow", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "/"}}]}]"#,
-      "Sources[0].Action must be omitted if Permissions are specified"),
+      "Sources[0].Action conflicts with Permissions, which have their own actions; keep one"),
     Refusal(
       #"[{"Name": "web", "Action": "allow"}, {"Name": "web", "Action": "deny"}]"#,
-      "Sources[1] defines \"web\" more than once"),
+      "Sources[1] repeats the source \"web\"; merge the two"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"HTTP": {"PathExact": "/"}}]}]"#,
-      "Sources[0].Permissions[0].Action must be set to 'allow' or 'deny'"),
+      "Sources[0].Permissions[0].Action is missing or unknown; use allow or deny"),
     Refusal(
-      #"[{"Name": "web", "Permissions": [{"Action": "allow"}]}]"#, "Sources[0].Permissions[0].HTTP is required"),
+      #"[{"Name": "web", "Permissions": [{"Action": "allow"}]}]"#,
+      "Sources[0].Permissions[0].HTTP is missing; describe the requests that the permission applies to"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {}}]}]"#,
-      "Sources[0].Permissions[0].HTTP should not be empty"),
+      "Sources[0].Permissions[0].HTTP has no conditions; add a path, a header or methods"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "a"}}]}]"#,
-      "Sources[0].Permissions[0].HTTP.PathExact doesn't start with '/': \"a\""),
+      "Sources[0].Permissions[0].HTTP.PathExact \"a\" can never match; start it with '/'"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "/a", "PathRegex": "/b"}}]}]"#,
-      "Sources[0].Permissions[0].HTTP should only contain at most one of PathExact, PathPrefix, or PathRegex"),
+      "Sources[0].Permissions[0].HTTP matches the path in several ways; keep one of PathPrefix, PathExact "
+        + "and PathRegex"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"Header": [{"Exact": "a"}]}}]}]"#,
-      "Sources[0].Permissions[0].HTTP.Header[0] missing required Name field"),
+      "Sources[0].Permissions[0].HTTP.Header[0]: Name is required"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"Header": [{"Name": "a"}]}}]}]"#,
-      "Sources[0].Permissions[0].HTTP.Header[0] should only contain one of Present, Exact, Prefix, Suffix, "
-        + "Contains, or Regex"),
+      "Sources[0].Permissions[0].HTTP.Header[0] needs a single condition; choose among Exact, Prefix, "
+        + "Suffix, Contains, Regex and Present"),
     Refusal(
       #"""
       [{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"Header": [{"Name": "a", "Regex": "b",
       "IgnoreCase": true}]}}]}]
       """#,
-      "Sources[0].Permissions[0].HTTP.Header[0] should set one of Exact, Prefix, Suffix, or Contains when using "
-        + "IgnoreCase"),
+      "Sources[0].Permissions[0].HTTP.Header[0]: IgnoreCase has no effect with Present or Regex; remove it"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"Methods": ["FETCH"]}}]}]"#,
-      "Sources[0].Permissions[0].HTTP.Methods contains an invalid method \"FETCH\""),
+      "Sources[0].Permissions[0].HTTP.Methods lists \"FETCH\", which is not an HTTP method; use GET, POST or "
+        + "another standard one"),
     Refusal(
       #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"Methods": ["get", "GET"]}}]}]"#,
-      "Sources[0].Permissions[0].HTTP.Methods contains \"GET\" more than once"),
+      "Sources[0].Permissions[0].HTTP.Methods lists \"GET\" twice; remove one"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)
@@ -64,10 +68,10 @@ import Testing
     let permissions = #"[{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "/"}}]}]"#
     #expect(
       preparation(of: #"{"Kind": "service-intentions", "Name": "*", "Sources": \#(permissions)}"#)
-        == "Sources[0].Permissions cannot be specified on intentions with wildcarded destinations")
+        == "Sources[0].Permissions need a single destination; name a service in place of \"*\", or use Action")
     #expect(
       preparation(of: #"{"Kind": "service-intentions", "Name": "d*", "Sources": \#(permissions)}"#)
-        == "Name: wildcard character '*' cannot be used with partial values")
+        == "Name: '*' cannot be part of a name; use it alone, or name one service")
     #expect(preparation(of: #"{"Kind": "service-intentions", "Sources": \#(permissions)}"#) == "Name is required")
   }
 

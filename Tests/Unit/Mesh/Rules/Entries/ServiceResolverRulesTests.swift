@@ -9,191 +9,191 @@ import Testing
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "last", "Policy": {
       "Mode": "order-by-locality", "Regions": ["us"]}}}}
       """#,
-      "Bad Failover[\"*\"]: Setting failover policies requires Consul Enterprise"),
+      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "last", "Policy": {
       "Mode": "sequential"}}}}
       """#,
-      "Bad Failover[\"*\"]: Setting failover policies requires Consul Enterprise"),
+      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
     Refusal(
       #"{"Kind": "service-resolver"}"#,
       "Name is required"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"": {}}}"#,
-      "Subset defined with empty name"),
+      "a subset has an empty name; give it one, such as \"v1\""),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"Bad Name": {}}}"#,
-      "Subset \"Bad Name\" is invalid: must be 63 characters or fewer, begin or end with lower case "
-        + "alphanumeric characters, and contain lower case alphanumeric characters or '-' in between"),
+      "the subset name \"Bad Name\" cannot be a DNS label; use up to 63 lowercase letters, digits and inner "
+        + "dashes"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Filter": "Service.Meta.version = v1"}}}"#,
-      "Filter for subset \"v1\" is not a valid expression: 1:22 (21): no match found, expected: \"!=\", "
-        + "\"==\", \"contains\", \"in\", \"is\", \"matches\", \"not\" or [ \\t\\r\\n]"),
+      "the Filter of subset \"v1\" cannot be parsed: 1:22 (21): no match found, expected: \"!=\", \"==\", "
+        + "\"contains\", \"in\", \"is\", \"matches\", \"not\" or [ \\t\\r\\n]"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "DefaultSubset": "v1"}"#,
-      "DefaultSubset \"v1\" is not a valid subset"),
+      "DefaultSubset \"v1\" is undefined; add it to Subsets"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {}}"#,
-      "Redirect is empty"),
+      "Redirect leads nowhere; set a Service or a Datacenter, or remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"ServiceSubset": "v1"}}"#,
-      "Redirect.ServiceSubset defined without Redirect.Service"),
+      "Redirect.ServiceSubset needs the service that it belongs to; set Redirect.Service"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "web", "ServiceSubset": "gone"}}"#,
-      "Redirect.ServiceSubset \"gone\" is not a valid subset of \"web\""),
+      "Redirect.ServiceSubset \"gone\" is undefined for \"web\"; add it to Subsets"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "Peer": "p",
       "Datacenter": "d"}}
       """#,
-      "Redirect.Peer cannot be set with Redirect.Datacenter"),
+      "Redirect: a target is either in a datacenter or at a peer; remove Datacenter or Peer"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Peer": "p"}}"#,
-      "Redirect.Peer defined without Redirect.Service"),
+      "Redirect.Peer needs a service at that peer; set Redirect.Service"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "ServiceSubset": "s",
       "Peer": "p"}}
       """#,
-      "Redirect.Peer cannot be set with Redirect.ServiceSubset"),
+      "Redirect: a peer's services have no subsets; remove ServiceSubset or Peer"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "Namespace": "n"}}"#,
-      "Redirect: Setting Namespace requires Consul Enterprise"),
+      "Redirect: Namespace is not supported; remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "Partition": "n"}}"#,
-      "Redirect: Setting Partition requires Consul Enterprise"),
+      "Redirect: Partition is not supported; remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "SamenessGroup": "g"}}"#,
-      "Redirect: Setting SamenessGroup requires Consul Enterprise"),
+      "Redirect: SamenessGroup is not supported; remove it"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other"}, "Failover": {"*": {
       "Service": "backup"}}}
       """#,
-      "Redirect and Failover cannot both be set"),
+      "a redirected service never fails over; remove Redirect, or move Failover to its target"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Failover": {"v9": {"Service": "backup"}}}"#,
-      "Bad Failover[\"v9\"]: not a valid subset subset"),
+      "Failover[\"v9\"]: the key names no subset; add it to Subsets, or use \"*\""),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {}}}"#,
-      "Bad Failover[\"*\"]: one of Service, ServiceSubset, Namespace, Targets, SamenessGroup, or "
-        + "Datacenters is required"),
+      "Failover[\"*\"]: the failover leads nowhere; set Targets, or a Service, ServiceSubset or Datacenters"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Datacenters": [""]}}}"#,
-      "Bad Failover[\"*\"].Datacenters: found empty datacenter"),
+      "Failover[\"*\"].Datacenters: a name is empty; remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"ServiceSubset": "v7"}}}"#,
-      "Bad Failover[\"*\"]: ServiceSubset \"v7\" is not a valid subset of \"\""),
+      "Failover[\"*\"]: ServiceSubset \"v7\" is undefined for \"web\"; add it to Subsets"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "b", "Targets": [{
       "Service": "c"}]}}}
       """#,
-      "Bad Failover[\"*\"]: Targets cannot be set with Service"),
+      "Failover[\"*\"]: Service conflicts with Targets; move it into a target"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Datacenters": ["dc2"], "Targets": [{
       "Service": "c"}]}}}
       """#,
-      "Bad Failover[\"*\"]: Targets cannot be set with Datacenters"),
+      "Failover[\"*\"]: Datacenters conflicts with Targets; add a target for each datacenter"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Targets": [{"Peer": "p",
       "Datacenter": "d"}]}}}
       """#,
-      "Bad Failover[\"*\"].Targets[0]: Peer cannot be set with Datacenter"),
+      "Failover[\"*\"].Targets[0]: a target is either in a datacenter or at a peer; remove Datacenter or Peer"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Targets": [{"Peer": "p",
       "ServiceSubset": "d"}]}}}
       """#,
-      "Bad Failover[\"*\"].Targets[0]: Peer cannot be set with ServiceSubset"),
+      "Failover[\"*\"].Targets[0]: a peer's services have no subsets; remove ServiceSubset or Peer"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "b", "Policy": {
       "Mode": "nonsense"}}}}
       """#,
-      "Bad Failover[\"*\"]: Setting failover policies requires Consul Enterprise"),
+      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "b", "SamenessGroup": "g"}}}"#,
-      "Bad Failover[\"*\"]: Setting SamenessGroup requires Consul Enterprise"),
+      "Failover[\"*\"]: SamenessGroup is not supported; remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "ConnectTimeout": "-1s"}"#,
-      "Bad ConnectTimeout '-1s', must be >= 0"),
+      "ConnectTimeout '-1s' is negative; use 0 or more"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "RequestTimeout": "-1s"}"#,
-      "Bad RequestTimeout '-1s', must be >= 0"),
+      "RequestTimeout '-1s' is negative; use 0 or more"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "ConnectTimeout": "soon"}"#,
-      "1 error(s) decoding:\n\n* error decoding 'ConnectTimeout': time: invalid duration \"soon\""),
+      "1 error(s) decoding:\n\n* 'ConnectTimeout' is invalid: time: invalid duration \"soon\""),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "fairest"}}"#,
-      "Bad LoadBalancer policy: \"fairest\" is not supported"),
+      "unknown LoadBalancer.Policy \"fairest\"; use round_robin, least_request, random, ring_hash or maglev"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "random", "RingHashConfig": {
       "MinimumRingSize": 1}}}
       """#,
-      "Bad LoadBalancer configuration. RingHashConfig specified for incompatible load balancing policy \"random\""),
+      "LoadBalancer.RingHashConfig has no effect with Policy \"random\"; remove it, or use ring_hash"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "ring_hash", "LeastRequestConfig": {
       "ChoiceCount": 1}}}
       """#,
-      "Bad LoadBalancer configuration. LeastRequestConfig specified for incompatible load balancing "
-        + "policy \"ring_hash\""),
+      "LoadBalancer.LeastRequestConfig has no effect with Policy \"ring_hash\"; remove it, or use least_request"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "least_request", "HashPolicies": [{
       "SourceIP": true}]}}
       """#,
-      "Bad LoadBalancer configuration: HashPolicies specified for non-hash-based Policy: \"least_request\""),
+      "LoadBalancer.HashPolicies have no effect with Policy \"least_request\"; remove them, or use ring_hash "
+        + "or maglev"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "Field": "body", "FieldValue": "x"}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: \"body\" is not a supported field"),
+      "LoadBalancer.HashPolicies[0]: unknown Field \"body\"; use header, cookie or query_parameter"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "Field": "header", "FieldValue": "x", "SourceIP": true}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: A single hash policy cannot hash both a source address and a \"header\""),
+      "LoadBalancer.HashPolicies[0]: SourceIP and Field \"header\" are both set; split them into two policies"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "Field": "header"}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: Field \"header\" was specified without a FieldValue"),
+      "LoadBalancer.HashPolicies[0]: Field \"header\" has no FieldValue; name the one to hash"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "FieldValue": "x"}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: FieldValue requires a Field to apply to"),
+      "LoadBalancer.HashPolicies[0]: FieldValue is set without Field; say whether it is a header, a cookie "
+        + "or a query_parameter"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "Field": "header", "FieldValue": "x", "CookieConfig": {"Path": "/"}}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: cookie_config provided for \"header\""),
+      "LoadBalancer.HashPolicies[0]: CookieConfig has no effect with Field \"header\"; remove it, or use cookie"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "LoadBalancer": {"Policy": "maglev", "HashPolicies": [{
       "Field": "cookie", "FieldValue": "x", "CookieConfig": {"Session": true, "TTL": "3s"}}]}}
       """#,
-      "Bad LoadBalancer HashPolicy[0]: a session cookie cannot have an associated TTL"),
+      "LoadBalancer.HashPolicies[0]: CookieConfig sets both Session and TTL; keep one"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Targets": [{"Service": "a",
       "Namespace": "n"}]}}}
       """#,
-      "Bad Failover[\"*\"].Targets[0]: Setting Namespace requires Consul Enterprise"),
+      "Failover[\"*\"].Targets[0]: Namespace is not supported; remove it"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "PrioritizeByLocality": {"Mode": "failover"}}"#,
-      "Prioritize-by-locality requires Consul Enterprise "),
+      "PrioritizeByLocality is not supported; remove it"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

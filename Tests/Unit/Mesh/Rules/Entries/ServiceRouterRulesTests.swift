@@ -9,75 +9,77 @@ import Testing
       "Name is required"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathExact": "noslash"}}}]}"#,
-      "Route[0] PathExact doesn't start with '/': \"noslash\""),
+      "Route[0] PathExact \"noslash\" can never match; start it with '/'"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathPrefix": "noslash"}}}]}"#,
-      "Route[0] PathPrefix doesn't start with '/': \"noslash\""),
+      "Route[0] PathPrefix \"noslash\" can never match; start it with '/'"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/a",
       "PathExact": "/b"}}}]}
       """#,
-      "Route[0] should only contain at most one of PathExact, PathPrefix, or PathRegex"),
+      "Route[0] matches the path in several ways; keep one of PathPrefix, PathExact and PathRegex"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Header": [{"Present": true}]}}}]}
       """#,
-      "Route[0] Header[0] missing required Name field"),
+      "Route[0] Header[0]: Name is required"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Header": [{"Name": "x"}]}}}]}"#,
-      "Route[0] Header[0] should only contain one of Present, Exact, Prefix, Suffix, or Regex"),
+      "Route[0] Header[0] needs a single condition; choose among Exact, Prefix, Suffix, Regex and Present"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Header": [{"Name": "x",
       "Exact": "a", "Prefix": "b"}]}}}]}
       """#,
-      "Route[0] Header[0] should only contain one of Present, Exact, Prefix, Suffix, or Regex"),
+      "Route[0] Header[0] needs a single condition; choose among Exact, Prefix, Suffix, Regex and Present"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"QueryParam": [{"Exact": "a"}]}}}]}
       """#,
-      "Route[0] QueryParam[0] missing required Name field"),
+      "Route[0] QueryParam[0]: Name is required"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"QueryParam": [{"Name": "q",
       "Exact": "a", "Present": true}]}}}]}
       """#,
-      "Route[0] QueryParam[0] should only contain one of Present, Exact, or Regex"),
+      "Route[0] QueryParam[0] needs a single condition; choose among Exact, Regex and Present"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Methods": ["GET", "FETCH"]}}}]}"#,
-      "Route[0] Methods contains an invalid method \"FETCH\""),
+      "Route[0] Methods lists \"FETCH\", which is not an HTTP method; use GET, POST or another standard one"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Methods": ["GET", "get"]}}}]}"#,
-      "Route[0] Methods contains \"GET\" more than once"),
+      "Route[0] Methods lists \"GET\" twice; remove one"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"Methods": ["GET"]}},
       "Destination": {"PrefixRewrite": "/x"}}]}
       """#,
-      "Route[0] cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix"),
+      "Route[0] has no matched prefix for PrefixRewrite to replace; match on PathPrefix or PathExact"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathRegex": "/x.*"}},
       "Destination": {"PrefixRewrite": "/x"}}]}
       """#,
-      "Route[0] cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix"),
+      "Route[0] has no matched prefix for PrefixRewrite to replace; match on PathPrefix or PathExact"),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/a"}},
       "Destination": {"RetryOn": ["sometimes"]}}]}
       """#,
-      "Route[0] contains an invalid retry condition: \"sometimes\""),
+      "Route[0] has the unknown RetryOn \"sometimes\"; use one of 5xx, cancelled, connect-failure, "
+        + "deadline-exceeded, envoy-ratelimited, gateway-error, internal, refused-stream, reset, "
+        + "resource-exhausted, retriable-4xx, unavailable"),
     Refusal(
       #"{"Kind": "service-router", "Name": "web", "Routes": [{"Destination": {"RequestTimeout": "later"}}]}"#,
-      "1 error(s) decoding:\n\n* error decoding 'Routes[0].Destination.RequestTimeout': time: invalid "
-        + "duration \"later\""),
+      "1 error(s) decoding:\n\n* 'Routes[0].Destination.RequestTimeout' is invalid: time: invalid duration "
+        + "\"later\""),
     Refusal(
       #"""
       {"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/"}}}, {"Match": {
       "HTTP": {"PathExact": "x"}}}]}
       """#,
-      "Route[1] PathExact doesn't start with '/': \"x\""),
+      "Route[1] PathExact \"x\" can never match; start it with '/'"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

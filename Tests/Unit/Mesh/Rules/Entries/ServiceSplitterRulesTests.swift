@@ -9,28 +9,28 @@ import Testing
       "Name is required"),
     Refusal(
       #"{"Kind": "service-splitter", "Name": "web"}"#,
-      "no splits configured"),
+      "Splits is empty; add splits whose weights total 100"),
     Refusal(
       #"{"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 99.99}]}"#,
-      "the sum of all split weights must be 100, not 99.989998"),
+      "the weights add up to 99.99; adjust them to total 100"),
     Refusal(
       #"""
       {"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 60, "Service": "a"}, {"Weight": 50,
       "Service": "b"}]}
       """#,
-      "the sum of all split weights must be 100, not 110.000000"),
+      "the weights add up to 110; adjust them to total 100"),
     Refusal(
       #"""
       {"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 50, "Service": "a"}, {"Weight": 50,
       "Service": "a"}]}
       """#,
-      "split destination occurs more than once: service=\"a\", subset=\"\", namespace=\"\", partition=\"\""),
+      "two splits lead to \"a\" (subset \"\"); merge their weights"),
     Refusal(
       #"{"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 50}, {"Weight": 50}]}"#,
-      "split destination occurs more than once: service=\"web\", subset=\"\", namespace=\"\", partition=\"\""),
+      "two splits lead to \"web\" (subset \"\"); merge their weights"),
     Refusal(
       #"{"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 50, "Service": "web"}, {"Weight": 50}]}"#,
-      "split destination occurs more than once: service=\"web\", subset=\"\", namespace=\"\", partition=\"\""),
+      "two splits lead to \"web\" (subset \"\"); merge their weights"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

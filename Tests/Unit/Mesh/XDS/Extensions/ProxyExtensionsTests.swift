@@ -166,7 +166,7 @@ import Testing
     #expect(remote?["httpUri"] == ["uri": "https://api/p.wasm", "cluster": "api.default.dc1", "timeout": "1s"])
     #expect(
       remote?["retryPolicy"] == ["retryBackOff": ["baseInterval": "1s", "maxInterval": "10s"], "numRetries": 3])
-    #expect(try problems(with: plugin("other")) == ["extension builtin/wasm: other is no upstream of the proxy"])
+    #expect(try problems(with: plugin("other")) == ["extension builtin/wasm: other is not an upstream of the proxy"])
   }
 
   // MARK: Services that are asked or told
@@ -264,7 +264,7 @@ import Testing
     #expect(try settings("api:", in: messages)["stripAnyHostPort"] == true)
     #expect(try filters("public_listener", in: messages) == ["envoy.filters.http.rbac", "envoy.filters.http.router"])
     let overTCP = item("builtin/aws/lambda", ["ARN": .string(arn)], upstream: "db")
-    #expect(try problems(with: overTCP) == ["extension builtin/aws/lambda: no requests of HTTP go to db"])
+    #expect(try problems(with: overTCP) == ["extension builtin/aws/lambda: the proxy has no HTTP route to db"])
   }
 
   // MARK: Single properties
@@ -319,24 +319,25 @@ import Testing
     let start = "extension builtin/property-override: "
     #expect(
       try problems(with: overriding(patch("/outlier_detection/nothing", 1))).first?
-        .hasPrefix(start + "envoy.config.cluster.v3.OutlierDetection has no field nothing, but consecutive5xx, ")
+        .hasPrefix(
+          start + "envoy.config.cluster.v3.OutlierDetection has no field nothing; its fields are consecutive5xx, ")
         == true)
     #expect(
       try problems(with: overriding(patch("/respect_dns_ttl", true), patch("/respect_dns_ttl", "x")))
         == [start + "respectDnsTtl: expected true or false, not \"x\""])
     #expect(
       try problems(with: overriding(patch("/filter_chains/name", "x", type: "listener")))
-        == [start + "filterChains of envoy.config.listener.v3.Listener has no fields that could be set"])
+        == [start + "filterChains of envoy.config.listener.v3.Listener has no fields that a patch can set"])
     #expect(
       try problems(with: overriding(patch("/connect_timeout/seconds", 1, services: ["nobody"])))
-        == [start + "connectTimeout of envoy.config.cluster.v3.Cluster has no fields that could be set"])
+        == [start + "connectTimeout of envoy.config.cluster.v3.Cluster has no fields that a patch can set"])
   }
 
   @Test func endpointsStayAsTheyAre() throws {
     let policy = "/policy/overprovisioning_factor"
     #expect(
       try problems(with: overriding(patch(policy, .double(200), type: "cluster-load-assignment"))) == [
-        "extension builtin/property-override: \(policy) stays as it is: all proxies that call a service share its endpoints"
+        "extension builtin/property-override: \(policy) is not patched: all proxies that call a service share its endpoints"
       ])
   }
 

@@ -2,7 +2,7 @@ import Model
 import ProconsulProxySpec
 import Testing
 
-@Suite struct ClosureTests {
+@Suite struct ClosedPartsTests {
   /// A sidecar that speaks HTTP, exposes a path, and calls `api` over HTTP and `db` over TCP.
   private static let sidecar = """
     {"Kind": "connect-proxy", "Incomplete": true,
@@ -41,9 +41,9 @@ import Testing
     var item = ProxyExtension()
     item.settings = try EnvoyExtension(json: #"{"Name": "builtin/\#(name)", "Arguments": \#(arguments)}"#.utf8)
     item.upstream = upstream
-    var closures = Closures()
-    closures.add(item, of: snapshot, reason: "no")
-    snapshot.close(closures)
+    var closedParts = ClosedParts()
+    closedParts.add(item, of: snapshot, reason: "no")
+    snapshot.close(closedParts)
     #expect(snapshot.listeners.map(\.name) == before.filter { !closed.contains($0) })
     #expect(snapshot.routeTables.isEmpty == closed.contains("api"))
     #expect(snapshot.keepsFormerParts == closed.isEmpty)
@@ -51,10 +51,10 @@ import Testing
 
   @Test func aClosedClusterLeadsNowhereInAListenerThatStaysOpen() throws {
     var snapshot = try ProxySnapshot(json: Self.sidecar.utf8)
-    var closures = Closures()
-    closures.clusters["db.dc1"] = "no"
-    snapshot.close(closures)
+    var closedParts = ClosedParts()
+    closedParts.clusters["db.dc1"] = "no"
+    snapshot.close(closedParts)
     #expect(snapshot.clusters.map(\.discovery) == [.followed, .followed, .fixed])
-    #expect(snapshot.closed == ["cluster db.dc1: no", "listener db::0: all that it leads to is closed"])
+    #expect(snapshot.closed == ["cluster db.dc1: no", "listener db::0: all of its destinations are closed"])
   }
 }

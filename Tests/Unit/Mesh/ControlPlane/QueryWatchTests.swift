@@ -6,14 +6,14 @@ import Testing
 
 @testable import ProconsulControlPlane
 
-@Suite struct FollowerTests {
+@Suite struct QueryWatchTests {
   private final class Listener: Dependent {
     private let count = Mutex(0)
     var changes: Int { count.withLock { $0 } }
     func inputChanged() { count.withLock { $0 += 1 } }
   }
 
-  /// Keeps questions until the test answers them.
+  /// Holds queries until the test completes them.
   private final class Server: Sendable {
     typealias Completion = @Sendable (Result<Answer<String>, ServerError>) -> Void
 
@@ -44,12 +44,12 @@ import Testing
 
   @Test func answersAreFollowedAndOnlyNewsIsTold() {
     let (loop, server, listener) = (EmbeddedEventLoop(), Server(), Listener())
-    let follower = Follower<String>("test", on: loop, waits: true) { minIndex, _, completion in
+    let watch = QueryWatch<String>("test", on: loop, waits: true) { minIndex, _, completion in
       server.ask(minIndex, completion)
       return nil
     }
-    #expect(!follower.read(for: listener).isAnswered)
-    follower.begin()
+    #expect(!watch.read(for: listener).isAnswered)
+    watch.begin()
     loop.run()
     server.answer(.success(Answer(value: "a", index: 5)))
     loop.run()
@@ -68,16 +68,16 @@ import Testing
     for error in [ServerError.noLeader, .tokenNotFound] {
       server.answer(.failure(error))
       loop.advanceTime(by: .seconds(1))
-      #expect(follower.read(for: listener).reply == "ab")
+      #expect(watch.read(for: listener).reply == "ab")
     }
     #expect(server.indexes == [0, 5, 5, 5, 5, 5])
     server.answer(.failure(.permissionDenied("")))
-    let found = follower.read(for: listener)
+    let found = watch.read(for: listener)
     #expect(found.reply == nil && found.isAnswered)
     #expect(listener.changes == 3)
-    follower.release(listener)
-    #expect(!follower.isNeeded)
-    follower.end()
+    watch.release(listener)
+    #expect(!watch.isNeeded)
+    watch.end()
   }
 
   @Test(arguments: [(1000, 3, 400), (1000, 5, 223), (0, 3, 16), (1000, 1, Int.max), (1000, 0, Int.max)])

@@ -7,8 +7,8 @@ import Testing
 
 @testable import ProconsulControlPlane
 
-@Suite struct FollowersTests {
-  /// Never answers.
+@Suite struct QueryWatchesTests {
+  /// Never responds.
   private final class Servers: Backend {
     typealias Completion<Value> = @Sendable (Result<Value, ServerError>) -> Void
 
@@ -35,17 +35,17 @@ import Testing
 
   @Test func anAnswerIsFollowedUntilNobodyHasReadItForAWhile() {
     let (loop, servers, proxy) = (EmbeddedEventLoop(), Servers(), Proxy())
-    let followers = Followers(
+    let watches = QueryWatches(
       cache: AgentCache(backend: servers), leaves: LeafCertificates(backend: servers, on: loop), on: loop)
     for _ in 0..<3 {
-      var inputs = FollowedInputs(followers, token: "", for: proxy)
+      var inputs = WatchedInputs(watches, token: "", for: proxy)
       _ = inputs.answer(ConnectCARoots(), in: "dc2", isRequired: false)
       #expect(inputs.isProvisional && inputs.missing.isEmpty)
-      followers.release(Array(inputs.used.values), proxy)
+      watches.release(Array(inputs.used.values), proxy)
       loop.advanceTime(by: .seconds(20))
-      #expect(followers.count == 1)
+      #expect(watches.count == 1)
     }
     loop.advanceTime(by: .seconds(20))
-    #expect(followers.count == 0)
+    #expect(watches.count == 0)
   }
 }

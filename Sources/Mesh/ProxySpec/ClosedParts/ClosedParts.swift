@@ -2,9 +2,9 @@ import Model
 
 /// The parts of a snapshot that a proxy cannot enforce, each with the reason.
 ///
-/// Leaving such a part out, or keeping its predecessor, would let through what its author meant to stop. So it is closed, and
-/// the rest of the snapshot is applied.
-package struct Closures: Sendable {
+/// Skipping such a part, or keeping its previous version, would admit traffic that its author meant to block. So the
+/// part is closed, and the rest of the snapshot is applied.
+package struct ClosedParts: Sendable {
   /// By `ProxyListener.id`.
   package var listeners: [String: String] = [:]
   /// By name.
@@ -17,28 +17,30 @@ package struct Closures: Sendable {
 }
 
 extension ProxySnapshot {
-  /// Whether a proxy keeps former listeners and clusters that are missing here. It could not tell them from closed ones.
+  /// Whether a proxy keeps previous listeners and clusters that are missing here. It must not if any part is closed,
+  /// since it cannot tell closed parts from missing ones.
   package var keepsFormerParts: Bool { isIncomplete && closed.isEmpty }
 
-  /// Removes listeners. Clusters and route tables lead nowhere from now on, and listeners that have no others are removed too.
-  package mutating func close(_ closures: Closures) {
-    if closures.isEmpty { return }
+  /// Removes the closed listeners, empties the closed clusters and route tables, and removes listeners that lead only
+  /// to those.
+  package mutating func close(_ closedParts: ClosedParts) {
+    if closedParts.isEmpty { return }
     for index in clusters.indices {
-      guard let reason = closures.clusters[clusters[index].name] else { continue }
+      guard let reason = closedParts.clusters[clusters[index].name] else { continue }
       closed.append("cluster \(clusters[index].name): \(reason)")
       clusters[index] = clusters[index].emptied
     }
     for index in routeTables.indices {
-      guard let reason = closures.routeTables[routeTables[index].name] else { continue }
+      guard let reason = closedParts.routeTables[routeTables[index].name] else { continue }
       closed.append("routes \(routeTables[index].name): \(reason)")
       routeTables[index].hosts = []
     }
     var open: [ProxyListener] = []
     for listener in listeners {
-      if let reason = closures.listeners[listener.id] {
+      if let reason = closedParts.listeners[listener.id] {
         closed.append("listener \(listener.id): \(reason)")
-      } else if !listener.allChains.isEmpty, listener.allChains.allSatisfy({ leadsNowhere($0, closures) }) {
-        closed.append("listener \(listener.id): all that it leads to is closed")
+      } else if !listener.allChains.isEmpty, listener.allChains.allSatisfy({ leadsNowhere($0, closedParts) }) {
+        closed.append("listener \(listener.id): all of its destinations are closed")
       } else {
         open.append(listener)
       }
@@ -48,11 +50,11 @@ extension ProxySnapshot {
     listeners = open
   }
 
-  private func leadsNowhere(_ chain: ListenerChain, _ closures: Closures) -> Bool {
-    guard let http = chain.http else { return closures.clusters[chain.cluster ?? ""] != nil }
-    if closures.routeTables[http.routeTable] != nil { return true }
+  private func leadsNowhere(_ chain: ListenerChain, _ closedParts: ClosedParts) -> Bool {
+    guard let http = chain.http else { return closedParts.clusters[chain.cluster ?? ""] != nil }
+    if closedParts.routeTables[http.routeTable] != nil { return true }
     let targets = (http.routes ?? routeTables.first { $0.name == http.routeTable })?.clusters ?? []
-    return !targets.isEmpty && targets.allSatisfy { closures.clusters[$0] != nil }
+    return !targets.isEmpty && targets.allSatisfy { closedParts.clusters[$0] != nil }
   }
 
   private static func tables(of listeners: [ProxyListener]) -> Set<String> {
@@ -61,7 +63,7 @@ extension ProxySnapshot {
 }
 
 extension ProxyCluster {
-  /// A cluster without instances, to which routes can go on referring.
+  /// The cluster without endpoints, so that routes can still refer to it.
   fileprivate var emptied: ProxyCluster {
     var cluster = ProxyCluster()
     cluster.name = name

@@ -2,32 +2,40 @@ import Model
 import ProconsulKernel
 import ProconsulProxySpec
 
+/// # ProxyConfiguration
+///
+/// Builds the `ProxySnapshot` of a sidecar or gateway from its registration and from query results (`ProxyInputs`). Pure
+/// functions: watching the queries is the control plane's job.
+///
+///     registration, config entries, intentions, chains, certificates ──▶ ProxySnapshot
+///     service instances ──▶ the endpoints of an EndpointSource, shared by all proxies
+
 extension ProxySnapshot {
-  /// What a proxy has to do, by its registration and the answers that there are.
+  /// Builds a proxy's snapshot from its registration and the results available so far.
   package static func make(for registration: ProxyRegistration, from inputs: inout some ProxyInputs) -> ProxySnapshot {
     var snapshot =
-      registration.service.kind == ServiceKind.connectProxy
+      registration.service.proxyKind == .sidecar
       ? sidecar(registration, from: &inputs) : gateway(registration, from: &inputs)
-    snapshot.removeRepetitions()
+    snapshot.removeDuplicates()
     return snapshot
   }
 
-  /// Fills in the instances of all clusters, for a proxy that takes everything in one piece.
+  /// Fills in the endpoints of all clusters, for a proxy that receives its configuration in one piece.
   package mutating func addEndpoints(from inputs: inout some ProxyInputs) {
     for index in clusters.indices where clusters[index].discovery == .followed {
       clusters[index].endpoints = clusters[index].source?.endpoints(from: &inputs) ?? []
     }
   }
 
-  /// Notes a service that config entries make impossible to call.
-  mutating func leaveOut(_ service: String, _ reason: ServerError) {
+  /// Records a service that is omitted because its config entries are invalid.
+  mutating func omit(_ service: String, _ reason: ServerError) {
     let problem = "\(service): \(reason)"
     if !problems.contains(problem) { problems.append(problem) }
     isIncomplete = true
   }
 
-  /// Several upstreams may lead to one cluster, and to what its service changes. There can be thousands.
-  private mutating func removeRepetitions() {
+  /// Several upstreams may share a cluster and its extensions. There can be thousands of them.
+  private mutating func removeDuplicates() {
     var names: Set<String> = []
     clusters.removeAll { !names.insert($0.name).inserted }
     var tables: Set<String> = []

@@ -3,27 +3,27 @@ import NIOCore
 import ProconsulKernel
 import Synchronization
 
-/// What is made from answers, and made anew when one of them changes.
+/// Something computed from query results, which must be recomputed when one changes.
 protocol Dependent: AnyObject, Sendable {
   func inputChanged()
 }
 
-/// A follower of any type of answer.
-protocol AnyFollower: AnyObject, Sendable {
-  /// What is asked, for people.
+/// A watch of any result type.
+protocol AnyQueryWatch: AnyObject, Sendable {
+  /// The name of the query, for status output.
   var subject: String { get }
   var isNeeded: Bool { get }
-  /// How often it was read.
+  /// The number of reads so far.
   var reads: Int { get }
   func begin()
   func end()
   func release(_ dependent: any Dependent)
 }
 
-/// Keeps the latest answer to one question, for all who depend on it.
-final class Follower<Reply: Sendable>: AnyFollower {
-  /// Asks once; with an index it waits until the answer has a later one.
-  typealias Question =
+/// Keeps the latest result of one query for all its dependents.
+final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
+  /// Runs the query once. With an index, it blocks until the result has a later one.
+  typealias Fetch =
     @Sendable (
       _ minIndex: UInt64, _ loop: any EventLoop,
       _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
@@ -31,19 +31,19 @@ final class Follower<Reply: Sendable>: AnyFollower {
 
   private struct State {
     var answer: Answer<Reply>?
-    /// Whether there was an answer, be it a refusal.
+    /// Whether the query has returned, even if only with a permission error.
     var isAnswered = false
     var dependents: [ObjectIdentifier: any Dependent] = [:]
     var pending: (any PendingQuery)?
-    /// When the pending question is answered at the latest, if nothing changes.
+    /// When the pending query times out if nothing changes.
     var dueAt = NIODeadline.distantPast
     var pause: Scheduled<Void>?
     var failures = 0
     var reads = 0
-    var isOver = false
+    var isStopped = false
   }
 
-  /// For questions that cannot wait for a change, and for those that are refused.
+  /// The polling interval for queries that cannot block or are denied.
   private static var interval: TimeAmount { .seconds(10) }
   private static var pauseMin: Int64 { 250 }
   private static var pauseMax: Int64 { 60_000 }
@@ -51,20 +51,20 @@ final class Follower<Reply: Sendable>: AnyFollower {
   let subject: String
   private let loop: any EventLoop
   private let waits: Bool
-  private let question: Question
+  private let fetch: Fetch
   private let state = Mutex(State())
 
-  /// - Parameter waits: whether the question can wait for a change.
-  init(_ subject: String, on loop: any EventLoop, waits: Bool, _ question: @escaping Question) {
+  /// - Parameter waits: whether the query can block.
+  init(_ subject: String, on loop: any EventLoop, waits: Bool, _ fetch: @escaping Fetch) {
     self.subject = subject
     self.loop = loop
     self.waits = waits
-    self.question = question
+    self.fetch = fetch
   }
 
   // MARK: Readers
 
-  /// The latest answer, and whether there was any. From now on, `dependent` hears of changes.
+  /// The latest result, and whether the query has returned. Subscribes `dependent` to changes.
   func read(for dependent: any Dependent) -> (reply: Reply?, isAnswered: Bool) {
     state.withLock { state in
       state.dependents[ObjectIdentifier(dependent)] = dependent
@@ -81,35 +81,39 @@ final class Follower<Reply: Sendable>: AnyFollower {
   var reads: Int { state.withLock { $0.reads } }
   var isFailing: Bool { state.withLock { $0.failures > 0 } }
 
-  // MARK: Asking
+  // MARK: Querying
 
-  func begin() { loop.execute { self.ask() } }
+  func begin() { loop.execute { self.runQuery() } }
 
   func end() {
     let (pending, pause) = state.withLock { state in
-      state.isOver = true
+      state.isStopped = true
       state.dependents = [:]
-      defer { (state.pending, state.pause) = (nil, nil) }
+      defer {
+        state.pending = nil
+        state.pause = nil
+      }
       return (state.pending, state.pause)
     }
     pending?.cancel()
     pause?.cancel()
   }
 
-  private func ask() {
+  private func runQuery() {
     let minIndex: UInt64? = state.withLock { state in
       state.pause = nil
       state.dueAt = loop.now + .nanoseconds(BlockingTime.maximumWait.nanoseconds)
-      return state.isOver ? nil : waits ? state.answer?.index ?? 0 : 0
+      if state.isStopped { return nil }
+      return waits ? state.answer?.index ?? 0 : 0
     }
     guard let minIndex else { return }
-    let pending = question(minIndex, loop) { [weak self] in self?.received($0) }
-    let isOver = state.withLock { state in
-      // An answer from memory comes before the question returns, and then the next one is due already.
-      if !state.isOver, state.pause == nil { state.pending = pending }
-      return state.isOver
+    let pending = fetch(minIndex, loop) { [weak self] in self?.received($0) }
+    let isStopped = state.withLock { state in
+      // A cached result completes before the query returns, in which case the next query is already scheduled.
+      if !state.isStopped, state.pause == nil { state.pending = pending }
+      return state.isStopped
     }
-    if isOver { pending?.cancel() }
+    if isStopped { pending?.cancel() }
   }
 
   private func received(_ result: Result<Answer<Reply>, ServerError>) {
@@ -118,38 +122,40 @@ final class Follower<Reply: Sendable>: AnyFollower {
       switch result {
       case .success(let answer):
         let isLater = answer.index != state.answer?.index
-        // An answer that comes early has changed, too: the token has other rights.
+        // An early return with the same index is a change too: the token's permissions are different.
         let isNew = isLater || !waits || loop.now < state.dueAt
         state.answer = answer
         state.isAnswered = true
         state.failures = 0
-        return (isNew ? Array(state.dependents.values) : [], !waits ? Self.interval : isLater ? .zero : .seconds(1))
+        let dependents = isNew ? Array(state.dependents.values) : []
+        guard waits else { return (dependents, Self.interval) }
+        return (dependents, isLater ? .zero : .seconds(1))
       case .failure(.denied), .failure(.permissionDenied):
         let isNew = !state.isAnswered || state.answer != nil
         state.answer = nil
         state.isAnswered = true
         return (isNew ? Array(state.dependents.values) : [], Self.interval)
       case .failure:
-        // Also without a token: the streams of its proxies end soon, and Envoy keeps what it has.
+        // This includes a deleted token: its proxies' streams close soon, and Envoy keeps its configuration.
         state.failures = min(state.failures + 1, 10)
         let pause = min(Self.pauseMin << Int64(state.failures - 1), Self.pauseMax)
         return ([], .milliseconds(.random(in: pause / 2...pause)))
       }
     }
     for dependent in dependents { dependent.inputChanged() }
-    askAgain(in: pause)
+    scheduleFetch(in: pause)
   }
 
-  /// In another turn of the event loop: answers from memory would recurse.
-  private func askAgain(in pause: TimeAmount) {
+  /// Always scheduled on the event loop, since cached results would otherwise recurse.
+  private func scheduleFetch(in pause: TimeAmount) {
     let task = loop.scheduleTask(in: pause) { [weak self] in
-      self?.ask()
+      self?.runQuery()
       return
     }
-    let isOver = state.withLock { state in
-      if !state.isOver { state.pause = task }
-      return state.isOver
+    let isStopped = state.withLock { state in
+      if !state.isStopped { state.pause = task }
+      return state.isStopped
     }
-    if isOver { task.cancel() }
+    if isStopped { task.cancel() }
   }
 }

@@ -2,11 +2,11 @@ import Model
 import ProconsulMeshRules
 
 extension ProxyExtension {
-  /// Whether traffic must stop where the extension cannot work. External authorization exists to refuse requests, so it is never
-  /// left out; without `Required` it only lets them pass while its service is away.
+  /// Whether traffic must stop if the extension cannot be applied. External authorization exists to reject requests, so
+  /// it is never skipped; without `Required` it only fails open while its service is unreachable.
   package var isIndispensable: Bool { settings.required || settings.name == "builtin/ext-authz" }
 
-  /// Whether it is meant for a proxy of this kind. Lambda is the only one that is about those who call a service.
+  /// Whether it applies to a proxy of this kind. Only the Lambda extension applies to the callers of a service.
   package func applies(to proxyKind: String) -> Bool {
     if isLambda { return !upstream.isEmpty }
     let wanted = arguments["ProxyType"]
@@ -17,8 +17,8 @@ extension ProxyExtension {
   fileprivate var arguments: ExtensionArguments { ExtensionArguments(settings.arguments.members) }
 }
 
-extension Closures {
-  /// Closes what an extension would have changed.
+extension ClosedParts {
+  /// Closes the parts that an extension would have modified.
   package mutating func add(_ item: ProxyExtension, of snapshot: ProxySnapshot, reason: String) {
     func closeClusters(of services: [String]) {
       for cluster in snapshot.clusters where cluster.role != .local && services.contains(cluster.service) {
@@ -27,7 +27,7 @@ extension Closures {
     }
     func closeListeners(_ side: String, where isConcerned: (ListenerChain) -> Bool = { _ in true }) {
       for listener in snapshot.listeners where listener.isOn(side, of: snapshot.kind) {
-        // Nobody knows here which protocols a listener speaks that a user wrote.
+        // The protocols of a user-supplied listener are unknown.
         if !listener.envoyJSON.isEmpty || listener.allChains.contains(where: isConcerned) {
           listeners[listener.id] = reason
         }
@@ -60,7 +60,7 @@ extension Closures {
 }
 
 extension ProxyListener {
-  /// All listeners of an API gateway are of one kind. Extensions leave exposed paths alone.
+  /// The listeners of an API gateway have no direction. Extensions do not apply to exposed paths.
   fileprivate func isOn(_ side: String, of proxyKind: String) -> Bool {
     if proxyKind == ServiceKind.apiGateway { return true }
     return (direction == .outbound) == (side == "outbound") && !name.hasPrefix("exposed_path_")

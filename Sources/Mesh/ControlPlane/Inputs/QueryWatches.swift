@@ -1,0 +1,155 @@
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulProxyConfiguration
+import ProconsulSubjects
+import Synchronization
+
+/// The watches that proxies depend on. Each query is watched once for all proxies with the same token.
+final class QueryWatches: Sendable {
+  /// How long an unused watch is kept, in case a proxy needs it again.
+  private static let grace = TimeAmount.seconds(30)
+
+  private let cache: AgentCache
+  private let leaves: LeafCertificates
+  private let loop: any EventLoop
+  /// Nil after shutdown. Computations still running then get no results, and no queries start.
+  private let table = Mutex<[CacheKey: any AnyQueryWatch]?>([:])
+
+  init(cache: AgentCache, leaves: LeafCertificates, on loop: any EventLoop) {
+    self.cache = cache
+    self.leaves = leaves
+    self.loop = loop
+  }
+
+  var count: Int { table.withLock { $0?.count ?? 0 } }
+
+  /// The latest result of a query.
+  fileprivate func watch<Query: CacheableQuery>(
+    _ query: Query, in datacenter: String, token: String, for dependent: any Dependent
+  ) -> WatchedResult<Query.Reply> {
+    read(CacheKey(query: query, datacenter: datacenter, token: token), for: dependent) { [cache, loop] in
+      QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { minIndex, loop, completion in
+        var options = QueryOptions()
+        options.datacenter = datacenter
+        options.token = token
+        options.consistency = .stale
+        options.minIndex = minIndex
+        options.maxTime = BlockingTime.maximumWait
+        return cache.follow(query, options, on: loop) { completion($0.map(\.answer)) }
+      }
+    }
+  }
+
+  /// The certificate of a service.
+  fileprivate func certificate(
+    of service: String, hosts: [String], token: String, for dependent: any Dependent
+  ) -> WatchedResult<IssuedCertificate> {
+    read(CacheKey(query: LeafQuery(service: service, hosts: hosts), datacenter: "", token: token), for: dependent) {
+      [leaves, loop] in
+      QueryWatch("ConnectCA.Sign", on: loop, waits: true) { minIndex, loop, completion in
+        leaves.certificate(
+          for: service, hosts: hosts, token: token, minIndex: minIndex, maxTime: BlockingTime.maximumWait, on: loop,
+          completion)
+      }
+    }
+  }
+
+  private struct LeafQuery: Hashable, Sendable {
+    var service: String
+    var hosts: [String]
+  }
+
+  private func read<Reply>(
+    _ key: CacheKey, for dependent: any Dependent, _ make: () -> QueryWatch<Reply>
+  ) -> WatchedResult<Reply> {
+    let (found, begins) = table.withLock { table -> (WatchedResult<Reply>, Bool) in
+      if let watch = table?[key] as? QueryWatch<Reply> {
+        return (WatchedResult(watch, for: dependent), false)
+      }
+      let watch = make()
+      table?[key] = watch
+      return (WatchedResult(watch, for: dependent), table != nil)
+    }
+    if begins { found.watch.begin() }
+    return found
+  }
+
+  /// Unsubscribes `dependent` from the watches.
+  func release(_ watches: [any AnyQueryWatch], _ dependent: any Dependent) {
+    for watch in watches { watch.release(dependent) }
+    let unused = watches.filter { !$0.isNeeded }.map { (watch: $0, reads: $0.reads) }
+    guard !unused.isEmpty, table.withLock({ $0 != nil }) else { return }
+    // A built-in proxy releases everything between two requests, so only watches that were not read since are dropped.
+    loop.scheduleTask(in: Self.grace) { [weak self] in
+      self?.drop(unused.filter { $0.watch.reads == $0.reads }.map(\.watch))
+    }
+  }
+
+  private func drop(_ watches: [any AnyQueryWatch]) {
+    if watches.isEmpty { return }
+    let ids = Set(watches.map { ObjectIdentifier($0) })
+    let ended = table.withLock { table in
+      let ended = (table ?? [:]).filter { ids.contains(ObjectIdentifier($0.value)) && !$0.value.isNeeded }
+      for key in ended.keys { table?[key] = nil }
+      return Array(ended.values)
+    }
+    for watch in ended { watch.end() }
+  }
+
+  func stop() {
+    let all = table.withLock { table in
+      defer { table = nil }
+      return Array((table ?? [:]).values)
+    }
+    for watch in all { watch.end() }
+  }
+}
+
+/// A result at the time it was read, and the watch that provides later ones.
+private struct WatchedResult<Reply: Sendable> {
+  let watch: QueryWatch<Reply>
+  let reply: Reply?
+  let isAnswered: Bool
+
+  init(_ watch: QueryWatch<Reply>, for dependent: any Dependent) {
+    self.watch = watch
+    (reply, isAnswered) = watch.read(for: dependent)
+  }
+}
+
+/// The inputs of one run of a computation.
+struct WatchedInputs: ProxyInputs {
+  private let watches: QueryWatches
+  private let token: String
+  private let dependent: any Dependent
+  /// The watches that the run has read.
+  private(set) var used: [ObjectIdentifier: any AnyQueryWatch] = [:]
+  /// The required queries that are still pending.
+  private(set) var missing: Set<String> = []
+  /// Whether any result is still pending, such as the instances of another datacenter.
+  private(set) var isProvisional = false
+
+  init(_ watches: QueryWatches, token: String, for dependent: any Dependent) {
+    self.watches = watches
+    self.token = token
+    self.dependent = dependent
+  }
+
+  mutating func answer<Query: CacheableQuery>(
+    _ query: Query, in datacenter: String, isRequired: Bool
+  ) -> Query.Reply? {
+    take(watches.watch(query, in: datacenter, token: token, for: dependent), isRequired: isRequired)
+  }
+
+  mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {
+    take(watches.certificate(of: service, hosts: hosts, token: token, for: dependent), isRequired: true)
+  }
+
+  private mutating func take<Reply>(_ answer: WatchedResult<Reply>, isRequired: Bool) -> Reply? {
+    used[ObjectIdentifier(answer.watch)] = answer.watch
+    if isRequired, !answer.isAnswered { missing.insert(answer.watch.subject) }
+    if !answer.isAnswered, !answer.watch.isFailing { isProvisional = true }
+    return answer.reply
+  }
+}
