@@ -27,10 +27,6 @@ import Testing
       "the subset name \"Bad Name\" cannot be a DNS label; use up to 63 lowercase letters, digits and inner "
         + "dashes"),
     Refusal(
-      #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Filter": "Service.Meta.version = v1"}}}"#,
-      "the Filter of subset \"v1\" cannot be parsed: 1:22 (21): no match found, expected: \"!=\", \"==\", "
-        + "\"contains\", \"in\", \"is\", \"matches\", \"not\" or [ \\t\\r\\n]"),
-    Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "DefaultSubset": "v1"}"#,
       "DefaultSubset \"v1\" is undefined; add it to Subsets"),
     Refusal(
@@ -198,6 +194,14 @@ import Testing
 
   @Test("invalid entries are rejected with the reason", arguments: refused)
   func refuses(_ row: Refusal) { #expect(preparation(of: row.body) == row.text) }
+
+  @Test func anInvalidFilterIsRejectedWithTheReasonOfItsParser() throws {
+    let filter = "Service.Meta.version = v1"
+    let error = try #require(throws: FilterError.self) { try FilterSyntax.check(filter) }
+    #expect(
+      preparation(of: #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Filter": "\#(filter)"}}}"#)
+        == "the Filter of subset \"v1\" cannot be parsed: \(error.detail)")
+  }
 
   static let accepted: [String] = [
     #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Filter": "Nothing.Known == v1"}}}"#,
