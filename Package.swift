@@ -141,6 +141,7 @@ let support: [Target] = [
   module(
     "TransportSecurity", at: "Sources/Support/TransportSecurity",
     ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "SwiftASN1"]),
+  module("ProconsulJWT", at: "Sources/Support/JWT", ["Crypto", "CryptoExtras", "ProconsulCodec", "X509"]),
   module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Basics", "Logging", "NIOCore"]),
   module(
     "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
@@ -173,7 +174,7 @@ let cluster: [Target] = [
   module("ProconsulAuthorization", at: "Sources/Cluster/Authorization", ["Basics", "Model", "ProconsulHCL"]),
   module(
     "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
-    ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthorization", "X509"]),
+    ["Basics", "Crypto", "Model", "ProconsulAuthorization", "ProconsulJWT", "X509"]),
   module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model"]),
   module(
     "ProconsulKernel", at: "Sources/Cluster/Kernel",
@@ -237,7 +238,7 @@ let mesh: [Target] = [
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
-      "NIOTLS", "ProconsulAuthentication", "ProconsulFileDescriptors", "ProconsulMeshRules", "ProconsulProxySpec",
+      "NIOTLS", "ProconsulFileDescriptors", "ProconsulJWT", "ProconsulMeshRules", "ProconsulProxySpec",
       "ProconsulTelemetry", "TransportSecurity",
     ]),
   .target(
@@ -314,7 +315,7 @@ let commandLine: [Target] = [
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulFiles", "ProconsulHCL", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec",
+      "ProconsulFiles", "ProconsulHCL", "ProconsulJWT", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec",
       "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
@@ -337,6 +338,7 @@ let testSupport: [Target] = [
       "ProconsulGRPC", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulStore",
       "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
+  module("ProconsulJWTTestSupport", at: "Tests/Support/JWT", ["Crypto", "CryptoExtras", "Model", "ProconsulJWT"]),
   module("ProconsulSimulation", at: "Tests/Simulation/Network", ["Basics", "Logging", "ProconsulRaft"]),
   module(
     "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
@@ -366,6 +368,9 @@ let unitTests: [Target] = [
   tests(
     "ProconsulHTTPServerTests", at: "Tests/Unit/Support/HTTPServer",
     ["Basics", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOTLS", "ProconsulHTTPServer"]),
+  tests(
+    "ProconsulJWTTests", at: "Tests/Unit/Support/JWT",
+    ["Basics", "ProconsulCodec", "ProconsulJWT", "ProconsulJWTTestSupport"]),
   tests("ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC", ["NIOCore", "NIOPosix", "ProconsulGRPC"]),
   tests("ModelTests", at: "Tests/Unit/Records", ["Model", "ProconsulCodec"]),
   tests(
@@ -384,7 +389,7 @@ let unitTests: [Target] = [
     ["Basics", "Model", "ProconsulAuthorization", "ProconsulHCL"]),
   tests(
     "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
-    ["Basics", "Crypto", "CryptoExtras", "Model", "ProconsulAuthentication", "X509"]),
+    ["Crypto", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulJWTTestSupport", "X509"]),
   tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
   tests("ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel", ["Model", "ProconsulKernel", "ProconsulStore"]),
   tests(
@@ -500,9 +505,9 @@ let fuzzer: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAgentConfiguration", "ProconsulAuthentication",
       "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip",
-      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLibFuzzer",
-      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel",
+      "ProconsulLibFuzzer", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectTestSupport",
       "ProconsulSubjects",
     ], exclude: ["Corpus", "LibFuzzer", "corpus.py"],
     linking: [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])]),

@@ -2,7 +2,6 @@ import Glibc
 import Logging
 import NIOCore
 import NIOPosix
-import ProconsulAuthentication
 import ProconsulFileDescriptors
 import ProconsulProxySpec
 import Synchronization
@@ -37,18 +36,19 @@ package final class MeshProxy: Sendable {
   }
 
   private let settings: Settings
-  private let transport: any ProviderTransport
   private let logger: Logger
   private let group: MultiThreadedEventLoopGroup
   private let workers: [Worker]
-  private let keys = ProviderKeys()
+  private let keys: JWKSCache
   private let observers = Observers()
   private let state = Mutex(State())
   private let replacement = AsyncStream.makeStream(of: Never.self)
 
-  /// - Parameter transport: fetches the keys of JWT providers.
-  package init(_ settings: Settings, transport: any ProviderTransport, logger: Logger) {
-    (self.settings, self.transport, self.logger) = (settings, transport, logger)
+  /// - Parameter fetchKeySet: fetches the keys of JWT providers.
+  package init(_ settings: Settings, fetchKeySet: @escaping KeySetFetcher, logger: Logger) {
+    self.settings = settings
+    self.logger = logger
+    keys = JWKSCache(fetch: fetchKeySet, logger: logger)
     DescriptorBudget.shared.open(logger: logger)
     group = MultiThreadedEventLoopGroup(numberOfThreads: settings.workers)
     let drainTime = min(TimeAmount(settings.drainTime), .unlimited)
@@ -71,8 +71,8 @@ package final class MeshProxy: Sendable {
     let former = state.withLock { $0.configuration }
     let new = try Configuration(
       snapshot, after: former ?? Configuration(), administration: settings.administration, logger)
-    keys.follow(snapshot.tokenProviders, through: transport, logger)
-    if snapshot.tokenProviders != former?.snapshot.tokenProviders { await keys.settle() }
+    keys.update(snapshot.tokenProviders)
+    if snapshot.tokenProviders != former?.snapshot.tokenProviders { await keys.waitForInitialFetch() }
     var problems = Set(new.problems)
     var closed = Set(new.closed)
     // `/ready` must not be green for a moment in between.
@@ -132,7 +132,7 @@ package final class MeshProxy: Sendable {
         busy.removeAll { $0 === worker }
       }
     }
-    keys.follow([], through: transport, logger)
+    keys.update([])
     state.withLock { $0.configuration }?.logFile?.flush()
   }
 

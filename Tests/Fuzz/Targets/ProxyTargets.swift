@@ -69,7 +69,7 @@ struct ProxyRequestTarget: FuzzTarget {
 
   private func withConnection(_ use: (EmbeddedChannel, Connection) throws -> Void) throws(BrokenPromise) {
     let channel = EmbeddedChannel()
-    let worker = Worker(on: channel.eventLoop, Observers(), ProviderKeys(), drainTime: .zero, Logger(label: "proxy"))
+    let worker = Worker(on: channel.eventLoop, Observers(), JWKSCache(fetch: { _ in (404, []) }, logger: Logger(label: "proxy")), drainTime: .zero, Logger(label: "proxy"))
     defer { _ = try? channel.finish(acceptAlreadyClosed: true) }
     do {
       channel.connect(to: try SocketAddress(unixDomainSocketPath: "embedded"), promise: nil)

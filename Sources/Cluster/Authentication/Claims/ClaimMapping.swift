@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWT
 
 /// Maps claims to attributes of an identity. A claim is given by name or, with a leading slash, as a JSON pointer (RFC 6901).
 struct ClaimMapping: Sendable {

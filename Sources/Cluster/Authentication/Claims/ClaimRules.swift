@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWT
 
 /// Validates the registered claims of a token (RFC 7519, section 7.2).
 struct ClaimRules: Sendable {

@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWT
 
 /// The type `jwt`: the bearer token is signed by an issuer whose keys are configured or can be fetched.
 package struct JWTMethod: Sendable {

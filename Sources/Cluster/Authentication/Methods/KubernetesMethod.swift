@@ -1,5 +1,6 @@
 import Model
 import ProconsulAuthorization
+import ProconsulJWT
 
 /// The type `kubernetes`: the bearer token belongs to a service account and is reviewed by the cluster's API server.
 package struct KubernetesMethod: Sendable {

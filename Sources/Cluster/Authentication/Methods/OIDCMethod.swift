@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import ProconsulJWT
 
 /// The type `oidc`: a user logs in at an OpenID provider in the browser (OpenID Connect Core 1.0, section 3.1), which redirects
 /// back with a code that is exchanged for a signed token.

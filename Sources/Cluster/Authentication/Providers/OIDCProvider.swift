@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWT
 
 /// The metadata of an OpenID provider (OpenID Connect Discovery 1.0, section 3).
 package struct OIDCProvider: Sendable, Equatable {
@@ -55,7 +56,7 @@ extension KeySet {
       guard response.status == 200 else {
         throw .provider("oidc: get keys failed: \(response.statusText) \(response.excerpt)")
       }
-      return .done(try KeySet(json: response.body))
+      return .done(try KeySet(providerResponse: response.body))
     }
   }
 }

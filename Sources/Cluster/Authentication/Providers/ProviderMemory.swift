@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWT
 import Synchronization
 
 /// Caches a provider's keys and metadata between logins. If no cached key matches a signature, the keys are fetched again, but

@@ -1,5 +1,5 @@
 import Model
-import ProconsulAuthentication
+import ProconsulJWT
 
 extension [JWTProvider] {
   /// Verifies the tokens that a request brings, and changes its headers as their providers say.
@@ -13,7 +13,7 @@ extension [JWTProvider] {
     for provider in self {
       guard let keys = keys(provider.name) else { continue }
       for (text, header) in provider.candidates(in: request) {
-        guard let token = try? SignedToken(text, doing: ""), provider.accepts(token.claims, now: Double(now)),
+        guard let token = try? SignedToken(text), provider.accepts(token.claims, now: Double(now)),
           keys.verifies(token)
         else { continue }
         claims[provider.name] = .object(token.claims.members)

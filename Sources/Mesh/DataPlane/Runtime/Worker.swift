@@ -14,7 +14,7 @@ final class Worker: @unchecked Sendable {
   let loop: any EventLoop
   let logger: Logger
   let observers: Observers
-  let keys: ProviderKeys
+  let keys: JWKSCache
   let drainTime: TimeAmount
   var random = SeededRandom(seed: .random(in: 0 ... .max))
   /// The time of the last tick.
@@ -41,7 +41,7 @@ final class Worker: @unchecked Sendable {
   private var problems: Set<String> = []
   private var complaints: [String: NIODeadline] = [:]
 
-  init(on loop: any EventLoop, _ observers: Observers, _ keys: ProviderKeys, drainTime: TimeAmount, _ logger: Logger) {
+  init(on loop: any EventLoop, _ observers: Observers, _ keys: JWKSCache, drainTime: TimeAmount, _ logger: Logger) {
     (self.loop, self.observers, self.keys, self.drainTime, self.logger, second) = (
       loop, observers, keys, drainTime, logger, loop.now
     )

@@ -1,6 +1,7 @@
 import Crypto
 import Foundation
 import Model
+import ProconsulJWTTestSupport
 import Testing
 import X509
 

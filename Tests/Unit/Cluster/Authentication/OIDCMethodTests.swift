@@ -1,4 +1,5 @@
 import Model
+import ProconsulJWTTestSupport
 import Testing
 
 @testable import ProconsulAuthentication

@@ -1,7 +1,7 @@
 import Basics
 import Crypto
 import Model
-import ProconsulAuthentication
+import ProconsulJWT
 
 /// The bootstrap options in a proxy's registration (`Proxy.Config`), including those inherited from `proxy-defaults`.
 struct EnvoyOptions {

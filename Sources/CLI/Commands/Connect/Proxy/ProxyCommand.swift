@@ -62,7 +62,7 @@ enum ProxyCommand {
       // The reader of the log may exit first.
       signal(SIGPIPE, SIG_IGN)
       LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
-      let proxy = MeshProxy(settings, transport: ProviderClient(), logger: source.logger)
+      let proxy = MeshProxy(settings, fetchKeySet: fetchKeySet, logger: source.logger)
       try await explaining("==> Error running proxy") {
         try await run(proxy, source, whileChildOf: invocation[managed] && settings.handover == nil ? parent : nil)
       }

@@ -1,6 +1,6 @@
 import Crypto
 import CryptoExtras
-import Model
+import ProconsulCodec
 import X509
 
 /// A public key for verifying signatures. The key type determines the possible algorithms, regardless of the token (RFC 8725,

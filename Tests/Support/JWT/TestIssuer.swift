@@ -1,31 +1,30 @@
 import Crypto
 import CryptoExtras
 import Model
-
-@testable import ProconsulAuthentication
+import ProconsulJWT
 
 /// An issuer of tokens with a key of every type.
-struct TestIssuer {
-  static let shared = TestIssuer()
+package struct TestIssuer: Sendable {
+  package static let shared = TestIssuer()
 
-  let rsa: _RSA.Signing.PrivateKey
-  let p256 = P256.Signing.PrivateKey()
-  let p384 = P384.Signing.PrivateKey()
-  let p521 = P521.Signing.PrivateKey()
-  let ed25519 = Curve25519.Signing.PrivateKey()
+  package let rsa: _RSA.Signing.PrivateKey
+  package let p256 = P256.Signing.PrivateKey()
+  package let p384 = P384.Signing.PrivateKey()
+  package let p521 = P521.Signing.PrivateKey()
+  package let ed25519 = Curve25519.Signing.PrivateKey()
 
   /// 2026-11-21T20:00:00Z
-  static let now = Timestamp(unixSeconds: 1_795_291_200)
+  package static let now = Timestamp(unixSeconds: 1_795_291_200)
 
   private init() {
     guard let rsa = try? _RSA.Signing.PrivateKey(keySize: .bits2048) else { preconditionFailure("no RSA key") }
     self.rsa = rsa
   }
 
-  var rsaPEM: String { rsa.publicKey.pemRepresentation }
+  package var rsaPEM: String { rsa.publicKey.pemRepresentation }
 
   /// The key set with all keys.
-  var keySet: [UInt8] {
+  package var keySet: [UInt8] {
     func point(_ raw: [UInt8], _ curve: String, _ id: String) -> Dynamic {
       let half = raw.count / 2
       return [
@@ -55,7 +54,7 @@ struct TestIssuer {
   /// - Parameters:
   ///   - algorithm: the algorithm in the header, which also selects the key.
   ///   - keyID: nil for a token without a key ID.
-  func token(_ claims: Dynamic, algorithm: String = "RS256", keyID: String? = nil) throws -> String {
+  package func token(_ claims: Dynamic, algorithm: String = "RS256", keyID: String? = nil) throws -> String {
     var header = DynamicObject([("alg", .string(algorithm)), ("typ", "JWT")])
     if let keyID { header.append("kid", .string(keyID)) }
     let text =
@@ -86,7 +85,7 @@ struct TestIssuer {
   }
 
   /// Claims of a valid login.
-  static func claims(_ more: DynamicObject = DynamicObject()) -> Dynamic {
+  package static func claims(_ more: DynamicObject = DynamicObject()) -> Dynamic {
     let now = Self.now.unixSeconds
     var claims = DynamicObject([
       ("iss", "issuer"), ("aud", "consul"), ("iat", .int(now)), ("exp", .int(now + 600)), ("user", "Ada"),
@@ -96,32 +95,3 @@ struct TestIssuer {
     return .object(claims)
   }
 }
-
-/// Answers requests from a table and records them.
-struct Script {
-  var answers: [(method: OutboundRequest.Method, url: String, response: Result<OutboundResponse, OutboundFailure>)] = []
-
-  mutating func answer(_ method: OutboundRequest.Method, _ url: String, _ json: String, status: Int = 200) {
-    answers.append((method, url, .success(OutboundResponse(status: status, body: Array(json.utf8)))))
-  }
-
-  /// Runs a computation.
-  ///
-  /// - Returns: its result, and the requests it made.
-  func run<Value>(_ progress: Progress<Value>) -> (Result<Value, AuthenticationError>, [OutboundRequest]) {
-    var progress = progress
-    var asked: [OutboundRequest] = []
-    while true {
-      switch progress {
-      case .done(let value): return (.success(value), asked)
-      case .failed(let error): return (.failure(error), asked)
-      case .ask(let request, let resume):
-        asked.append(request)
-        let known = answers.first { $0.method == request.method && request.url == $0.url }
-        progress = resume(known?.response ?? .failure(OutboundFailure("connection refused")))
-      }
-    }
-  }
-}
-
-func settings(_ members: (key: String, value: Dynamic)...) -> DynamicMap { DynamicMap(DynamicObject(members)) }

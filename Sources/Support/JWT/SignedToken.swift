@@ -1,4 +1,4 @@
-import Model
+import ProconsulCodec
 
 /// A parsed token in compact form (RFC 7515, section 7.1); its content is untrusted until the signature is verified.
 package struct SignedToken: Sendable {
@@ -14,51 +14,44 @@ package struct SignedToken: Sendable {
   private let signature: [UInt8]
   private let message: [UInt8]
 
-  /// - Parameter doing: the prefix of error messages.
   /// - Throws: `.tooLarge`, `.malformedToken`
-  package init(_ text: String, doing: String) throws(AuthenticationError) {
+  package init(_ text: String) throws(JWTError) {
     let bytes = Array(text.utf8)
     guard bytes.count <= Self.sizeLimit else { throw .tooLarge(what: "token", limit: Self.sizeLimit) }
     let parts = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard parts.count == 3 else {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: compact JWS format must have three parts")
+      throw .malformedToken("go-jose/go-jose: compact JWS format must have three parts")
     }
-    let header = try Self.object(parts[0], "header", doing)
+    let header = try Self.object(parts[0], "header")
     guard let name = header["alg"]?.string else {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: header names no algorithm")
+      throw .malformedToken("go-jose/go-jose: header names no algorithm")
     }
     // Critical extensions are not supported (RFC 7515, section 4.1.11).
     guard header["crit"] == nil else {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: unsupported critical header")
+      throw .malformedToken("go-jose/go-jose: unsupported critical header")
     }
     algorithmName = name
     algorithm = SignatureAlgorithm(rawValue: name)
     keyID = header["kid"]?.string ?? ""
-    let payload = try Self.object(parts[1], "payload", doing)
-    do throws(AuthenticationError) {
-      claims = try Claims(payload)
-    } catch {
-      throw .malformedToken(doing: doing, reason: error.description)
-    }
+    let payload = try Self.object(parts[1], "payload")
+    claims = try Claims(payload)
     guard let signature = Base64URL.decode(parts[2]) else {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: signature is not base64")
+      throw .malformedToken("go-jose/go-jose: signature is not base64")
     }
     self.signature = signature
     message = Array(bytes[..<parts[1].endIndex])
   }
 
-  private static func object(
-    _ part: ArraySlice<UInt8>, _ what: String, _ doing: String
-  ) throws(AuthenticationError) -> DynamicObject {
+  private static func object(_ part: ArraySlice<UInt8>, _ what: String) throws(JWTError) -> DynamicObject {
     guard let json = Base64URL.decode(part) else {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: \(what) is not base64")
+      throw .malformedToken("go-jose/go-jose: \(what) is not base64")
     }
     do throws(JSONError) {
       if case .object(let members) = try Dynamic(json: json) { return members }
     } catch {
-      throw .malformedToken(doing: doing, reason: "go-jose/go-jose: \(what): \(error)")
+      throw .malformedToken("go-jose/go-jose: \(what): \(error)")
     }
-    throw .malformedToken(doing: doing, reason: "go-jose/go-jose: \(what) is not an object")
+    throw .malformedToken("go-jose/go-jose: \(what) is not an object")
   }
 
   func isSigned(by key: VerificationKey) -> Bool {

@@ -1,4 +1,4 @@
-import Model
+import ProconsulCodec
 
 /// The signing keys of an issuer (RFC 7517, section 5).
 package struct KeySet: Sendable {
@@ -21,17 +21,19 @@ package struct KeySet: Sendable {
 
   /// Encryption keys and unsupported keys are skipped.
   ///
-  /// - Throws: `.tooLarge`, `.provider` for an invalid key set.
-  package init(json: [UInt8]) throws(AuthenticationError) {
+  /// - Throws: `.tooLarge`, `.malformedKeySet`
+  package init(json: [UInt8]) throws(JWTError) {
     guard json.count <= Self.sizeLimit else { throw .tooLarge(what: "key set", limit: Self.sizeLimit) }
     let document: Dynamic
     do throws(JSONError) {
       document = try Dynamic(json: json)
     } catch {
-      throw .provider("oidc: failed to decode keys: \(error)")
+      throw .malformedKeySet("oidc: failed to decode keys: \(error)")
     }
-    guard let keys = document["keys"]?.array else { throw .provider("oidc: failed to decode keys: no \"keys\" list") }
-    guard keys.count <= Self.countLimit else { throw .provider("oidc: more than \(Self.countLimit) keys") }
+    guard let keys = document["keys"]?.array else {
+      throw .malformedKeySet("oidc: failed to decode keys: no \"keys\" list")
+    }
+    guard keys.count <= Self.countLimit else { throw .malformedKeySet("oidc: more than \(Self.countLimit) keys") }
     entries = keys.compactMap { element in
       guard let members = element.object, members["use"]?.string ?? "sig" == "sig",
         let key = VerificationKey(jwk: members)

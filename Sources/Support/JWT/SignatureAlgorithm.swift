@@ -11,16 +11,4 @@ package enum SignatureAlgorithm: String, Sendable, CaseIterable {
   case ps384 = "PS384"
   case ps512 = "PS512"
   case edDSA = "EdDSA"
-
-  /// - Throws: `AuthenticationError.setting` for an unknown name.
-  static func list(_ names: [String]) throws(AuthenticationError) -> [SignatureAlgorithm] {
-    var list: [SignatureAlgorithm] = []
-    for name in names {
-      guard let algorithm = SignatureAlgorithm(rawValue: name) else {
-        throw .setting("Invalid supported algorithm: \(name)")
-      }
-      list.append(algorithm)
-    }
-    return list
-  }
 }

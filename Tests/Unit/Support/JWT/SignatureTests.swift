@@ -1,14 +1,14 @@
 import Basics
-import Model
+import ProconsulCodec
+import ProconsulJWT
+import ProconsulJWTTestSupport
 import Testing
-
-@testable import ProconsulAuthentication
 
 @Suite struct SignatureTests {
   private let issuer = TestIssuer.shared
 
   private func verifies(_ text: String, _ keys: KeySet) throws -> Bool {
-    keys.verifies(try SignedToken(text, doing: "test"))
+    keys.verifies(try SignedToken(text))
   }
 
   @Test(arguments: SignatureAlgorithm.allCases)
@@ -74,22 +74,22 @@ import Testing
     ("eyJhbGciOiJSUzI1NiIsImNyaXQiOlsieCJdfQ.e30.", "unsupported critical header"),
   ])
   func `A text that is no token says why`(_ text: String, _ reason: String) throws {
-    let error = #expect(throws: AuthenticationError.self) { try SignedToken(text, doing: "error parsing token") }
+    let error = #expect(throws: JWTError.self) { try SignedToken(text) }
     let description = try #require(error).description
-    #expect(description.hasPrefix("error parsing token: go-jose/go-jose: ") && description.contains(reason))
+    #expect(description.hasPrefix("go-jose/go-jose: ") && description.contains(reason))
   }
 
   @Test func `Tokens and key sets beyond their limits are rejected before parsing`() {
-    #expect(throws: AuthenticationError.tooLarge(what: "token", limit: SignedToken.sizeLimit)) {
-      try SignedToken(String(repeating: "a", count: SignedToken.sizeLimit + 1), doing: "test")
+    #expect(throws: JWTError.tooLarge(what: "token", limit: SignedToken.sizeLimit)) {
+      try SignedToken(String(repeating: "a", count: SignedToken.sizeLimit + 1))
     }
-    #expect(throws: AuthenticationError.tooLarge(what: "key set", limit: KeySet.sizeLimit)) {
+    #expect(throws: JWTError.tooLarge(what: "key set", limit: KeySet.sizeLimit)) {
       try KeySet(json: [UInt8](repeating: 0x20, count: KeySet.sizeLimit + 1))
     }
     let many: Dynamic = ["keys": .array(Array(repeating: ["kty": "RSA"], count: KeySet.countLimit + 1))]
-    #expect(throws: AuthenticationError.self) { try KeySet(json: Array(many.json.utf8)) }
+    #expect(throws: JWTError.self) { try KeySet(json: Array(many.json.utf8)) }
     let deep = String(repeating: "[", count: 100_000)
-    #expect(throws: AuthenticationError.self) { try KeySet(json: Array(deep.utf8)) }
+    #expect(throws: JWTError.self) { try KeySet(json: Array(deep.utf8)) }
   }
 
   @Test func `URL-safe base64 round-trips`() {
@@ -115,7 +115,7 @@ import Testing
         default: bytes.insert(UInt8.random(in: 0x20..<0x7F, using: &generator), at: place)
         }
       }
-      guard let changed = try? SignedToken(String(decoding: bytes, as: UTF8.self), doing: "test") else { continue }
+      guard let changed = try? SignedToken(String(decoding: bytes, as: UTF8.self)) else { continue }
       guard keys.verifies(changed) else { continue }
       // The last base64 character has unused bits.
       #expect(bytes.dropLast() == token.dropLast(), "seed \(seed)")
