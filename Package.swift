@@ -436,7 +436,7 @@ let unitTests: [Target] = [
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
-    ["Basics", "Model", "NIOCore", "ProconsulDataPlane", "ProconsulProxySpec", "ProconsulTelemetry"]),
+    ["Model", "NIOCore", "ProconsulDataPlane", "ProconsulProxySpec"]),
   tests(
     "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",
     ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),

@@ -6,24 +6,24 @@ import ProconsulFileDescriptors
 import ProconsulProxySpec
 import Synchronization
 
-/// # Proxy
+/// # DataPlane
 ///
-/// The built-in proxy of the mesh: a sidecar or gateway that does what a `ProxySnapshot` says. It does not know where snapshots
-/// come from.
+/// The built-in proxy of the mesh: a sidecar or gateway that does what a `ProxySnapshot` says, wherever that comes from.
 ///
-///     socket ── Visit (chain, TLS, intentions) ─┬─ Tunnel ────────────────────────────────┬── Cluster ── instance
-///                                               └─ HTTP/1, HTTP/2 ── Exchange ── Attempt ── Pool ┘
+///     DownstreamConnection ─┬─ TCPProxy ── Tunnel ───────────────────────────────────────────────┬─ Cluster
+///                           └─ HTTP codec ── Exchange ── HTTPFilterChain ── UpstreamRequest ── pool ┘
 ///
-/// `Rules` and `Balancing` decide without sockets or clocks. Each `Worker` runs the rest on its own event loop.
+/// This type owns the listening sockets and the threads. Each thread has a `Worker`, which does the rest.
+/// `docs/internals/proxy.md` follows a connection and a request through it.
 package final class MeshProxy: Sendable {
   package struct Settings: Sendable {
     package var workers = 1
-    /// Where `/ready` and `/metrics` are answered.
-    package var administration: Set<Place> = []
-    /// The Unix socket over which listeners pass from a running proxy to this one, and later to the next; nil for none.
+    /// Where `/ready` and `/metrics` are served.
+    package var adminAddresses: Set<ListenAddress> = []
+    /// The Unix socket over which this proxy inherits listeners from its predecessor and passes them to its successor.
     package var handover: String?
-    package var reserved = ReservedPlaces()
-    /// How long connections may go on after their listener has closed.
+    package var reserved = ReservedAddresses()
+    /// How long connections may stay open after their listener has closed.
     package var drainTime = Duration.seconds(30)
 
     package init() {}
@@ -32,79 +32,98 @@ package final class MeshProxy: Sendable {
   private struct State {
     var configuration: Configuration?
     var report = ProxyReport()
-    var sockets: [Place: (descriptor: CInt, channel: any Channel)] = [:]
+    var sockets: [ListenAddress: (descriptor: CInt, channel: any Channel)] = [:]
   }
 
   private let settings: Settings
   private let logger: Logger
   private let group: MultiThreadedEventLoopGroup
-  private let workers: [Worker]
-  private let keys: JWKSCache
-  private let observers = Observers()
+  private let workers: [WorkerHandle]
+  private let shared: SharedState
   private let state = Mutex(State())
   private let replacement = AsyncStream.makeStream(of: Never.self)
 
-  /// - Parameter fetchKeySet: fetches the keys of JWT providers.
+  /// - Parameter fetchKeySet: downloads the keys of JWT providers.
   package init(_ settings: Settings, fetchKeySet: @escaping KeySetFetcher, logger: Logger) {
+    DescriptorBudget.shared.open(logger: logger)
+    let shared = SharedState(keySets: JWKSCache(fetch: fetchKeySet, logger: logger))
+    let drainTime = min(TimeAmount(settings.drainTime), .unlimited)
     self.settings = settings
     self.logger = logger
-    keys = JWKSCache(fetch: fetchKeySet, logger: logger)
-    DescriptorBudget.shared.open(logger: logger)
+    self.shared = shared
     group = MultiThreadedEventLoopGroup(numberOfThreads: settings.workers)
-    let drainTime = min(TimeAmount(settings.drainTime), .unlimited)
-    workers = group.makeIterator().map { [keys, observers] in
-      Worker(on: $0, observers, keys, drainTime: drainTime, logger)
+    workers = group.makeIterator().map { loop in
+      WorkerHandle(on: loop) { Worker(on: loop, shared: shared, drainTime: drainTime, logger: logger) }
     }
-    observers.workers.withLock { [workers] in $0 = workers }
     for worker in workers {
-      worker.loop.scheduleRepeatedTask(initialDelay: Worker.tickInterval, delay: Worker.tickInterval) { _ in
-        worker.tick()
-      }
+      shared.register(worker)
+      worker.startTicking()
     }
   }
 
-  /// Puts a snapshot into effect without dropping a connection. Applying the same one again reads its files anew, and tries
-  /// ports that were taken. What cannot be enforced is closed, and `report` names it. Calls must not overlap.
-  ///
-  /// - Throws: for a snapshot that must not be used: the former one stays. The first also fails for a port that cannot be had.
-  package func apply(_ snapshot: ProxySnapshot) async throws {
-    let former = state.withLock { $0.configuration }
-    let new = try Configuration(
-      snapshot, after: former ?? Configuration(), administration: settings.administration, logger)
-    keys.update(snapshot.tokenProviders)
-    if snapshot.tokenProviders != former?.snapshot.tokenProviders { await keys.waitForInitialFetch() }
-    var problems = Set(new.problems)
-    var closed = Set(new.closed)
-    // `/ready` must not be green for a moment in between.
-    if !closed.isEmpty { observers.closedParts.store(closed.count, ordering: .relaxed) }
-    for worker in workers { problems.formUnion(try await worker.loop.submit { worker.apply(new) }.get()) }
+  /// The parts of the last snapshot that are not in effect.
+  package var report: ProxyReport { state.withLock { $0.report } }
 
-    let handover = former == nil ? settings.handover.map(Handover.init) : nil
-    var legacy = handover?.inherit() ?? Handover.Legacy()
-    // `/ready` comes last.
-    let wanted =
-      new.snapshot.listeners.map { ($0.place, mode_t($0.socketMode, radix: 8)) } + new.administration.map { ($0, nil) }
-    await close(except: Set(wanted.map(\.0)))
-    for (place, mode) in wanted where state.withLock({ $0.sockets[place] == nil }) {
-      do {
-        if settings.reserved.contains(place) { throw ProxyError("\(place): reserved for the agent") }
-        try await listen(on: legacy.sockets.removeValue(forKey: place.description) ?? place.bind(mode: mode), at: place)
-      } catch {
-        if former == nil { throw ProxyError("cannot listen on \(error)") }
-        closed.insert("cannot listen on \(error)")
-      }
+  /// Puts a snapshot into effect without dropping connections. Applying the same one again rereads its files and retries
+  /// ports that were taken. What cannot be enforced is closed and listed in `report`. Calls must not overlap.
+  ///
+  /// - Throws: if the snapshot is unusable, in which case the previous one stays in effect. The first call also throws if
+  ///   a port cannot be bound.
+  package func apply(_ snapshot: ProxySnapshot) async throws {
+    let previous = state.withLock { $0.configuration }
+    let configuration = try Configuration(
+      snapshot, after: previous ?? Configuration(), adminAddresses: settings.adminAddresses, logger: logger)
+    shared.keySets.update(snapshot.tokenProviders)
+    if snapshot.tokenProviders != previous?.snapshot.tokenProviders { await shared.keySets.waitForInitialFetch() }
+
+    var problems = Set(configuration.problems)
+    var closed = Set(configuration.closed)
+    // Set before the workers switch, so that `/ready` never succeeds while a part is closed.
+    if !closed.isEmpty { shared.closedParts.store(closed.count, ordering: .relaxed) }
+    for worker in workers {
+      problems.formUnion(try await worker.run { $0.apply(configuration) }.get())
     }
+
+    let isFirst = previous == nil
+    let handover = isFirst ? settings.handover.map(Handover.init) : nil
+    var inherited = handover?.inherit() ?? InheritedSockets()
+    closed.formUnion(try await updateSockets(for: configuration, reusing: &inherited, mustBindAll: isFirst))
     do {
       try handover?.offer(duplicateSockets) { [replacement] in replacement.continuation.finish() }
     } catch {
       problems.insert("listeners cannot be handed over: \(error)")
     }
-    legacy.confirm()
+    inherited.confirm()
+    commit(configuration, problems: problems, closed: closed)
+  }
 
-    observers.closedParts.store(closed.count, ordering: .relaxed)
+  /// Returns when a successor has taken over the listeners, or the task is cancelled.
+  package func waitUntilReplaced() async {
+    for await _ in replacement.stream {}
+  }
+
+  /// Stops listening, then waits until all connections have ended or the drain time is over.
+  package func stop() async {
+    await closeSockets(except: [])
+    let deadline = ContinuousClock.now + settings.drainTime
+    var busy = workers
+    while !busy.isEmpty, ContinuousClock.now < deadline {
+      do { try await Task.sleep(for: .milliseconds(50)) } catch { break }
+      for worker in busy {
+        let isDrained = try? await worker.run { $0.drain() }.get()
+        if isDrained != false { busy.removeAll { $0.loop === worker.loop } }
+      }
+    }
+    shared.keySets.update([])
+    state.withLock { $0.configuration }?.logFile?.flush()
+  }
+
+  /// Publishes the report, and logs what is new in it.
+  private func commit(_ configuration: Configuration, problems: Set<String>, closed: Set<String>) {
+    shared.closedParts.store(closed.count, ordering: .relaxed)
     let known = report
-    state.withLock { [problems, closed] state in
-      state.configuration = new
+    state.withLock { state in
+      state.configuration = configuration
       state.report.problems = problems.sorted()
       state.report.closed = closed.sorted()
     }
@@ -116,68 +135,63 @@ package final class MeshProxy: Sendable {
     }
   }
 
-  /// What is not in effect of the last snapshot.
-  package var report: ProxyReport { state.withLock { $0.report } }
+  // MARK: Listening sockets
 
-  /// Returns when a successor has taken the listeners, or the task is cancelled.
-  package func waitUntilReplaced() async { for await _ in replacement.stream {} }
-
-  /// Stops listening, and waits until what is under way has ended or the time to drain is over.
-  package func stop() async {
-    await close(except: [])
-    let deadline = ContinuousClock.now + settings.drainTime
-    var busy = workers
-    while !busy.isEmpty, ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(50))) != nil {
-      for worker in busy where (try? await worker.loop.submit { worker.drain() }.get()) != false {
-        busy.removeAll { $0 === worker }
+  /// - Returns: an error message for each address that could not be bound.
+  private func updateSockets(
+    for configuration: Configuration, reusing inherited: inout InheritedSockets, mustBindAll: Bool
+  ) async throws -> [String] {
+    var wanted = configuration.snapshot.listeners.map {
+      (address: $0.listenAddress, mode: mode_t($0.socketMode, radix: 8))
+    }
+    // Last, so that `/ready` is reachable only once all listeners are.
+    wanted += configuration.adminAddresses.map { (address: $0, mode: nil) }
+    await closeSockets(except: Set(wanted.map(\.address)))
+    var failures: [String] = []
+    for (address, mode) in wanted where state.withLock({ $0.sockets[address] == nil }) {
+      do {
+        if settings.reserved.contains(address) { throw ProxyError("\(address): reserved for the agent") }
+        let descriptor = try inherited.take(address) ?? address.bind(mode: mode)
+        try await listen(on: descriptor, at: address)
+      } catch {
+        let failure = "cannot listen on \(error)"
+        if mustBindAll { throw ProxyError(failure) }
+        failures.append(failure)
       }
     }
-    keys.update([])
-    state.withLock { $0.configuration }?.logFile?.flush()
+    return failures
   }
 
-  private func listen(on descriptor: CInt, at place: Place) async throws {
+  private func listen(on descriptor: CInt, at address: ListenAddress) async throws {
     let channel = try await ServerBootstrap(group: group)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.allowRemoteHalfClosure, value: true)
-      .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ofProxy)
+      .childChannelOption(.recvAllocator, value: SocketBuffers.receiveAllocator)
       .childChannelOption(.maxMessagesPerRead, value: 1)
-      .childChannelOption(.writeBufferWaterMark, value: .ofProxy)
+      .childChannelOption(.writeBufferWaterMark, value: SocketBuffers.writeWaterMark)
       .childChannelOption(.socketOption(.so_keepalive), value: 1)
       .childChannelInitializer { [workers] channel in
         channel.eventLoop.makeCompletedFuture {
-          if case .tcp = place { try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1) }
-          for worker in workers where worker.loop === channel.eventLoop {
-            try Visit(channel, at: place, worker).begin()
-          }
+          if case .tcp = address { try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1) }
+          try workers.first { $0.loop === channel.eventLoop }?.worker.accept(channel, at: address)
         }
       }
       .withBoundSocket(descriptor).get()
-    // NIO listens on a socket that it is given with a backlog of 128.
+    // NIO uses a backlog of 128 for a socket that is already bound.
     Glibc.listen(descriptor, 4096)
-    state.withLock { $0.sockets[place] = (descriptor, channel) }
-    logger.info("listening", metadata: ["address": "\(place)"])
+    state.withLock { $0.sockets[address] = (descriptor, channel) }
+    logger.info("listening", metadata: ["address": "\(address)"])
   }
 
-  private func close(except kept: Set<Place>) async {
-    let closed = state.withLock { state in
-      state.sockets.keys.filter { !kept.contains($0) }.compactMap { state.sockets.removeValue(forKey: $0)?.channel }
+  private func closeSockets(except kept: Set<ListenAddress>) async {
+    let channels = state.withLock { state in
+      let unwanted = state.sockets.keys.filter { !kept.contains($0) }
+      return unwanted.compactMap { state.sockets.removeValue(forKey: $0)?.channel }
     }
-    for channel in closed { try? await channel.close() }
+    for channel in channels { try? await channel.close() }
   }
 
   @Sendable private func duplicateSockets() -> [String: CInt] {
     state.withLock { $0.sockets.reduce(into: [:]) { $0[$1.key.description] = dup($1.value.descriptor) } }
-  }
-}
-
-package struct ProxyError: Error, CustomStringConvertible {
-  package let description: String
-
-  init(_ description: String) { self.description = description }
-
-  /// Of the system call that has just failed.
-  static func system(_ subject: String) -> ProxyError {
-    ProxyError("\(subject): \(String(cString: strerror(errno)).lowercased())")
   }
 }

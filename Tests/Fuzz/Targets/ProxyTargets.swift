@@ -8,7 +8,7 @@ import ProconsulRoutes
 
 @testable import ProconsulDataPlane
 
-/// Whatever a caller sends the proxy, a service behind it reads each request that is passed on as that one request.
+/// Whatever a client sends, the service parses each forwarded request as exactly that one request.
 struct ProxyRequestTarget: FuzzTarget {
   let isHTTP2: Bool
   var name: String { isHTTP2 ? "proxy-http2" : "proxy-http1" }
@@ -44,36 +44,38 @@ struct ProxyRequestTarget: FuzzTarget {
   }
 
   private final class Recorder: StreamDelegate {
-    private weak var stream: (any Stream)?
+    private weak var stream: (any HTTPStream)?
     var parts: [Part] = []
 
-    init(_ stream: any Stream) {
+    init(_ stream: any HTTPStream) {
       self.stream = stream
       stream.delegate = self
     }
 
     var head: Head? { if case .head(let head, _)? = parts.first { head } else { nil } }
     var meaning: String {
-      "\(head.map { [$0.method, $0.target] + $0.headers.fields.map(\.name) } ?? []) \(parts.map(\.size).reduce(0, +))"
+      "\(head.map { [$0.method, $0.target] + $0.headers.fields.map(\.name) } ?? []) \(parts.map(\.bodySize).reduce(0, +))"
     }
 
     func received(_ part: Part) {
       parts.append(part)
-      if part.ends, let head { stream?.answer(head, 200, "fine") }
+      if part.ends, let head { stream?.sendLocalReply(to: head, status: 200, body: "fine") }
     }
 
     func failed(_ failure: Failure) {}
-    func congested(_ isCongested: Bool) {}
+    func backPressureChanged(_ isCongested: Bool) {}
     func tick(_ now: NIODeadline) {}
   }
 
   private func withConnection(_ use: (EmbeddedChannel, Connection) throws -> Void) throws(BrokenPromise) {
     let channel = EmbeddedChannel()
-    let worker = Worker(on: channel.eventLoop, Observers(), JWKSCache(fetch: { _ in (404, []) }, logger: Logger(label: "proxy")), drainTime: .zero, Logger(label: "proxy"))
+    let logger = Logger(label: "proxy")
+    let shared = SharedState(keySets: JWKSCache(fetch: { _ in (404, []) }, logger: logger))
+    let worker = Worker(on: channel.eventLoop, shared: shared, drainTime: .zero, logger: logger)
     defer { _ = try? channel.finish(acceptAlreadyClosed: true) }
     do {
       channel.connect(to: try SocketAddress(unixDomainSocketPath: "embedded"), promise: nil)
-      try use(channel, Connection(channel, worker))
+      try use(channel, Connection(channel, worker: worker))
     } catch {
       throw BrokenPromise(what: "\(error)")
     }
@@ -82,9 +84,12 @@ struct ProxyRequestTarget: FuzzTarget {
   private func requests(in bytes: [UInt8], isHTTP2: Bool) throws(BrokenPromise) -> [Recorder] {
     var found: [Recorder] = []
     try withConnection { channel, connection in
-      let accept: (any Stream) -> Void = { found.append(Recorder($0)) }
-      connection.hand(
-        to: try isHTTP2 ? HTTP2Connection(connection, accept: accept) : HTTP1Server(connection, accept: accept))
+      let onRequest: (any HTTPStream) -> Void = { found.append(Recorder($0)) }
+      if isHTTP2 {
+        connection.setDelegate(try HTTP2Connection(connection, role: .server(onRequest: onRequest)))
+      } else {
+        connection.setDelegate(try HTTP1Server(connection, onRequest: onRequest))
+      }
       if isHTTP2 { channel.pipeline.fireChannelRead(ByteBuffer(string: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")) }
       for piece in [bytes[..<(bytes.count / 2)], bytes[(bytes.count / 2)...]] {
         channel.pipeline.fireChannelRead(ByteBuffer(bytes: piece))
@@ -97,9 +102,9 @@ struct ProxyRequestTarget: FuzzTarget {
   func take(_ input: [UInt8]) throws(BrokenPromise) -> Outcome {
     let all = try requests(in: input, isHTTP2: isHTTP2)
     for request in all {
-      guard let head = request.head, RequestNormalization().apply(to: head) == .passes else { continue }
+      guard let head = request.head, RequestNormalization().normalize(head) == .accept else { continue }
       let path = head.path
-      guard RequestNormalization().apply(to: head) == .passes, head.path == path else {
+      guard RequestNormalization().normalize(head) == .accept, head.path == path else {
         throw BrokenPromise(what: "\(path) changes when it is normalized again")
       }
       var sent: [UInt8] = []
@@ -118,7 +123,7 @@ struct ProxyRequestTarget: FuzzTarget {
   }
 }
 
-/// No URI in a certificate but that of web gets what web may do.
+/// Only web's own SPIFFE ID gets web's permissions.
 struct ProxyIdentityTarget: FuzzTarget {
   let name = "proxy-identity"
   let tokens = [
@@ -131,12 +136,14 @@ struct ProxyIdentityTarget: FuzzTarget {
   }
 
   func take(_ input: [UInt8]) throws(BrokenPromise) -> Outcome {
-    var (policy, intention) = (CallerPolicy(), Intention())
-    (intention.sourceName, intention.action) = ("web", Intention.allow)
-    policy.intentions = [intention]
+    var intention = Intention()
+    intention.sourceName = "web"
+    intention.action = Intention.allow
+    var rules = CallerPolicy()
+    rules.intentions = [intention]
     let uri = String(decoding: input, as: UTF8.self)
-    guard let caller = Caller(uris: [uri]) else { return .accepted("nobody") }
-    guard (try? policy.grant(for: caller, trustDomain: "own.consul"))?.allowsBytes == true else {
+    guard let peer = PeerIdentity(uris: [uri]) else { return .accepted("nobody") }
+    guard (try? RBACPolicy(rules, for: peer, trustDomain: "own.consul"))?.allowsTCP == true else {
       return .accepted("denied")
     }
     let parts = input.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)

@@ -3,7 +3,7 @@ import Model
 import NIOCore
 import ProconsulProxySpec
 
-/// Chooses among the instances of a cluster, and ejects those that keep failing. It knows neither sockets nor clocks.
+/// Load balancing and outlier detection for one cluster. It does no I/O and reads no clock.
 struct Balancer {
   enum Policy: String, CaseIterable {
     case peakEWMA = ""
@@ -13,35 +13,39 @@ struct Balancer {
     case random, maglev
   }
 
+  /// 2⁶⁴ divided by the golden ratio. Steps of this size interleave unequal weights evenly.
+  private static let goldenStep: UInt64 = 0x9e37_79b9_7f4a_7c15
+
   private var policy = Policy.peakEWMA
-  private var choices = 2
-  /// Nil ejects nobody.
-  private var outliers: PassiveHealthCheck?
-  private var home: Locality?
+  /// How many instances `leastRequest` compares.
+  private var choiceCount = 2
+  /// Nil disables ejections.
+  private var outlierDetection: PassiveHealthCheck?
+  private var localLocality: Locality?
   private var random: SeededRandom
 
-  /// Those that the catalog calls healthy.
+  /// The instances that are healthy according to the catalog.
   private(set) var instances: [Instance] = []
-  /// Those that get requests, with the running sums of their weights.
+  /// The instances that currently get requests.
   private var candidates: [Instance] = []
-  private var sums: [Int] = []
-  private var table: HashTable?
+  private var cumulativeWeights: [Int] = []
+  private var hashTable: HashTable?
   private var ejectedCount = 0
-  /// When the next ejected one comes back.
-  private var validUntil = NIODeadline.distantPast
-  private var turn: UInt64 = 0
+  /// When the next ejection ends, and `candidates` must be recomputed.
+  private var nextRefresh = NIODeadline.distantPast
+  private var roundRobinCounter: UInt64 = 0
 
   init(seed: UInt64) { random = SeededRandom(seed: seed) }
 
-  /// What was seen of instances that stay is kept.
+  /// Instances that remain keep their statistics and their pools.
   ///
-  /// - Parameter home: where the proxy is.
-  /// - Returns: the instances that have left.
-  mutating func update(_ cluster: ProxyCluster, home: Locality?) -> [Instance] {
+  /// - Parameter localLocality: where the proxy runs.
+  /// - Returns: the instances that were removed.
+  mutating func update(_ cluster: ProxyCluster, localLocality: Locality?) -> [Instance] {
     policy = Policy(rawValue: cluster.loadBalancer?.policy ?? "") ?? .peakEWMA
-    choices = min(max(Int(cluster.loadBalancer?.leastRequestConfig?.choiceCount ?? 0), 2), 64)
-    outliers = cluster.role == .local ? nil : cluster.passiveHealthCheck ?? PassiveHealthCheck()
-    self.home = home
+    choiceCount = min(max(Int(cluster.loadBalancer?.leastRequestConfig?.choiceCount ?? 0), 2), 64)
+    outlierDetection = cluster.role == .local ? nil : cluster.passiveHealthCheck ?? PassiveHealthCheck()
+    self.localLocality = localLocality
     var known = Dictionary(grouping: instances, by: \.name)
     instances = cluster.endpoints.filter(\.isHealthy).map { endpoint in
       let instance = known[endpoint.name]?.popLast() ?? Instance(endpoint)
@@ -49,101 +53,116 @@ struct Balancer {
       instance.endpoint.weight = min(endpoint.weight, 65535)
       return instance
     }
-    validUntil = .distantPast
+    nextRefresh = .distantPast
     return known.values.flatMap(\.self)
   }
 
   /// Whether any instance is not ejected.
-  mutating func isWorking(_ now: NIODeadline) -> Bool {
-    if now >= validUntil { refresh(now) }
+  mutating func hasAvailableInstance(at now: NIODeadline) -> Bool {
+    if now >= nextRefresh { refresh(now) }
     return ejectedCount < instances.count
   }
 
   private mutating func refresh(_ now: NIODeadline) {
-    let working = instances.filter { $0.ejectedUntil <= now }
-    ejectedCount = instances.count - working.count
-    validUntil = instances.map(\.ejectedUntil).filter { $0 > now }.min() ?? .distantFuture
-    // Panic: fewer than half would break under the load of all, so the ejected ones get their share again.
-    candidates = working.count * 2 < instances.count ? instances : nearest(of: working)
-    var sum = 0
-    sums = candidates.map {
-      sum += $0.weight
-      return sum
+    let available = instances.filter { $0.ejectedUntil <= now }
+    ejectedCount = instances.count - available.count
+    nextRefresh = instances.map(\.ejectedUntil).filter { $0 > now }.min() ?? .distantFuture
+    // Panic mode: fewer than half of the instances would collapse under the whole load, so ejections are ignored.
+    let isPanic = available.count * 2 < instances.count
+    candidates = isPanic ? instances : nearest(of: available)
+    var total = 0
+    cumulativeWeights = candidates.map { instance in
+      total += instance.weight
+      return total
     }
-    for instance in candidates { instance.share = Double(instance.weight * candidates.count) / Double(sum) }
-    table = nil
+    for instance in candidates { instance.relativeWeight = Double(instance.weight * candidates.count) / Double(total) }
+    hashTable = nil
   }
 
-  /// Those of the proxy's zone, else of its region, else all. Hashes have to agree across zones.
-  private func nearest(of working: [Instance]) -> [Instance] {
-    guard let home, !home.region.isEmpty, policy != .ringHash, policy != .maglev else { return working }
-    let region = working.filter { $0.endpoint.locality?.region == home.region }
-    return [region.filter { $0.endpoint.locality?.zone == home.zone }, region].first { !$0.isEmpty } ?? working
+  /// Prefers the proxy's zone, then its region. Consistent hashing ignores locality, since all proxies must agree.
+  private func nearest(of available: [Instance]) -> [Instance] {
+    guard let local = localLocality, !local.region.isEmpty, policy != .ringHash, policy != .maglev else {
+      return available
+    }
+    let inRegion = available.filter { $0.endpoint.locality?.region == local.region }
+    let inZone = inRegion.filter { $0.endpoint.locality?.zone == local.zone }
+    return [inZone, inRegion].first { !$0.isEmpty } ?? available
   }
 
-  /// - Parameter failed: where the request has just been in vain.
-  mutating func choose(hash: UInt64? = nil, avoiding failed: Instance? = nil, _ now: NIODeadline) -> Instance? {
-    if now >= validUntil { refresh(now) }
-    let chosen = candidates.count < 2 ? candidates.first : candidates[index(hash, now)]
-    guard let failed, chosen === failed else { return chosen }
+  // MARK: Choosing
+
+  /// - Parameter previous: the instance at which the request has just failed. It is chosen only if there is no other.
+  mutating func choose(hash: UInt64? = nil, avoiding previous: Instance? = nil, at now: NIODeadline) -> Instance? {
+    if now >= nextRefresh { refresh(now) }
+    let chosen = candidates.count < 2 ? candidates.first : candidates[chooseIndex(hash: hash, at: now)]
+    guard let previous, chosen === previous else { return chosen }
     let others = candidates.count > 1 ? candidates : instances
-    return others.filter { $0 !== failed }.randomElement(using: &random) ?? failed
+    return others.filter { $0 !== previous }.randomElement(using: &random) ?? previous
   }
 
-  private mutating func index(_ hash: UInt64?, _ now: NIODeadline) -> Int {
-    var best = weighted(random.next())
+  /// Requires at least two candidates.
+  private mutating func chooseIndex(hash: UInt64?, at now: NIODeadline) -> Int {
+    var best = index(atFraction: random.next())
     switch policy {
-    case .random: break
+    case .random:
+      return best
     case .roundRobin:
-      turn &+= 1
-      // Steps of the golden ratio interleave unequal weights evenly.
-      best =
-        sums.last == candidates.count ? Int(turn % UInt64(candidates.count)) : weighted(turn &* 0x9e37_79b9_7f4a_7c15)
+      roundRobinCounter &+= 1
+      let isUnweighted = cumulativeWeights.last == candidates.count
+      if isUnweighted { return Int(roundRobinCounter % UInt64(candidates.count)) }
+      return index(atFraction: roundRobinCounter &* Self.goldenStep)
     case .leastRequest:
-      for _ in 1..<choices {
-        let rival = other(than: best)
-        if candidates[rival].load < candidates[best].load { best = rival }
+      for _ in 1..<choiceCount {
+        let other = randomIndex(otherThan: best)
+        if candidates[other].load < candidates[best].load { best = other }
       }
+      return best
     case .peakEWMA:
-      // Only a clear difference counts, so that instances which are alike share requests by their weights.
-      let rival = other(than: best)
-      if candidates[rival].cost(now) * 1.9 < candidates[best].cost(now) { best = rival }
+      // Only a clear difference counts, so that similar instances share requests by their weights.
+      let other = randomIndex(otherThan: best)
+      return candidates[other].cost(at: now) * 1.9 < candidates[best].cost(at: now) ? other : best
     case .ringHash, .maglev:
-      guard let hash else { break }
-      let table = table ?? (policy == .maglev ? HashTable(maglevOf: candidates) : HashTable(ringOf: candidates))
-      self.table = table
-      best = table.owner(of: hash)
+      guard let hash else { return best }
+      let table = hashTable ?? (policy == .maglev ? HashTable(maglevOf: candidates) : HashTable(ringOf: candidates))
+      hashTable = table
+      return table.owner(of: hash)
     }
-    return best
   }
 
-  /// The candidate at a fraction of all weights, given in units of 2⁻⁶⁴.
-  private func weighted(_ fraction: UInt64) -> Int {
-    let place = Int(fraction.multipliedFullWidth(by: UInt64(sums.last ?? 0)).high)
-    return sums.firstSorted { $0 > place }
+  /// The candidate at a fraction of the total weight, given in units of 2⁻⁶⁴.
+  private func index(atFraction fraction: UInt64) -> Int {
+    let point = Int(fraction.multipliedFullWidth(by: UInt64(cumulativeWeights.last ?? 0)).high)
+    return cumulativeWeights.partitionPoint { $0 > point }
   }
 
-  private mutating func other(than index: Int) -> Int {
+  private mutating func randomIndex(otherThan index: Int) -> Int {
     (index + Int.random(in: 1..<candidates.count, using: &random)) % candidates.count
   }
 
-  /// Takes note of how a request went. The defaults are those that Consul documents for `PassiveHealthCheck`.
+  // MARK: Outlier detection
+
+  /// Records the outcome of a request or a connection. The defaults are those that Consul documents for
+  /// `PassiveHealthCheck`.
   ///
-  /// - Returns: for how long the instance is ejected because of it.
-  mutating func record(_ instance: Instance, succeeded: Bool, in time: TimeAmount, _ now: NIODeadline) -> TimeAmount? {
-    instance.observe(time, now)
-    instance.failures = succeeded ? 0 : instance.failures + 1
-    guard !succeeded, let outliers, instance.ejectedUntil <= now, isWorking(now),
-      instance.failures >= (outliers.maxFailures == 0 ? 5 : Int(outliers.maxFailures)),
-      ejectedCount * 100 < instances.count * Int(outliers.maxEjectionPercent ?? 10)
+  /// - Returns: the duration of the ejection, if this causes one.
+  mutating func record(_ instance: Instance, succeeded: Bool, latency: TimeAmount, at now: NIODeadline) -> TimeAmount? {
+    instance.observe(latency: latency, at: now)
+    instance.consecutiveFailures = succeeded ? 0 : instance.consecutiveFailures + 1
+    guard !succeeded, let settings = outlierDetection, instance.ejectedUntil <= now, hasAvailableInstance(at: now)
     else { return nil }
-    instance.failures = 0
-    guard UInt32.random(in: 0..<100, using: &random) < outliers.enforcingConsecutive5xx ?? 100 else { return nil }
-    let base = max(outliers.baseEjectionTime ?? .zero, .zero).limit(usual: .seconds(30))
-    // Longer each time, unless it has done well since.
-    instance.ejections = now > instance.ejectedUntil + base ? 1 : min(instance.ejections + 1, 10)
-    instance.ejectedUntil = now + base * instance.ejections
-    validUntil = .distantPast
-    return base * instance.ejections
+    let threshold = settings.maxFailures == 0 ? 5 : Int(settings.maxFailures)
+    let mayEjectMore = ejectedCount * 100 < instances.count * Int(settings.maxEjectionPercent ?? 10)
+    guard instance.consecutiveFailures >= threshold, mayEjectMore else { return nil }
+    instance.consecutiveFailures = 0
+    guard UInt32.random(in: 0..<100, using: &random) < settings.enforcingConsecutive5xx ?? 100 else { return nil }
+
+    let base = max(settings.baseEjectionTime ?? .zero, .zero).timeout(default: .seconds(30))
+    // Each ejection lasts longer than the last, unless the instance has stayed in for the base time since.
+    let hasRecovered = now > instance.ejectedUntil + base
+    instance.ejectionCount = hasRecovered ? 1 : min(instance.ejectionCount + 1, 10)
+    let duration = base * instance.ejectionCount
+    instance.ejectedUntil = now + duration
+    nextRefresh = .distantPast
+    return duration
   }
 }

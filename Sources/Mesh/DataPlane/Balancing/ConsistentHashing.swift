@@ -1,24 +1,25 @@
 import Basics
 
-/// The same in every process and release, so that all proxies send a key to the same instance: FNV-1a, mixed.
-func stableHash(_ text: String) -> UInt64 {
-  var mixer = SeededRandom(seed: text.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 })
+/// FNV-1a with a final mix. It must be the same in every process and release, so that all proxies send a key to the same
+/// instance.
+func stableHash(_ key: String) -> UInt64 {
+  var mixer = SeededRandom(seed: key.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 })
   return mixer.next()
 }
 
-/// Maps hashes to instances so that few change theirs when an instance comes or goes.
+/// Maps hashes to instances so that few keys move when an instance is added or removed.
 enum HashTable {
   /// Karger et al. 1997.
   case ring([(point: UInt64, owner: Int)])
   /// Eisenbud et al. 2016.
   case maglev([Int32])
 
-  /// Of the heaviest instance.
+  /// The number of points on the ring for the instance with the highest weight.
   private static let points = 256
   /// A prime, so that each step size reaches every slot.
   private static let slots: UInt64 = 65537
 
-  /// There is at least one instance.
+  /// Requires at least one instance.
   init(ringOf instances: [Instance]) {
     let heaviest = instances.map(\.weight).max() ?? 1
     let points = instances.enumerated().flatMap { owner, instance in
@@ -28,7 +29,7 @@ enum HashTable {
     self = .ring(points.sorted { $0.point < $1.point })
   }
 
-  /// There is at least one instance.
+  /// Requires at least one instance.
   init(maglevOf instances: [Instance]) {
     let heaviest = instances.map(\.weight).max() ?? 1
     var table = [Int32](repeating: -1, count: Int(Self.slots))
@@ -54,19 +55,20 @@ enum HashTable {
 
   func owner(of hash: UInt64) -> Int {
     switch self {
-    case .ring(let points): points[points.firstSorted { $0.point >= hash } % points.count].owner
+    case .ring(let points): points[points.partitionPoint { $0.point >= hash } % points.count].owner
     case .maglev(let table): Int(table[Int(hash % Self.slots)])
     }
   }
 }
 
 extension Array {
-  /// By bisection, for a condition that holds from some element on; `count` if it never does.
-  func firstSorted(where holds: (Element) -> Bool) -> Int {
-    var (low, high) = (0, count)
+  /// Binary search for the first index from which on a predicate is true; `count` if there is none.
+  func partitionPoint(where predicate: (Element) -> Bool) -> Int {
+    var low = 0
+    var high = count
     while low < high {
       let middle = (low + high) / 2
-      if holds(self[middle]) { high = middle } else { low = middle + 1 }
+      if predicate(self[middle]) { high = middle } else { low = middle + 1 }
     }
     return low
   }

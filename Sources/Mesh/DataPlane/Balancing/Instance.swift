@@ -2,28 +2,27 @@ import Glibc
 import NIOCore
 import ProconsulProxySpec
 
-/// An address of a cluster, and what a worker has seen of it.
+/// An endpoint of a cluster, with what one worker has observed of it.
 final class Instance {
-  /// Seconds in which what was seen loses all but 1/e of its weight.
-  private static let memory = 5.0
-  /// Seconds. Differences below this are noise of schedulers rather than of instances.
+  /// The time constant of the latency estimate, in seconds.
+  private static let decayTime = 5.0
+  /// In seconds. Smaller differences are scheduling noise.
   private static let latencyFloor = 0.005
 
   var endpoint: ProxyEndpoint
   let name: String
-  /// Its weight as a multiple of the mean.
-  var share = 1.0
-  /// Requests or connections under way.
-  var active = 0
-  /// In a row.
-  var failures = 0
-  var ejections = 0
+  /// Its weight divided by the mean weight.
+  var relativeWeight = 1.0
+  /// Requests or TCP connections in flight.
+  var activeCount = 0
+  var consecutiveFailures = 0
+  var ejectionCount = 0
   var ejectedUntil = NIODeadline.distantPast
-  /// Its connections, from the first request on.
-  var pool: Pool?
-  /// Seconds: jumps up to a slow response, and falls only with time (peak EWMA).
+  /// Created for the first request.
+  var pool: ConnectionPool?
+  /// Peak EWMA in seconds: it jumps up to a slow response, and decays only with time.
   private var latency = 0.0
-  private var seenAt: NIODeadline?
+  private var observedAt: NIODeadline?
 
   init(_ endpoint: ProxyEndpoint) {
     self.endpoint = endpoint
@@ -31,30 +30,34 @@ final class Instance {
   }
 
   var weight: Int { max(endpoint.weight, 1) }
-  var load: Double { Double(active) / share }
+  var load: Double { Double(activeCount) / relativeWeight }
 
-  private func freshness(_ now: NIODeadline) -> Double {
-    seenAt.map { exp(min(($0 - now).seconds, 0) / Self.memory) } ?? 0
+  /// The weight that the last observation still has, from 1 down to 0.
+  private func decay(at now: NIODeadline) -> Double {
+    guard let observedAt else { return 0 }
+    return exp(min((observedAt - now).seconds, 0) / Self.decayTime)
   }
 
-  func observe(_ time: TimeAmount, _ now: NIODeadline) {
-    let kept = freshness(now)
-    latency = max(time.seconds, latency * kept + time.seconds * (1 - kept))
-    seenAt = now
+  func observe(latency sample: TimeAmount, at now: NIODeadline) {
+    let decay = decay(at: now)
+    latency = max(sample.seconds, latency * decay + sample.seconds * (1 - decay))
+    observedAt = now
   }
 
-  /// How long one more request would take, roughly. It fades while the instance is avoided, so that it is tried again.
-  func cost(_ now: NIODeadline) -> Double {
-    // Until its first response an instance gets one request at a time.
-    if seenAt == nil, active > 0 { return 1000 * load }
-    let kept = freshness(now)
-    // Failing is often fast, which must not attract requests.
-    return (latency * kept + Self.latencyFloor) * (load + 1) * (1 + Double(min(failures, 100)) * kept / 4)
+  /// Roughly how long one more request would take. It decays while the instance is avoided, so that it gets another chance.
+  func cost(at now: NIODeadline) -> Double {
+    // Until its first response, an instance gets one request at a time.
+    if observedAt == nil, activeCount > 0 { return 1000 * load }
+    let decay = decay(at: now)
+    // Failures are often fast, which must not attract requests.
+    let penalty = 1 + Double(min(consecutiveFailures, 100)) * decay / 4
+    return (latency * decay + Self.latencyFloor) * (load + 1) * penalty
   }
 }
 
 extension ProxyEndpoint {
   var name: String {
-    !socketPath.isEmpty ? socketPath : address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
+    if !socketPath.isEmpty { return socketPath }
+    return address.contains(":") ? "[\(address)]:\(port)" : "\(address):\(port)"
   }
 }

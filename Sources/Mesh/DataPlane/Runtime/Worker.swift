@@ -2,149 +2,188 @@ import Basics
 import Logging
 import Model
 import NIOCore
-import Synchronization
 
-/// Everything that one event loop does for the proxy. A request stays on the loop that accepted its connection, with that loop's
-/// own clusters and pools, so its way takes no lock.
-final class Worker: @unchecked Sendable {
-  // Sendable so that it can be handed work: everything here is used on `loop` only.
-
+/// The proxy's state on one event loop. A request stays on the loop that accepted its connection and uses that loop's own
+/// clusters and pools. Other threads go through a `WorkerHandle`.
+final class Worker {
   static var tickInterval: TimeAmount { .seconds(1) }
 
   let loop: any EventLoop
-  let logger: Logger
-  let observers: Observers
-  let keys: JWKSCache
+  /// The same loop, for closures that are not `Sendable`.
+  let isolatedLoop: NIOIsolatedEventLoop
+  let environment: Environment
+  let shared: SharedState
   let drainTime: TimeAmount
-  var random = SeededRandom(seed: .random(in: 0 ... .max))
-  /// The time of the last tick.
-  private(set) var second: NIODeadline
+  let logger: Logger
+  var random: SeededRandom
+  /// The time of the last tick: cheaper than reading the clock, and precise enough for idle timeouts.
+  private(set) var coarseNow: NIODeadline
   private(set) var isDraining = false
 
   private(set) var configuration = Configuration()
-  private(set) var listeners: [Place: Listener] = [:]
+  private(set) var listeners: [ListenAddress: Listener] = [:]
   private(set) var clusters: [String: Cluster] = [:]
   private(set) var clustersByServerName: [String: Cluster] = [:]
-  /// Where mirrors lead, by the name of an upstream.
-  private(set) var upstreamRoutes: [String: Routes] = [:]
+  /// The routers of outbound listeners by the name of their upstream, for mirroring.
+  private(set) var upstreamRouters: [String: Router] = [:]
   private(set) var accessLog: AccessLog?
-  private(set) var spans: SpanExporter?
-  private(set) var routeTraffic: [String: Traffic] = [:]
-  private(set) var refusals: [Refusal: Int] = [:]
+  private(set) var spanExporter: SpanExporter?
+  private(set) var routeStats: [String: TrafficStats] = [:]
+  private(set) var rejections: [RejectionReason: Int] = [:]
 
+  /// All open sockets, downstream and upstream.
   var connections: [ObjectIdentifier: Connection] = [:]
-  var visits: [ObjectIdentifier: Visit] = [:]
-  var errands: [ObjectIdentifier: Exchange] = [:]
+  var downstreams: [ObjectIdentifier: DownstreamConnection] = [:]
+  var internalRequests: [ObjectIdentifier: Exchange] = [:]
+  /// Stands in for the downstream connection of internal requests.
+  let internalConnectionInfo = ConnectionInfo()
 
-  private var unsettled: [Connection] = []
-  private var formerTraffic: [String: Traffic] = [:]
+  private var flushQueue: [Connection] = []
+  private var previousRouteStats: [String: TrafficStats] = [:]
   private var problems: Set<String> = []
-  private var complaints: [String: NIODeadline] = [:]
+  private var logThrottle = LogThrottle()
 
-  init(on loop: any EventLoop, _ observers: Observers, _ keys: JWKSCache, drainTime: TimeAmount, _ logger: Logger) {
-    (self.loop, self.observers, self.keys, self.drainTime, self.logger, second) = (
-      loop, observers, keys, drainTime, logger, loop.now
-    )
+  /// Must be called on `loop`.
+  init(
+    on loop: any EventLoop, shared: SharedState, drainTime: TimeAmount, logger: Logger,
+    environment: Environment = Environment()
+  ) {
+    self.loop = loop
+    self.shared = shared
+    self.drainTime = drainTime
+    self.logger = logger
+    self.environment = environment
+    isolatedLoop = loop.assumeIsolated()
+    random = SeededRandom(seed: environment.seed)
+    coarseNow = loop.now
   }
 
-  /// Takes effect as a whole, for the next request of every connection.
+  /// Free in release builds.
+  @inline(__always) func assertInEventLoop() { loop.assertInEventLoop() }
+
+  // MARK: Configuration
+
+  /// Switches to a configuration in one step. Existing connections use it from their next request on.
   ///
-  /// - Returns: what is left out, and why.
+  /// - Returns: the parts that are ignored, with the reasons.
   func apply(_ new: Configuration) -> Set<String> {
+    assertInEventLoop()
     if new.isUnchanged { return problems }
-    spans?.flush()
-    if new.logFile !== configuration.logFile { accessLog = new.logFile.map { AccessLog($0.settings, to: $0) } }
-    (configuration, problems, formerTraffic, routeTraffic) = (new, [], routeTraffic, [:])
-    var former = exchange(&clusters, with: [:])
-    for settings in new.clusters {
-      let cluster =
-        former.removeValue(forKey: settings.name) ?? Cluster(new.breakers[settings.name] ?? Breakers(), self)
-      cluster.update(settings, new)
-      clusters[settings.name] = cluster
+    spanExporter?.flush()
+    if new.logFile !== configuration.logFile {
+      accessLog = new.logFile.map { AccessLog(to: $0, wallClock: environment.wallClock) }
     }
-    for cluster in former.values { cluster.retire() }
-    for cluster in clusters.values { cluster.alternatives = cluster.settings.clusters.compactMap { clusters[$0] } }
-    // Only a mesh gateway passes connections on that nobody has looked into.
-    let reachable =
-      new.snapshot.kind == ServiceKind.meshGateway ? clusters.filter { $1.settings.role == .forwarded } : [:]
-    clustersByServerName = Dictionary(reachable.map { ($0.asciiLowercased, $1) }) { first, _ in first }
-    (listeners, upstreamRoutes) = ([:], [:])
-    for settings in new.snapshot.listeners {
-      let listener = Listener(settings, new, self)
-      listeners[settings.place] = listener
-      if settings.direction == .outbound { upstreamRoutes[settings.name] = listener.chains.first?.routes }
-    }
-    for (name, _) in listeners.values.flatMap(\.chains).compactMap(\.mirror) where upstreamRoutes[name] == nil {
-      problem("mirror_to: \(name) is not an upstream that speaks HTTP")
-    }
-    spans = SpanExporter(new.snapshot, self)
-    for visit in visits.values { visit.reconfigured() }
+    configuration = new
+    problems = []
+    previousRouteStats = exchange(&routeStats, with: [:])
+    updateClusters()
+    rebuildListeners()
+    spanExporter = SpanExporter(new.snapshot, worker: self)
+    for downstream in downstreams.values { downstream.configurationChanged() }
     return problems
   }
 
-  func problem(_ text: String) { problems.insert(text) }
-
-  func traffic(ofRoute name: String) -> Traffic {
-    let traffic = routeTraffic[name] ?? formerTraffic[name] ?? Traffic()
-    routeTraffic[name] = traffic
-    return traffic
-  }
-
-  func tick() {
-    second = loop.now
-    for connection in connections.values { connection.tick(second) }
-    for errand in errands.values { errand.tick(second) }
-    spans?.flush()
-  }
-
-  /// - Returns: whether nothing is under way any more.
-  func drain() -> Bool {
-    if !exchange(&isDraining, with: true) { for visit in visits.values { visit.connection.drain() } }
-    spans?.flush()
-    return visits.isEmpty && errands.isEmpty
-  }
-
-  func settleSoon(_ connection: Connection) {
-    unsettled.append(connection)
-    guard unsettled.count == 1 else { return }
-    loop.execute { [self] in
-      // Settling one may unsettle others.
-      var index = 0
-      while index < unsettled.count {
-        unsettled[index].settle()
-        index += 1
-      }
-      unsettled.removeAll(keepingCapacity: true)
+  private func updateClusters() {
+    var previous = exchange(&clusters, with: [:])
+    for settings in configuration.clusters {
+      let breakers = configuration.breakers[settings.name] ?? CircuitBreakers()
+      let cluster = previous.removeValue(forKey: settings.name) ?? Cluster(breakers: breakers, worker: self)
+      cluster.update(settings, in: configuration)
+      clusters[settings.name] = cluster
+    }
+    for removed in previous.values { removed.drainPools() }
+    for cluster in clusters.values {
+      cluster.failoverTargets = cluster.settings.clusters.compactMap { clusters[$0] }
+    }
+    clustersByServerName = [:]
+    // Only a mesh gateway may route by SNI alone, since that forwards connections without authorizing them.
+    guard configuration.snapshot.kind == ServiceKind.meshGateway else { return }
+    for (name, cluster) in clusters where cluster.settings.role == .forwarded {
+      clustersByServerName[name.asciiLowercased] = cluster
     }
   }
 
-  func count(_ refusal: Refusal) { refusals[refusal, default: 0] += 1 }
-
-  /// A warning that others can cause at will, and that is therefore logged once a second at most.
-  func complain(_ message: String, _ details: @autoclosure () -> [String: String]) {
-    guard complaints.updateValue(second, forKey: message) != second else { return }
-    logger.warning("\(message)", metadata: details().mapValues { .string($0) })
-  }
-}
-
-/// Those who look at all workers together.
-final class Observers: Sendable {
-  let tap = Tap()
-  let workers = Mutex<[Worker]>([])
-  /// How many parts of the configuration cannot be enforced.
-  let closedParts = Atomic(0)
-
-  func samples(on loop: any EventLoop) -> EventLoopFuture<Samples> {
-    var common = Samples()
-    common.add(
-      family: "consul_proxy_closed_parts gauge", "consul_proxy_closed_parts",
-      Double(closedParts.load(ordering: .relaxed)))
-    return workers.withLock { $0 }.reduce(loop.makeSucceededFuture(common)) { before, worker in
-      before.hop(to: worker.loop).map { samples in
-        var samples = samples
-        worker.describe(to: &samples)
-        return samples
+  private func rebuildListeners() {
+    listeners = [:]
+    upstreamRouters = [:]
+    for settings in configuration.snapshot.listeners {
+      let listener = Listener(settings, worker: self)
+      listeners[settings.listenAddress] = listener
+      if settings.direction == .outbound { upstreamRouters[settings.name] = listener.filterChains.first?.http?.router }
+    }
+    for chain in listeners.values.flatMap(\.filterChains) {
+      guard let name = chain.settings.http?.builtIn.mirrorTo, !name.isEmpty, upstreamRouters[name] == nil else {
+        continue
       }
-    }.hop(to: loop)
+      reportProblem("mirror_to: \(name) is not an upstream that speaks HTTP")
+    }
+  }
+
+  /// Notes a part of the configuration that is ignored.
+  func reportProblem(_ description: String) { problems.insert(description) }
+
+  /// A route keeps its counters across configurations as long as it keeps its name.
+  func stats(ofRoute name: String) -> TrafficStats {
+    let stats = routeStats[name] ?? previousRouteStats[name] ?? TrafficStats()
+    routeStats[name] = stats
+    return stats
+  }
+
+  // MARK: Connections
+
+  func accept(_ channel: any Channel, at address: ListenAddress) throws {
+    assertInEventLoop()
+    try DownstreamConnection(channel, at: address, worker: self).start()
+  }
+
+  func tick() {
+    assertInEventLoop()
+    coarseNow = loop.now
+    for connection in connections.values { connection.tick(coarseNow) }
+    for request in internalRequests.values { request.tick(coarseNow) }
+    spanExporter?.flush()
+  }
+
+  /// Asks all downstream connections to close gracefully. It may be called repeatedly.
+  ///
+  /// - Returns: whether no connection or internal request is left.
+  func drain() -> Bool {
+    assertInEventLoop()
+    if !isDraining {
+      isDraining = true
+      for downstream in downstreams.values { downstream.connection.drain() }
+    }
+    spanExporter?.flush()
+    return downstreams.isEmpty && internalRequests.isEmpty
+  }
+
+  /// Calls `flushPending` at the end of this turn of the event loop, in one task for all connections.
+  func scheduleFlush(of connection: Connection) {
+    assertInEventLoop()
+    flushQueue.append(connection)
+    guard flushQueue.count == 1 else { return }
+    isolatedLoop.execute { [self] in
+      // Flushing one connection may add others to the queue.
+      var index = 0
+      while index < flushQueue.count {
+        flushQueue[index].flushPending()
+        index += 1
+      }
+      flushQueue.removeAll(keepingCapacity: true)
+    }
+  }
+
+  // MARK: Reporting
+
+  func countRejection(_ reason: RejectionReason) {
+    assertInEventLoop()
+    rejections[reason, default: 0] += 1
+  }
+
+  /// Logs a warning at most once a second. For events that peers can trigger at will.
+  func logThrottled(_ message: String, _ metadata: @autoclosure () -> [String: String]) {
+    assertInEventLoop()
+    guard logThrottle.allows(message, atTick: coarseNow) else { return }
+    logger.warning("\(message)", metadata: metadata().mapValues { .string($0) })
   }
 }

@@ -2,270 +2,314 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Who has the bytes of a connection at the moment.
-protocol Receiver: AnyObject {
-  func received(_ bytes: ByteBuffer)
-  /// The other side sends no more, and may still read.
-  func inputEnded()
-  func closed()
-  func congested(_ isCongested: Bool)
-  /// About once a second.
-  func tick(_ now: NIODeadline)
-  /// Ends the connection as soon as that loses nothing.
-  func drain()
-}
-
-/// A socket of the proxy, above its TLS.
+/// A downstream or upstream socket, above its TLS layer.
 ///
-/// Writes and closes take effect at the end of the event loop's turn. What a turn produces thus leaves as one record in one
-/// system call, and nobody is called back in the middle of their own call.
+/// Writes and closes take effect at the end of the event loop's turn. The output of a turn therefore leaves as one TLS
+/// record in one system call, and callers are never re-entered from their own call.
 final class Connection: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = IOData
   typealias OutboundOut = ByteBuffer
 
-  private enum Output { case open, ending, ended }
+  private enum State {
+    case open(ChannelHandlerContext)
+    /// Sending the remaining output. Input is discarded.
+    case finishing(ChannelHandlerContext)
+    /// Closes at the end of this turn.
+    case aborting(ChannelHandlerContext)
+    case closed
+  }
 
-  /// Bytes from which copying costs more than a TLS record of their own.
-  private static let copyMax = 16 << 10
+  private enum Input { case open, ended }
+
+  private enum Output {
+    case open
+    /// `endOutput` was called in this turn.
+    case ending
+    /// Waiting for the kernel to take the last bytes.
+    case writingLastBytes
+    case closed
+  }
+
+  private enum Flush { case idle, scheduled, running }
+
+  private typealias Write = (bytes: ByteBuffer, promise: EventLoopPromise<Void>?)
+
+  /// From this size on, copying a buffer costs more than sending it as a TLS record of its own.
+  private static let maxCoalescedSize = 16 << 10
 
   let worker: Worker
   let channel: any Channel
-  /// Nil once it is closed.
-  private(set) var context: ChannelHandlerContext?
-  /// When it is closed, whatever goes on.
+  /// When the connection is aborted, whether or not it is active.
   var deadline = NIODeadline.distantFuture
-  /// To the second.
-  private(set) var usedAt: NIODeadline
-  /// Gets the protocol that TLS has negotiated.
+  /// Precise to a tick.
+  private(set) var lastActivity: NIODeadline
+  /// Receives the protocol that ALPN negotiated.
   var onHandshake: ((String?) -> Void)?
   var onClose: [() -> Void] = []
-  /// What ended it.
+  /// Whether handlers above this one buffer frames until the pipeline is flushed.
+  var flushesPipeline = false
+  /// The first error on the channel.
   private(set) var error: (any Error)?
   private(set) var hasTimedOut = false
 
-  private var receiver: (any Receiver)?
-  /// What came while there was no receiver.
+  private var state = State.closed
+  private var delegate: (any ConnectionDelegate)?
+
+  private var input = Input.open
+  /// Input that arrived while there was no delegate.
   private var unread: [ByteBuffer] = []
-  private var hasInputEnded = false
   private var isPaused = false
-  private var owesRead = false
+  /// Whether NIO has asked for a read that was held back.
+  private var hasDeferredRead = false
 
-  private var pending = ByteBuffer()
-  private var ready: [(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)] = []
   private var output = Output.open
-  private var isOutputClosed = false
-  private var isFinishing = false
-  private var isAborted = false
-  private var isScheduled = false
-  private var isSettling = false
+  private var flush = Flush.idle
+  /// Collects small writes.
+  private var coalesced = ByteBuffer()
+  private var writes: [Write] = []
 
-  init(_ channel: any Channel, _ worker: Worker) throws {
+  init(_ channel: any Channel, worker: Worker) throws {
+    worker.assertInEventLoop()
+    assert(channel.eventLoop === worker.loop, "a connection must run on its worker's event loop")
     self.channel = channel
     self.worker = worker
-    usedAt = worker.second
+    lastActivity = worker.coarseNow
     try channel.pipeline.syncOperations.addHandler(self)
     worker.connections[ObjectIdentifier(self)] = self
   }
 
-  var isOpen: Bool { context != nil && !isFinishing }
+  var isOpen: Bool {
+    if case .open = state { true } else { false }
+  }
 
-  func secure(with tls: NIOSSLHandler) throws {
-    try channel.pipeline.syncOperations.addHandler(tls, position: .before(self))
+  /// Nil once the connection is closed.
+  var context: ChannelHandlerContext? {
+    switch state {
+    case .open(let context), .finishing(let context), .aborting(let context): context
+    case .closed: nil
+    }
+  }
+
+  func startTLS(_ handler: NIOSSLHandler) throws {
+    try channel.pipeline.syncOperations.addHandler(handler, position: .before(self))
   }
 
   var peerCertificate: NIOSSLCertificate? { try? channel.pipeline.syncOperations.nioSSL_peerCertificate() }
 
   // MARK: Reading
 
-  /// Passes the connection on, with what the former receiver has not used. Without a receiver it waits.
-  func hand(to next: (any Receiver)?, unused: ByteBuffer? = nil) {
-    if let unused, unused.readableBytes > 0 { unread.insert(unused, at: 0) }
-    receiver = next
+  /// Replaces the delegate, and tells the new one what it has missed. Without a delegate, input is buffered.
+  ///
+  /// - Parameter unconsumed: input that the previous delegate received but did not use.
+  func setDelegate(_ next: (any ConnectionDelegate)?, unconsumed: ByteBuffer? = nil) {
+    worker.assertInEventLoop()
+    if let unconsumed, unconsumed.readableBytes > 0 { unread.insert(unconsumed, at: 0) }
+    delegate = next
     guard let next else { return }
-    pause(false)
-    while receiver === next, !unread.isEmpty { next.received(unread.removeFirst()) }
-    if receiver === next, hasInputEnded { next.inputEnded() }
-    if receiver === next, !isOpen { receiver.take()?.closed() }
+    setPaused(false)
+    // Each of these calls may replace the delegate again.
+    while delegate === next, !unread.isEmpty { next.received(unread.removeFirst()) }
+    if delegate === next, input == .ended { next.inputEnded() }
+    if delegate === next, !isOpen { delegate.take()?.closed() }
   }
 
-  func pause(_ isPaused: Bool) {
-    self.isPaused = isPaused && !isFinishing
-    if owesRead, !self.isPaused { schedule() }
+  /// Stops or resumes reading from the socket.
+  func setPaused(_ shouldPause: Bool) {
+    worker.assertInEventLoop()
+    isPaused = shouldPause && isOpen
+    if hasDeferredRead, !isPaused { scheduleFlush() }
   }
 
   func read(context: ChannelHandlerContext) {
-    owesRead = isPaused || !unread.isEmpty
-    if !owesRead { context.read() }
+    hasDeferredRead = isPaused || !unread.isEmpty
+    if !hasDeferredRead { context.read() }
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if isFinishing { return }
-    usedAt = worker.second
-    if let receiver { receiver.received(Self.unwrapInboundIn(data)) } else { unread.append(Self.unwrapInboundIn(data)) }
+    guard isOpen else { return }
+    lastActivity = worker.coarseNow
+    let bytes = Self.unwrapInboundIn(data)
+    if let delegate {
+      delegate.received(bytes)
+    } else {
+      unread.append(bytes)
+    }
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if case .handshakeCompleted(let negotiated)? = event as? TLSUserEvent {
       if isOpen { onHandshake.take()?(negotiated) }
-    } else if event as? ChannelEvent == .inputClosed, !hasInputEnded {
-      hasInputEnded = true
-      if !isFinishing { receiver?.inputEnded() }
-      if isOutputClosed { abort() }
+    } else if event as? ChannelEvent == .inputClosed, input == .open {
+      input = .ended
+      if isOpen { delegate?.inputEnded() }
+      if output == .closed { abort() }
     }
   }
 
   // MARK: Writing
 
-  /// - Parameter promise: fulfilled once the system has the bytes.
+  /// - Parameter promise: fulfilled once the kernel has the bytes.
   func send(_ bytes: ByteBuffer, promise: EventLoopPromise<Void>? = nil) {
-    guard output == .open else { return promise?.fail(ChannelError.ioOnClosedChannel) ?? () }
-    if bytes.readableBytes < Self.copyMax {
-      compose { $0.writeImmutableBuffer(bytes) }
-      if promise != nil { seal(promise) }
+    guard output == .open else {
+      promise?.fail(ChannelError.ioOnClosedChannel)
+      return
+    }
+    if bytes.readableBytes < Self.maxCoalescedSize {
+      append { $0.writeImmutableBuffer(bytes) }
+      if promise != nil { enqueueCoalesced(promise) }
     } else {
-      seal()
-      ready.append((bytes, promise))
-      schedule()
+      enqueueCoalesced()
+      writes.append((bytes, promise))
+      scheduleFlush()
     }
   }
 
-  /// Writes at once, for bytes that nothing will be added to. That saves a copy, and the receiver may be called back.
-  func pass(_ bytes: ByteBuffer) {
-    guard !isScheduled, !isSettling, output == .open, let context else { return send(bytes) }
-    usedAt = worker.second
+  /// Writes at once unless other output is waiting. That saves a copy, but the delegate may be called back.
+  func sendImmediately(_ bytes: ByteBuffer) {
+    guard flush == .idle, output == .open, let context else {
+      send(bytes)
+      return
+    }
+    lastActivity = worker.coarseNow
     context.writeAndFlush(Self.wrapOutboundOut(bytes), promise: nil)
   }
 
-  @inline(__always) func compose(_ write: (inout ByteBuffer) -> Void) {
+  /// Lets the caller serialize straight into the output buffer.
+  @inline(__always) func append(_ write: (inout ByteBuffer) -> Void) {
     guard output == .open else { return }
-    if pending.capacity == 0 { pending = channel.allocator.buffer(capacity: 1024) }
-    write(&pending)
-    schedule()
+    if coalesced.capacity == 0 { coalesced = channel.allocator.buffer(capacity: 1024) }
+    write(&coalesced)
+    scheduleFlush()
   }
 
-  private func seal(_ promise: EventLoopPromise<Void>? = nil) {
-    guard pending.readableBytes > 0 || promise != nil else { return }
-    ready.append((pending, promise))
-    pending = ByteBuffer()
+  private func enqueueCoalesced(_ promise: EventLoopPromise<Void>? = nil) {
+    guard coalesced.readableBytes > 0 || promise != nil else { return }
+    writes.append((coalesced, promise))
+    coalesced = ByteBuffer()
   }
 
   func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
     if case .byteBuffer(let bytes) = Self.unwrapOutboundIn(data) { send(bytes, promise: promise) }
   }
 
+  /// Flushes from the handlers above are absorbed: `flushPending` does it once per turn.
   func flush(context: ChannelHandlerContext) {}
 
-  /// Has `settle` run at the end of the turn.
-  func schedule() {
-    if isScheduled { return }
-    isScheduled = true
-    worker.settleSoon(self)
+  /// Has `flushPending` run at the end of this turn.
+  func scheduleFlush() {
+    worker.assertInEventLoop()
+    if flush == .scheduled { return }
+    flush = .scheduled
+    worker.scheduleFlush(of: self)
   }
 
-  /// Whether handlers above this one hold frames until they are flushed.
-  var flushesPipeline = false
-
-  func settle() {
+  /// Carries out the writes, the close and the read that this turn has asked for.
+  func flushPending() {
     if flushesPipeline, context != nil { channel.flush() }
-    (isScheduled, isSettling) = (false, true)
-    defer { isSettling = false }
+    flush = .running
+    defer { if flush == .running { flush = .idle } }
     guard let context else { return }
-    usedAt = worker.second
+    lastActivity = worker.coarseNow
     if output == .ending {
-      output = .ended
+      output = .writingLastBytes
       let written = context.eventLoop.makePromise(of: Void.self)
       written.futureResult.assumeIsolated().whenComplete { _ in self.closeOutput() }
-      seal(written)
+      enqueueCoalesced(written)
     }
-    seal()
-    var batch: [(bytes: ByteBuffer, promise: EventLoopPromise<Void>?)] = []
-    swap(&batch, &ready)
+    enqueueCoalesced()
+    let batch = exchange(&writes, with: [])
     for (bytes, promise) in batch { context.write(Self.wrapOutboundOut(bytes), promise: promise) }
     if !batch.isEmpty { context.flush() }
-    if isAborted, self.context != nil {
-      // Below TLS, which would wait for the other side to agree.
-      ((try? context.pipeline.syncOperations.context(handlerType: NIOSSLHandler.self)) ?? context).close(promise: nil)
-    } else if owesRead {
+    if case .aborting = state {
+      // Close below the TLS handler, which would wait for the peer's close_notify.
+      let tls = try? context.pipeline.syncOperations.context(handlerType: NIOSSLHandler.self)
+      (tls ?? context).close(promise: nil)
+    } else if hasDeferredRead {
       read(context: context)
     }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
     context.fireChannelWritabilityChanged()
-    receiver?.congested(!channel.isWritable)
+    delegate?.backPressureChanged(!channel.isWritable)
   }
 
-  // MARK: Ending
+  // MARK: Closing
 
-  /// Tells the other side that no more will come.
+  /// Half-closes the connection once all output is written.
   func endOutput() {
     if output == .open { output = .ending }
-    schedule()
+    scheduleFlush()
   }
 
   private func closeOutput() {
-    // Not within the write that has just completed.
-    channel.eventLoop.assumeIsolated().execute { [self] in
-      isOutputClosed = true
+    // In a task of its own, because NIO is still inside the write that has just completed.
+    worker.isolatedLoop.execute { [self] in
+      output = .closed
       context?.close(mode: .output, promise: nil)
-      if hasInputEnded { abort() } else if isFinishing { deadline = min(deadline, worker.second + .seconds(3)) }
+      if input == .ended {
+        abort()
+      } else if !isOpen {
+        closeAtLatest(in: .seconds(3))
+      }
     }
   }
 
-  /// Closes after what was sent. Input is discarded meanwhile: closing with unread input would destroy the last response.
+  /// Closes gracefully. Input is read and discarded meanwhile: closing with unread input makes the kernel send a reset,
+  /// which could destroy the last response.
   func finish() {
-    isFinishing = true
+    if case .open(let context) = state { state = .finishing(context) }
     unread = []
-    pause(false)
-    deadline = min(deadline, worker.second + .seconds(isOutputClosed ? 3 : 60))
+    setPaused(false)
+    closeAtLatest(in: .seconds(output == .closed ? 3 : 60))
     endOutput()
   }
 
-  /// Closes with what the system takes at once.
+  /// Closes at the end of this turn. Output that the kernel does not take at once is lost.
   func abort() {
-    (isFinishing, isAborted) = (true, true)
-    schedule()
+    if let context { state = .aborting(context) }
+    scheduleFlush()
   }
 
-  func drain() { receiver?.drain() }
+  func closeAtLatest(in time: TimeAmount) { deadline = min(deadline, worker.coarseNow + time) }
+
+  func drain() { delegate?.drain() }
 
   func tick(_ now: NIODeadline) {
-    hasTimedOut = now >= deadline && !isFinishing
-    if now >= deadline { abort() } else { receiver?.tick(now) }
+    if now < deadline {
+      delegate?.tick(now)
+    } else {
+      hasTimedOut = isOpen
+      abort()
+    }
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    // Many programs close without TLS's farewell; the end of the input follows.
+    // Many programs close without close_notify. The end of the input follows.
     if case .uncleanShutdown? = error as? NIOSSLError { return }
-    self.error = self.error ?? error
+    if self.error == nil { self.error = error }
     abort()
   }
 
-  func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+  func handlerAdded(context: ChannelHandlerContext) { state = .open(context) }
+  func handlerRemoved(context: ChannelHandlerContext) { didClose() }
 
   func channelInactive(context: ChannelHandlerContext) {
-    handlerRemoved(context: context)
+    didClose()
     context.fireChannelInactive()
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) {
-    guard self.context.take() != nil else { return }
+  private func didClose() {
+    if case .closed = state { return }
+    state = .closed
+    output = .closed
+    onHandshake = nil
     worker.connections[ObjectIdentifier(self)] = nil
-    let (unsent, actions) = (ready, onClose)
-    (output, ready, onClose, onHandshake) = (.ended, [], [], nil)
+    let unsent = exchange(&writes, with: [])
+    let callbacks = exchange(&onClose, with: [])
     for write in unsent { write.promise?.fail(ChannelError.ioOnClosedChannel) }
-    for action in actions { action() }
-    receiver.take()?.closed()
+    for callback in callbacks { callback() }
+    delegate.take()?.closed()
   }
-}
-
-/// How long the proxy waits for others.
-enum Patience {
-  /// For a TLS handshake, and for the head of a request once it has begun.
-  static var greeting: TimeAmount { .seconds(10) }
-  /// For anything on a caller's connection.
-  static var caller: TimeAmount { .hours(1) }
-  /// For the next use of a connection to an instance.
-  static var pool: TimeAmount { .seconds(60) }
 }

@@ -1,29 +1,35 @@
 import NIOCore
 
-/// One direction of two connections that are joined: each reads only as fast as the other writes.
-final class Tunnel: Receiver {
-  private let own: Connection
-  private let other: Connection
-  private let counted: (Int) -> Void
+/// One direction of two joined connections. It reads from its source only as fast as its destination writes.
+final class Tunnel: ConnectionDelegate {
+  private let source: Connection
+  private let destination: Connection
+  private let countBytes: (Int) -> Void
 
-  private init(_ own: Connection, to other: Connection, _ counted: @escaping (Int) -> Void) {
-    (self.own, self.other, self.counted) = (own, other, counted)
+  private init(from source: Connection, to destination: Connection, countBytes: @escaping (Int) -> Void) {
+    self.source = source
+    self.destination = destination
+    self.countBytes = countBytes
   }
 
-  static func join(_ caller: Connection, _ instance: Connection, _ passage: Passage) {
-    caller.hand(to: Tunnel(caller, to: instance) { passage.bytesReceived += $0 })
-    instance.hand(to: Tunnel(instance, to: caller) { passage.bytesSent += $0 })
+  static func join(downstream: Connection, upstream: Connection, info: StreamInfo) {
+    downstream.setDelegate(Tunnel(from: downstream, to: upstream) { info.bytesReceived += $0 })
+    upstream.setDelegate(Tunnel(from: upstream, to: downstream) { info.bytesSent += $0 })
   }
 
   func received(_ bytes: ByteBuffer) {
-    counted(bytes.readableBytes)
-    other.pass(bytes)
+    countBytes(bytes.readableBytes)
+    destination.sendImmediately(bytes)
   }
 
-  func inputEnded() { other.endOutput() }
-  func closed() { other.finish() }
-  func congested(_ isCongested: Bool) { other.pause(isCongested) }
-  func tick(_ now: NIODeadline) { if now > own.usedAt + Patience.caller { own.abort() } }
-  /// Only the two ends know when that is.
+  func inputEnded() { destination.endOutput() }
+  func closed() { destination.finish() }
+  func backPressureChanged(_ isCongested: Bool) { destination.setPaused(isCongested) }
+
+  func tick(_ now: NIODeadline) {
+    if now > source.lastActivity + Timeouts.downstreamIdle { source.abort() }
+  }
+
+  /// The proxy cannot tell when an opaque protocol is safe to interrupt.
   func drain() {}
 }

@@ -1,234 +1,280 @@
 import Model
 import NIOCore
 
-/// A request on its way through the proxy: its attempts, its time limits, and its response on the way back.
+/// A request and its response on their way through the proxy, with retries, timeouts and back-pressure. It is the delegate
+/// of the downstream stream, and does not know which HTTP version either side speaks.
 final class Exchange: StreamDelegate {
-  /// Bytes of a request that are kept for retries and mirrors. Longer ones get neither.
-  static let replayMax = 256 << 10
-  /// How often a request is tried again that no instance has seen, whatever its route says.
-  static let harmlessRetries = 2
+  private enum State {
+    /// The filters have not decided yet.
+    case new(downstream: any HTTPStream)
+    /// Before the first try, or between two.
+    case routed(downstream: any HTTPStream, ForwardingPlan)
+    case forwarding(downstream: any HTTPStream, ForwardingPlan, UpstreamRequest)
+    case ended
+  }
 
+  private struct Deadlines {
+    let request: NIODeadline
+    /// For the head of the current try's response.
+    var perTry: NIODeadline
+
+    var earliest: NIODeadline { min(request, perTry) }
+  }
+
+  let info: StreamInfo
   private let worker: Worker
-  private let origin: any Origin
-  private let passage: Passage
-  /// Nil once it has ended.
-  private var caller: (any Stream)?
-  private var plan: Plan?
-  private var attempt: Attempt?
+  private let source: any RequestSource
+  private var state: State
+  private var replay = ReplayBuffer()
   private var retries = 0
-
-  /// The request so far, unless it has become too long.
-  private var replay: [Part] = []
-  private var replaySize = 0
-  private var canReplay = true
-  private var isRequestComplete = false
-  private var isCallerCongested = false
-
-  private var deadline = NIODeadline.distantFuture
-  private var tryDeadline = NIODeadline.distantFuture
+  private var isDownstreamCongested = false
+  /// Nil until the request is complete, because a slow upload is not the upstream's fault.
+  private var deadlines: Deadlines?
   private var timer: Scheduled<Void>?
-  private var usedAt: NIODeadline
+  private var lastActivity: NIODeadline
 
-  init(_ caller: any Stream, from origin: any Origin, _ worker: Worker) {
-    (self.caller, self.origin, self.worker, usedAt) = (caller, origin, worker, worker.second)
-    passage = Passage(worker.loop.now)
-    passage.isHTTP2 = caller.isHTTP2
+  init(downstream: any HTTPStream, source: any RequestSource, worker: Worker) {
+    self.source = source
+    self.worker = worker
+    state = .new(downstream: downstream)
+    lastActivity = worker.coarseNow
+    info = StreamInfo(connection: source.connectionInfo, start: worker.loop.now)
+    info.isHTTP2 = downstream.isHTTP2
+  }
+
+  private var downstream: (any HTTPStream)? {
+    switch state {
+    case .new(let downstream), .routed(let downstream, _), .forwarding(let downstream, _, _): downstream
+    case .ended: nil
+    }
+  }
+
+  private var plan: ForwardingPlan? {
+    switch state {
+    case .routed(_, let plan), .forwarding(_, let plan, _): plan
+    case .new, .ended: nil
+    }
+  }
+
+  private var upstream: UpstreamRequest? {
+    if case .forwarding(_, _, let upstream) = state { upstream } else { nil }
   }
 
   // MARK: The request
 
   func received(_ part: Part) {
-    guard let caller else { return }
-    usedAt = worker.second
-    passage.bytesReceived += part.size
-    if case .head(let head, _) = part {
-      passage.request = head
-      switch origin.admit(head, passage) {
-      case .refused(let failure): return fail(failure)
-      case .answered(let response): return relay(.head(response, ends: true))
-      case .routed(let found):
-        plan = found
-        origin.began(self, passage)
-      }
-      if !part.ends, head.headers["expect"]?.asciiLowercased == "100-continue" {
-        head.headers["expect"] = nil
-        caller.send(.head(Head(status: 100), ends: false))
-      }
-    }
+    worker.assertInEventLoop()
+    if case .ended = state { return }
+    lastActivity = worker.coarseNow
+    info.bytesReceived += part.bodySize
+    if case .head(let head, let ends) = part { runFilters(on: head, hasBody: !ends) }
     guard let plan else { return }
-    keep(part)
-    // Time limits begin when the request is complete: a slow upload is not the fault of the instance.
-    if part.ends {
-      isRequestComplete = true
-      let now = worker.loop.now
-      (deadline, tryDeadline) = (
-        now + plan.route.timeout, passage.response == nil ? now + plan.tryTimeout : .distantFuture
-      )
-      arm(now)
-      if canReplay { plan.mirror?(replay) }
-    }
+    buffer(part)
+    if part.ends { requestEnded(plan) }
     if case .head = part {
-      plan.target.cluster.budget.earn()
-      start()
+      plan.target.cluster.retryBudget.deposit()
+      startTry()
     } else {
-      attempt?.stream?.send(part)
+      upstream?.stream?.send(part)
     }
   }
 
-  private func keep(_ part: Part) {
-    guard canReplay else { return }
-    replay.append(part)
-    // A small piece keeps more memory than its bytes.
-    replaySize += part.size + 1024
-    guard replaySize > Self.replayMax else { return }
-    if attempt?.stream == nil { holdCaller(true) } else { (replay, canReplay) = ([], false) }
+  private func runFilters(on request: Head, hasBody: Bool) {
+    guard case .new(let downstream) = state else { return }
+    info.request = request
+    switch source.decide(request, info: info) {
+    case .reject(let failure):
+      fail(failure)
+    case .respond(let response):
+      sendDownstream(.head(response, ends: true))
+    case .forward(let plan):
+      state = .routed(downstream: downstream, plan)
+      source.exchangeStarted(self)
+      if hasBody, request.headers["expect"]?.asciiLowercased == "100-continue" {
+        request.headers["expect"] = nil
+        downstream.send(.head(Head(status: 100), ends: false))
+      }
+    }
   }
 
-  private func start() {
-    guard let plan, let caller, let request = passage.request else { return }
+  private func buffer(_ part: Part) {
+    replay.append(part)
+    guard replay.isOverLimit else { return }
+    if upstream?.stream == nil {
+      // The buffer has the only copy until there is a connection.
+      downstream?.setPaused(true)
+    } else {
+      replay.discard()
+    }
+  }
+
+  private func requestEnded(_ plan: ForwardingPlan) {
     let now = worker.loop.now
-    guard
-      let (cluster, instance) = plan.target.cluster.choose(
-        hash: plan.hash, avoiding: passage.instance, origin.arrival, now)
-    else { return fail(.noInstance) }
-    (passage.cluster, passage.instance) = (cluster, instance)
-    if plan.route.rewritesHost, cluster.settings.discovery == .dns, instance.endpoint.address.isWord {
+    let perTry = info.response == nil ? now + plan.perTryTimeout : .distantFuture
+    deadlines = Deadlines(request: now + plan.route.timeout, perTry: perTry)
+    updateTimer(now)
+    if let mirror = plan.mirror, let parts = replay.parts { mirror(parts) }
+  }
+
+  private func startTry() {
+    guard case .routed(let downstream, let plan) = state, let request = info.request else { return }
+    let now = worker.loop.now
+    guard let (cluster, instance) = plan.target.cluster.chooseInstance(hash: plan.affinity.hash, for: info, at: now)
+    else {
+      fail(.noHealthyUpstream)
+      return
+    }
+    info.cluster = cluster
+    info.instance = instance
+    if plan.route.rewritesHost, cluster.settings.discovery == .dns, instance.endpoint.address.isVisible {
       request.authority = instance.endpoint.address
     }
-    attempt = Attempt(self, cluster, instance, usesHTTP2: cluster.usesHTTP2(for: caller) && !request.isUpgrade, now)
-    guard let attempt else { return fail(.overflow) }
-    if retries > 0, isRequestComplete {
-      tryDeadline = now + plan.tryTimeout
-      arm(now)
+    let usesHTTP2 = cluster.usesHTTP2(for: downstream) && !request.isUpgrade
+    guard let upstream = UpstreamRequest(for: self, to: instance, in: cluster, usesHTTP2: usesHTTP2, at: now) else {
+      fail(.overflow)
+      return
     }
-    attempt.run()
-  }
-
-  func connected(_ attempt: Attempt) {
-    holdCaller(false)
-    if isCallerCongested { attempt.stream?.pause(true) }
-    for part in replay { attempt.stream?.send(part) }
-  }
-
-  func holdCaller(_ isHeld: Bool) { caller?.pause(isHeld) }
-
-  // MARK: The response
-
-  func answered(_ part: Part) {
-    guard case .head(let head, _) = part, let plan else { return relay(part) }
-    if retries < plan.route.retries.count, plan.route.retries.covers(head), retry(isHarmless: false) { return }
-    (replay, canReplay, tryDeadline) = ([], false, .distantFuture)
-    plan.target.responseChanges.apply(to: head)
-    if let cookie = plan.cookie { head.headers.add("set-cookie", cookie) }
-    relay(part)
-    if head.isUpgrade, let near = caller as? HTTP1Server, let far = attempt?.stream as? HTTP1Client {
-      attempt?.end(resetting: false)
-      end()
-      origin.upgraded(passage)
-      Tunnel.join(near.detach(), far.detach(), passage)
+    state = .forwarding(downstream: downstream, plan, upstream)
+    if retries > 0 {
+      deadlines?.perTry = now + plan.perTryTimeout
+      updateTimer(now)
     }
+    upstream.start()
   }
 
-  private func relay(_ part: Part) {
-    usedAt = worker.second
-    passage.bytesSent += part.size
-    if case .head(let head, _) = part { passage.response = head }
-    (part.ends ? end() : caller)?.send(part)
+  // MARK: Events of the upstream request
+
+  func upstreamReady(_ request: UpstreamRequest) {
+    downstream?.setPaused(false)
+    if isDownstreamCongested { request.stream?.setPaused(true) }
+    // Sending may fail the try, which takes its stream away.
+    for part in replay.parts ?? [] { request.stream?.send(part) }
   }
 
-  func congested(_ isCongested: Bool) {
-    isCallerCongested = isCongested
-    attempt?.stream?.pause(isCongested)
+  func upstreamBackPressureChanged(_ isCongested: Bool) { downstream?.setPaused(isCongested) }
+
+  func upstreamReceived(_ part: Part) {
+    guard case .head(let response, _) = part, let plan else {
+      sendDownstream(part)
+      return
+    }
+    let policy = plan.route.retryPolicy
+    if retries < policy.maxRetries, policy.covers(response), scheduleRetry(isTransparent: false) { return }
+    replay.discard()
+    deadlines?.perTry = .distantFuture
+    plan.target.responseMutations.apply(to: response)
+    if let cookie = plan.affinity.setCookie { response.headers.add("set-cookie", cookie) }
+    sendDownstream(part)
+    if response.isUpgrade { switchToTunnel() }
   }
 
-  // MARK: Trouble
-
-  func attemptFailed(_ failure: Failure) {
-    guard let policy = plan?.route.retries else { return }
-    let isSafe = ["GET", "HEAD", "OPTIONS"].contains(passage.request?.method)
-    let isHarmless =
-      retries < Self.harmlessRetries && (failure == .connect || failure == .refused || (failure == .stale && isSafe))
-    if isHarmless || (retries < policy.count && policy.covers(failure)), retry(isHarmless: isHarmless) { return }
+  func upstreamFailed(_ failure: Failure) {
+    guard let policy = plan?.route.retryPolicy, let method = info.request?.method else { return }
+    let isTransparent =
+      retries < RetryPolicy.maxTransparentRetries && RetryPolicy.isTransparent(failure, method: method)
+    let isCoveredByPolicy = retries < policy.maxRetries && policy.covers(failure)
+    if isTransparent || isCoveredByPolicy, scheduleRetry(isTransparent: isTransparent) { return }
     fail(failure)
   }
 
-  private func retry(isHarmless: Bool) -> Bool {
-    guard canReplay, let cluster = plan?.target.cluster, worker.loop.now < deadline,
-      isHarmless || cluster.budget.spend()
-    else { return false }
-    attempt.take()?.end(resetting: true)
-    passage.cluster?.traffic.retries += 1
-    tryDeadline = .distantFuture
-    // Random, so that the callers of an instance that has failed do not all arrive at the next one together.
-    let pause = isHarmless ? 0 : Int64.random(in: 0...min(25 << min(Int64(retries), 4), 250), using: &worker.random)
+  /// A transparent retry costs no budget and does not back off.
+  ///
+  /// - Returns: false if the request cannot be retried.
+  private func scheduleRetry(isTransparent: Bool) -> Bool {
+    guard case .forwarding(let downstream, let plan, let upstream) = state, replay.parts != nil else { return false }
+    if let deadlines, worker.loop.now >= deadlines.request { return false }
+    guard isTransparent || plan.target.cluster.retryBudget.withdraw() else { return false }
+    state = .routed(downstream: downstream, plan)
+    upstream.cancel()
+    info.cluster?.stats.retries += 1
+    deadlines?.perTry = .distantFuture
+    let delay = isTransparent ? .zero : retryBackoff(afterRetries: retries, using: &worker.random)
     retries += 1
-    worker.loop.assumeIsolated().scheduleTask(in: .milliseconds(pause)) { self.start() }
+    worker.isolatedLoop.scheduleTask(in: delay) { self.startTry() }
     return true
   }
 
-  /// Most requests end long before their limit, so a timer is set only when that is nearer than the next tick.
-  private func arm(_ now: NIODeadline) {
-    timer.take()?.cancel()
-    let due = min(deadline, tryDeadline)
-    guard due < now + .seconds(2) else { return }
-    timer = worker.loop.assumeIsolated().scheduleTask(deadline: due) { [self] in
-      let now = worker.loop.now
-      if now < min(deadline, tryDeadline) { return arm(now) }
-      if let attempt { attempt.failed(.timeout) } else { fail(.timeout) }
+  // MARK: The response
+
+  private func sendDownstream(_ part: Part) {
+    guard let downstream else { return }
+    lastActivity = worker.coarseNow
+    info.bytesSent += part.bodySize
+    if case .head(let response, _) = part { info.response = response }
+    // End first: after the last part, an HTTP/1 connection goes straight on to its next request.
+    if part.ends { end() }
+    downstream.send(part)
+  }
+
+  private func switchToTunnel() {
+    guard let server = downstream as? HTTP1Server, let client = upstream?.stream as? HTTP1Client else { return }
+    upstream?.release()
+    end()
+    source.upgraded(by: info)
+    Tunnel.join(downstream: server.detach(), upstream: client.detach(), info: info)
+  }
+
+  func backPressureChanged(_ isCongested: Bool) {
+    isDownstreamCongested = isCongested
+    upstream?.stream?.setPaused(isCongested)
+  }
+
+  // MARK: Timeouts
+
+  func tick(_ now: NIODeadline) {
+    if let plan, now > lastActivity + plan.route.idleTimeout + Worker.tickInterval {
+      fail(.idleTimeout)
+    } else {
+      updateTimer(now)
     }
   }
 
-  func tick(_ now: NIODeadline) {
-    if let plan, now > usedAt + plan.route.idleTimeout + Worker.tickInterval { fail(.idle) } else { arm(now) }
+  /// Most requests end long before their deadline, so a timer is set only once that is less than two ticks away.
+  private func updateTimer(_ now: NIODeadline) {
+    timer.take()?.cancel()
+    guard let due = deadlines?.earliest, due < now + Worker.tickInterval * 2 else { return }
+    timer = worker.isolatedLoop.scheduleTask(deadline: due) { self.timerFired() }
   }
 
-  /// Ends a request that is no longer allowed.
-  func deny() { fail(.denied) }
+  private func timerFired() {
+    let now = worker.loop.now
+    if let deadlines, now < deadlines.earliest {
+      updateTimer(now)
+    } else if let upstream {
+      upstream.failed(.timeout)
+    } else {
+      fail(.timeout)
+    }
+  }
 
-  /// The caller's stream has failed.
+  // MARK: Ending
+
+  /// The downstream stream has failed.
   func failed(_ failure: Failure) {
-    passage.failure = failure
+    info.failure = failure
     end()
   }
 
-  private func fail(_ failure: Failure) {
-    passage.failure = failure
-    guard let caller = end() else { return }
-    guard passage.response == nil, let request = passage.request else { return caller.reset() }
-    guard request.headers["content-type"]?.begins(with: "application/grpc") == true else {
-      return caller.answer(request, failure.codes.http, failure.rawValue)
+  /// Ends the exchange with a local reply, or with a reset if the response has begun.
+  func fail(_ failure: Failure) {
+    worker.assertInEventLoop()
+    guard let downstream else { return }
+    info.failure = failure
+    end()
+    if info.response == nil, let request = info.request {
+      downstream.sendLocalReply(to: request, failure: failure)
+    } else {
+      downstream.reset()
     }
-    let head = Head(status: 200)
-    head.headers = [
-      "content-type": "application/grpc", "grpc-status": String(failure.codes.grpc), "grpc-message": failure.rawValue,
-    ]
-    caller.send(.head(head, ends: true))
   }
 
-  @discardableResult private func end() -> (any Stream)? {
-    guard let caller = caller.take() else { return nil }
+  private func end() {
+    if case .ended = state { return }
+    let upstream = upstream
+    state = .ended
     timer.take()?.cancel()
-    attempt.take()?.end(resetting: true)
-    passage.end = worker.loop.now
-    if passage.request != nil { origin.report(passage) }
-    return caller
+    upstream?.cancel()
+    info.end = worker.loop.now
+    if info.request != nil { source.streamEnded(info) }
   }
-}
-
-/// Where requests come from.
-protocol Origin: AnyObject {
-  var arrival: Arrival { get }
-  /// Decides about a request, and makes it what the instance is to get.
-  func admit(_ request: Head, _ passage: Passage) -> Admission
-  /// An admitted request is under way, until it is reported.
-  func began(_ exchange: Exchange, _ passage: Passage)
-  /// The connection carries bytes from now on.
-  func upgraded(_ passage: Passage)
-  func report(_ passage: Passage)
-}
-
-enum Admission {
-  case routed(Plan)
-  case answered(Head)
-  case refused(Failure)
 }

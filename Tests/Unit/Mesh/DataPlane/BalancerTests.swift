@@ -10,24 +10,28 @@ import Testing
 
   /// Instances are told apart by their ports, which count from 0.
   private func balancer(
-    _ policy: Balancer.Policy, weights: [Int], home: Locality? = nil, _ change: (inout ProxyCluster) -> Void = { _ in }
+    _ policy: Balancer.Policy, weights: [Int], locality: Locality? = nil,
+    _ change: (inout ProxyCluster) -> Void = { _ in }
   ) -> Balancer {
-    var (cluster, balancer) = (ProxyCluster(), Balancer(seed: 7))
+    var cluster = ProxyCluster()
+    var balancer = Balancer(seed: 7)
     cluster.loadBalancer = LoadBalancer()
     cluster.loadBalancer?.policy = policy.rawValue
     cluster.endpoints = weights.enumerated().map { ProxyEndpoint("192.0.2.1", $0, isHealthy: $1 > 0, weight: $1) }
     change(&cluster)
-    _ = balancer.update(cluster, home: home)
+    _ = balancer.update(cluster, localLocality: locality)
     return balancer
   }
 
   private func choices(_ balancer: inout Balancer, after time: TimeAmount = .zero) -> [Int] {
-    (0..<4000).compactMap { balancer.choose(hash: stableHash(String($0)), start + time)?.endpoint.port }
+    (0..<4000).compactMap { balancer.choose(hash: stableHash(String($0)), at: start + time)?.endpoint.port }
   }
 
   private func fail(_ port: Int, _ balancer: inout Balancer, after time: TimeAmount = .zero) -> TimeAmount? {
-    (0..<5).compactMap { _ in balancer.record(balancer.instances[port], succeeded: false, in: .zero, start + time) }
-      .first
+    (0..<5).compactMap { _ in
+      balancer.record(balancer.instances[port], succeeded: false, latency: .zero, at: start + time)
+    }
+    .first
   }
 
   @Test(arguments: Balancer.Policy.allCases)
@@ -42,14 +46,15 @@ import Testing
 
   @Test(arguments: [Balancer.Policy.ringHash, .maglev])
   func keysStayWhereTheyAreWhenAnotherInstanceLeaves(policy: Balancer.Policy) {
-    var (all, fewer) = (balancer(policy, weights: [1, 1, 1, 1, 1]), balancer(policy, weights: [1, 1, 0, 1, 1]))
+    var all = balancer(policy, weights: [1, 1, 1, 1, 1])
+    var fewer = balancer(policy, weights: [1, 1, 0, 1, 1])
     #expect(zip(choices(&all), choices(&fewer)).count { $0 != 2 && $0 != $1 } < 40)
   }
 
   @Test func aSlowInstanceIsAvoidedAndLaterTriedAgain() {
     var balancer = balancer(.peakEWMA, weights: [1, 1, 1])
     for (instance, time) in zip(balancer.instances, [2, 300, 3] as [Int64]) {
-      instance.observe(.milliseconds(time), start)
+      instance.observe(latency: .milliseconds(time), at: start)
     }
     #expect(Set(choices(&balancer)) == [0, 2])
     #expect(Set(choices(&balancer, after: .seconds(30))) == [0, 1, 2])
@@ -57,7 +62,7 @@ import Testing
 
   @Test func aBusyInstanceIsAvoided() {
     var balancer = balancer(.leastRequest, weights: [1, 1, 1])
-    balancer.instances[0].active = 1
+    balancer.instances[0].activeCount = 1
     #expect(Set(choices(&balancer)) == [1, 2])
   }
 
@@ -81,11 +86,11 @@ import Testing
 
   @Test(arguments: [([1, 1, 1], 0), ([0, 1, 1], 1), ([0, 0, 1], 2)])
   func theNearestHealthyInstancesGetTheRequests(weights: [Int], port: Int) throws {
-    let places = try [("eu", "a"), ("eu", "b"), ("us", "a")].map {
+    let localities = try [("eu", "a"), ("eu", "b"), ("us", "a")].map {
       try Locality(json: #"{"Region":"\#($0)","Zone":"\#($1)"}"#.utf8)
     }
-    var balancer = balancer(.peakEWMA, weights: weights, home: places[0]) { cluster in
-      for index in places.indices { cluster.endpoints[index].locality = places[index] }
+    var balancer = balancer(.peakEWMA, weights: weights, locality: localities[0]) { cluster in
+      for index in localities.indices { cluster.endpoints[index].locality = localities[index] }
     }
     #expect(Set(choices(&balancer)) == [port])
   }

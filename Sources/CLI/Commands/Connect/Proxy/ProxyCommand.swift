@@ -77,9 +77,9 @@ enum ProxyCommand {
     var settings = MeshProxy.Settings()
     settings.workers = invocation[concurrency]
     settings.drainTime = max(invocation[drain], .zero).duration
-    settings.reserved = ReservedPlaces(invocation[reserved])
+    settings.reserved = ReservedAddresses(invocation[reserved])
     if !invocation[handover].isEmpty { settings.handover = invocation[handover] }
-    if let place = try invocation.place(admin) { settings.administration.insert(.tcp(place.host, place.port)) }
+    if let place = try invocation.place(admin) { settings.adminAddresses.insert(.tcp(place.host, place.port)) }
 
     var source = SnapshotSource(
       client: try invocation.client(), id: ProxyChoice.id(invocation), endsWithRegistration: invocation[managed])
@@ -91,7 +91,7 @@ enum ProxyCommand {
     }
     let gateway = try GatewayRegistration(invocation)
     if let gateway, gateway.registers { source.id = try await gateway.register(source.id, source.client) }
-    if let place = gateway?.readiness { settings.administration.insert(.tcp(place.host, place.port)) }
+    if let place = gateway?.readiness { settings.adminAddresses.insert(.tcp(place.host, place.port)) }
     if source.id.isEmpty { source.id = try await ProxyChoice.find(invocation, gateway, source.client).id }
     return (settings, source)
   }

@@ -5,7 +5,7 @@ import ProconsulDataPlane
 import ProconsulProxySpec
 import ProconsulTelemetry
 
-/// Follows what the agent has for one proxy.
+/// Watches a proxy's snapshot on the agent.
 struct SnapshotSource: Sendable {
   let client: ConsulClient
   var id: String
@@ -18,11 +18,13 @@ struct SnapshotSource: Sendable {
     return logger
   }
 
-  /// Once the proxy runs, it goes on with what it has whatever happens to the agent.
+  /// Applies each new snapshot. Once the proxy is running, it keeps its last configuration whatever happens to the agent.
   ///
-  /// - Throws: what keeps it from starting, unless waiting may help.
+  /// - Throws: an error that prevents the first start, unless it may be transient.
   func feed(_ proxy: MeshProxy) async throws {
-    var (hash, isRunning, complaint) = ("", false, "")
+    var hash = ""
+    var isRunning = false
+    var lastError: String?
     var report = ProxyReport()
     while true {
       do {
@@ -35,30 +37,33 @@ struct SnapshotSource: Sendable {
           report = proxy.report
         } catch {
           report = proxy.report
-          report.problems.insert("keeps its former configuration: \(error)", at: 0)
+          report.problems.insert("keeps its previous configuration: \(error)", at: 0)
           throw error
         }
-        if !isRunning || !complaint.isEmpty { logger.info("the configuration is in effect") }
-        (isRunning, complaint) = (true, "")
+        if !isRunning || lastError != nil { logger.info("the configuration is in effect") }
+        isRunning = true
+        lastError = nil
         try await described?.keepRegistered(client)
       } catch ClientError.unexpectedStatus(code: 404, _) where endsWithRegistration {
         return
       } catch {
         try Task.checkCancellation()
-        guard isRunning || Self.mayPass(error) else { throw error }
-        if exchange(&complaint, with: describe(error)) != complaint {
+        guard isRunning || Self.isTransient(error) else { throw error }
+        let reason = describe(error)
+        if reason != lastError {
           logger.warning(
-            isRunning ? "keeping the former configuration" : "waiting for the agent",
-            metadata: ["error": "\(complaint)"])
+            isRunning ? "keeping the previous configuration" : "waiting for the agent",
+            metadata: ["error": "\(reason)"])
         }
+        lastError = reason
         try await Task.sleep(for: .milliseconds(500))
       }
-      // Changes that follow each other closely are taken together.
+      // Coalesces changes that come in quick succession.
       try await Task.sleep(for: .milliseconds(20))
     }
   }
 
-  private static func mayPass(_ error: any Error) -> Bool {
+  private static func isTransient(_ error: any Error) -> Bool {
     switch error as? ClientError {
     case .noResponse: true
     case .unexpectedStatus(let code, _): code >= 500 || code == 429
@@ -66,7 +71,7 @@ struct SnapshotSource: Sendable {
     }
   }
 
-  /// It is answered every ten seconds at least, which renews certificates from files and the heartbeat.
+  /// Blocks for at most ten seconds. Each response makes the proxy reread its certificate files and renew its heartbeat.
   private func request(after hash: String, _ report: ProxyReport?) -> APIRequest {
     let body = described.map { Array($0.service.json.utf8) }
     var request = APIRequest(body == nil ? "GET" : "POST", "/v1/agent/connect/proxy/\(id)/snapshot", body: body)

@@ -1,0 +1,44 @@
+import NIOCore
+import Synchronization
+
+/// Serves `/ready` and `/metrics`. It changes nothing and reveals no secrets.
+final class AdminHandler: StreamDelegate {
+  private let stream: any HTTPStream
+  private let worker: Worker
+
+  init(_ stream: any HTTPStream, worker: Worker) {
+    self.stream = stream
+    self.worker = worker
+  }
+
+  func received(_ part: Part) {
+    guard case .head(let request, _) = part else { return }
+    switch request.path {
+    case "/ready": serveReadiness(request)
+    case "/metrics", "/stats/prometheus": serveMetrics(request)
+    default: stream.sendLocalReply(to: request, status: 404, body: "Not found. Try /ready or /metrics.\n")
+    }
+  }
+
+  private func serveReadiness(_ request: Head) {
+    if worker.isDraining {
+      stream.sendLocalReply(to: request, status: 503, body: "DRAINING\n")
+    } else if worker.shared.closedParts.load(ordering: .relaxed) > 0 {
+      stream.sendLocalReply(to: request, status: 503, body: "CLOSED\n")
+    } else {
+      stream.sendLocalReply(to: request, status: 200, body: "LIVE\n")
+    }
+  }
+
+  private func serveMetrics(_ request: Head) {
+    worker.shared.collectMetrics(on: worker.loop).assumeIsolated().whenSuccess { [self] samples in
+      // The client may have disconnected meanwhile.
+      guard stream.delegate === self else { return }
+      stream.sendLocalReply(to: request, status: 200, body: samples.text, contentType: "text/plain; version=0.0.4")
+    }
+  }
+
+  func failed(_ failure: Failure) {}
+  func backPressureChanged(_ isCongested: Bool) {}
+  func tick(_ now: NIODeadline) {}
+}

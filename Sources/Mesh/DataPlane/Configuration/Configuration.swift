@@ -1,0 +1,112 @@
+import Basics
+import Logging
+import Model
+import NIOSSL
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// A snapshot, with the resources that all workers share for it. It is built off the event loops, and reuses the unchanged
+/// resources of the previous configuration.
+struct Configuration: Sendable {
+  private(set) var snapshot = ProxySnapshot()
+  /// The SPIFFE ID in the proxy's own certificate.
+  private(set) var identity = ""
+  /// Those of the snapshot, and the trace collector.
+  private(set) var clusters: [ProxyCluster] = []
+  private(set) var routeTables: [String: RouteTable] = [:]
+  private(set) var adminAddresses: Set<ListenAddress> = []
+  private(set) var clusterTLS: [String: NIOSSLContext] = [:]
+  /// In the order of each listener's filter chains.
+  private(set) var listenerTLS: [ListenAddress: [NIOSSLContext?]] = [:]
+  private(set) var breakers: [String: CircuitBreakers] = [:]
+  /// Connections to the public listener.
+  private(set) var inboundConnections = ResourceCounter()
+  private(set) var rateLimit: TokenBucket?
+  private(set) var logFile: LogFile?
+  /// The parts that are ignored, with the reasons.
+  private(set) var problems: [String] = []
+  /// The parts that take no traffic because they cannot be enforced, with the reasons.
+  private(set) var closed: [String] = []
+  /// The addresses of the listeners among `closed`.
+  private(set) var closedAddresses: Set<ListenAddress> = []
+  /// Whether it equals the previous configuration as far as workers are concerned.
+  private(set) var isUnchanged = false
+  private var tlsContexts: [TLSParameters: NIOSSLContext] = [:]
+
+  init() {}
+
+  /// - Throws: if the snapshot must not be put into effect.
+  init(_ received: ProxySnapshot, after previous: Configuration, adminAddresses: Set<ListenAddress>, logger: Logger)
+    throws(ProxyError)
+  {
+    if received.identity.certificate.isEmpty, !previous.snapshot.identity.certificate.isEmpty {
+      throw ProxyError("the agent has no certificate for \(received.service)")
+    }
+    adopt(received, after: previous.snapshot)
+    self.adminAddresses = adminAddresses
+    if let address = WebAddress("http://" + snapshot.metricsAddress) {
+      self.adminAddresses.insert(.tcp(address.host, address.port))
+    }
+    shareResources(with: previous, logger: logger)
+    makeTLSContexts(reusing: previous.tlsContexts)
+    isUnchanged = snapshot == previous.snapshot && tlsContexts.keys == previous.tlsContexts.keys
+  }
+
+  /// Reduces the snapshot to what the built-in proxy can enforce, and indexes it.
+  private mutating func adopt(_ received: ProxySnapshot, after previous: ProxySnapshot) {
+    snapshot = received
+    if received.keepsFormerParts { snapshot.keepMissingParts(of: previous) }
+    snapshot.removeCoveredListeners()
+    let wanted = Set(snapshot.listeners.map(\.listenAddress))
+    snapshot.closeWhatNeedsEnvoy()
+    closedAddresses = wanted.subtracting(snapshot.listeners.map(\.listenAddress))
+    problems = snapshot.problems
+    closed = snapshot.closed
+
+    let own = SPIFFEIdentity(
+      trustDomain: received.trustDomain,
+      .service(namespace: "default", datacenter: received.datacenter, name: received.service))
+    identity = own.uri
+    clusters = snapshot.clusters
+    if let collector = received.tracing?.cluster { clusters.append(collector) }
+    for table in snapshot.routeTables { routeTables[table.name] = table }
+  }
+
+  private mutating func shareResources(with previous: Configuration, logger: Logger) {
+    inboundConnections = previous.inboundConnections
+    for cluster in clusters { breakers[cluster.name] = previous.breakers[cluster.name] ?? CircuitBreakers() }
+    if snapshot.accessLogs.enabled {
+      let isSame = previous.logFile?.settings == snapshot.accessLogs
+      logFile = isSame ? previous.logFile : LogFile(snapshot.accessLogs, logger: logger)
+    }
+    let extensions = snapshot.extensions.filter { $0.applies(to: snapshot.kind) }
+    if let limit = extensions.compactMap(\.rateLimit).last {
+      rateLimit = previous.rateLimit?.limit == limit ? previous.rateLimit : TokenBucket(limit)
+    }
+  }
+
+  private mutating func makeTLSContexts(reusing previous: [TLSParameters: NIOSSLContext]) {
+    let snapshot = snapshot
+    func context(for subject: String, _ makeParameters: () throws -> TLSParameters?) -> NIOSSLContext? {
+      do {
+        guard let parameters = try makeParameters() else { return nil }
+        let context = try tlsContexts[parameters] ?? previous[parameters] ?? parameters.makeContext()
+        tlsContexts[parameters] = context
+        return context
+      } catch {
+        closed.append("TLS of \(subject): \(error)")
+        return nil
+      }
+    }
+    for cluster in clusters {
+      clusterTLS[cluster.name] = context(for: cluster.name) {
+        try cluster.tls.map { try TLSParameters($0, of: cluster, in: snapshot) }
+      }
+    }
+    for listener in snapshot.listeners {
+      listenerTLS[listener.listenAddress] = listener.allChains.map { chain in
+        context(for: listener.name) { try chain.tls.map { try TLSParameters($0, of: chain, in: snapshot) } }
+      }
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import Model
+import NIOSSL
+import ProconsulProxySpec
+
+/// The inputs of a TLS context. Equal parameters share one context, and with it the keys of its session tickets.
+struct TLSParameters: Hashable, Sendable {
+  let isServer: Bool
+  /// PEM.
+  private var certificate: String
+  private var privateKey: Secret
+  /// PEM; nil if the peer is not verified.
+  private var roots: String?
+  private let minimumVersion: String
+  private let maximumVersion: String
+  private let cipherSuites: [String]
+  /// For ALPN.
+  var protocols: [String] = []
+
+  private static let versions: [String: TLSVersion] = [
+    "TLSv1_0": .tlsv1, "TLSv1_1": .tlsv11, "TLSv1_2": .tlsv12, "TLSv1_3": .tlsv13,
+  ]
+
+  /// For TLS 1.2, unless a config entry names others: those with forward secrecy and authenticated encryption.
+  private static let defaultCipherSuites = ["AES128-GCM-SHA256", "CHACHA20-POLY1305", "AES256-GCM-SHA384"].flatMap {
+    ["ECDHE-ECDSA-\($0)", "ECDHE-RSA-\($0)"]
+  }
+
+  /// Mutual TLS within the mesh.
+  init(_ identity: ProxyIdentity, _ settings: MeshDirectionalTLSConfig = MeshDirectionalTLSConfig(), isServer: Bool) {
+    self.isServer = isServer
+    certificate = identity.certificate
+    privateKey = identity.privateKey
+    roots = identity.roots.joined(separator: "\n")
+    minimumVersion = settings.tlsMinVersion
+    maximumVersion = settings.tlsMaxVersion
+    cipherSuites = settings.cipherSuites
+  }
+
+  /// Reads files.
+  init(_ tls: ClusterTLS, of cluster: ProxyCluster, in snapshot: ProxySnapshot) throws {
+    self.init(snapshot.identity, tls.versions, isServer: false)
+    guard let files = tls.files else { return }
+    roots = files.authorities.isEmpty ? nil : try contents(of: files.authorities)
+    certificate = try contents(of: files.certificate)
+    privateKey = Secret(try contents(of: files.privateKey))
+    if cluster.speaksHTTP2 { protocols = ["h2"] }
+  }
+
+  /// Reads files.
+  init(_ tls: ListenerTLS, of chain: ListenerChain, in snapshot: ProxySnapshot) throws {
+    guard tls.secret == nil else { throw ProxyError("certificates from SDS need Envoy") }
+    self.init(snapshot.identity, tls.versions, isServer: true)
+    if !tls.requiresCaller { roots = nil }
+    if let name = tls.certificates.first {
+      guard let named = snapshot.certificates.first(where: { $0.name == name }) else {
+        throw ProxyError("there is no certificate \(name)")
+      }
+      let isInline = !named.certificate.isEmpty
+      certificate = isInline ? named.certificate : try contents(of: named.certificateFile)
+      privateKey = isInline ? named.privateKey : Secret(try contents(of: named.privateKeyFile))
+    }
+    if let http = chain.http { protocols = http.protocol == "http" ? ["http/1.1"] : ["h2", "http/1.1"] }
+    if tls.requiresCaller, snapshot.kind == ServiceKind.connectProxy { protocols.append(Tap.applicationProtocol) }
+  }
+
+  /// The context verifies the peer's certificate chain. The peer's identity is checked after the handshake.
+  func makeContext() throws -> NIOSSLContext {
+    var settings = TLSConfiguration.makeClientConfiguration()
+    if isServer || !certificate.isEmpty {
+      settings.certificateChain = try NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)).map { .certificate($0) }
+      settings.privateKey = .privateKey(try NIOSSLPrivateKey(bytes: Array(privateKey.revealed.utf8), format: .pem))
+    }
+    settings.certificateVerification = roots == nil ? .none : .noHostnameVerification
+    settings.trustRoots = .certificates(try roots.map { try NIOSSLCertificate.fromPEMBytes(Array($0.utf8)) } ?? [])
+    settings.minimumTLSVersion = Self.versions[minimumVersion] ?? .tlsv12
+    settings.maximumTLSVersion = Self.versions[maximumVersion]
+    settings.cipherSuites = (cipherSuites.isEmpty ? Self.defaultCipherSuites : cipherSuites).joined(separator: ":")
+    settings.applicationProtocols = protocols
+    return try NIOSSLContext(configuration: settings)
+  }
+}

@@ -1,0 +1,29 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// Implements the extension `builtin/http/localratelimit`.
+struct RateLimitFilter: HTTPFilter {
+  private let bucket: TokenBucket
+  private let worker: Worker
+
+  /// Only inbound requests and those of an API gateway are limited.
+  init?(_ chain: ListenerChain, worker: Worker) {
+    let isLimited = chain.callers != nil || worker.configuration.snapshot.kind == ServiceKind.apiGateway
+    guard isLimited, let bucket = worker.configuration.rateLimit else { return nil }
+    self.bucket = bucket
+    self.worker = worker
+  }
+
+  func apply(to request: Head, context: inout FilterContext) -> FilterStatus {
+    guard isSampled(percent: bucket.limit.enabled) else { return .next }
+    if bucket.takeToken(at: context.info.start) { return .next }
+    guard isSampled(percent: bucket.limit.enforced) else { return .next }
+    worker.countRejection(.rateLimited)
+    return .stop(.reject(.rateLimited))
+  }
+
+  private func isSampled(percent: Int) -> Bool {
+    percent >= 100 || Int.random(in: 0..<100, using: &worker.random) < percent
+  }
+}

@@ -1,0 +1,71 @@
+import Dispatch
+import Glibc
+import Logging
+import Model
+import Synchronization
+
+/// Writes the access log off the event loops. The file is opened for each batch, so it can be rotated at any time.
+final class LogFile: Sendable {
+  private struct State {
+    var pending: [UInt8] = []
+    var hasDroppedLines = false
+    /// Whether the last batch lost lines. Only the first of a series of losses is logged.
+    var wasFailing = false
+  }
+
+  /// Beyond this many bytes, lines are dropped: a slow disk must not stall requests.
+  private static let maxPending = 8 << 20
+
+  let settings: AccessLogsConfig
+  private let logger: Logger
+  private let queue = DispatchQueue(label: "access-log")
+  private let state = Mutex(State())
+
+  init(_ settings: AccessLogsConfig, logger: Logger) {
+    self.settings = settings
+    self.logger = logger
+  }
+
+  func append(_ line: String) {
+    let startsBatch = state.withLock { state in
+      let wasEmpty = state.pending.isEmpty
+      if state.pending.count < Self.maxPending {
+        state.pending += line.utf8
+      } else {
+        state.hasDroppedLines = true
+      }
+      return wasEmpty
+    }
+    if startsBatch { queue.asyncAfter(deadline: .now() + .milliseconds(50), execute: writePending) }
+  }
+
+  /// Blocks until everything is written.
+  func flush() { queue.sync(execute: writePending) }
+
+  @Sendable private func writePending() {
+    let (batch, hasDroppedLines) = state.withLock { state in
+      (exchange(&state.pending, with: []), exchange(&state.hasDroppedLines, with: false))
+    }
+    let problem = writeAll(batch) ?? (hasDroppedLines ? "they arrive faster than they can be written" : nil)
+    let wasFailing = state.withLock { exchange(&$0.wasFailing, with: problem != nil) }
+    if let problem, !wasFailing { logger.error("access log lines were dropped", metadata: ["error": "\(problem)"]) }
+  }
+
+  /// - Returns: the system's error message, if not all bytes were written.
+  private func writeAll(_ bytes: [UInt8]) -> String? {
+    let descriptor =
+      switch settings.type {
+      case "file": open(settings.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
+      case "stderr": STDERR_FILENO
+      default: STDOUT_FILENO
+      }
+    defer { if settings.type == "file", descriptor >= 0 { close(descriptor) } }
+    var rest = bytes[...]
+    while descriptor >= 0, !rest.isEmpty {
+      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+      if count < 0, errno != EINTR { break }
+      rest.removeFirst(max(count, 0))
+    }
+    return rest.isEmpty ? nil : String(cString: strerror(errno))
+  }
+}

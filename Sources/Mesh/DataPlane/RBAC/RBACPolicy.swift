@@ -1,0 +1,94 @@
+import Model
+import ProconsulProxySpec
+
+/// The claims of a request's verified tokens, by the name of their provider.
+typealias VerifiedClaims = [String: Dynamic]
+
+/// The intentions of a service, compiled for one client.
+final class RBACPolicy {
+  private struct Permission {
+    let match: RequestMatcher
+    let jwt: IntentionJWTRequirement?
+    let allows: Bool
+  }
+
+  static var denyAll: RBACPolicy { RBACPolicy(allowsByDefault: false) }
+
+  /// Applies to every request, in addition to the permissions.
+  private let jwt: IntentionJWTRequirement?
+  private let permissions: [Permission]
+  /// The decision if no permission matches.
+  private let allowsByDefault: Bool
+
+  private init(allowsByDefault: Bool, jwt: IntentionJWTRequirement? = nil, permissions: [Permission] = []) {
+    self.allowsByDefault = allowsByDefault
+    self.jwt = jwt?.providers.isEmpty == false ? jwt : nil
+    self.permissions = permissions
+  }
+
+  /// The first intention whose source matches the client decides. A default of allow covers only the proxy's own trust
+  /// domain.
+  ///
+  /// - Throws: if a permission has an invalid regular expression. The client must then be denied.
+  convenience init(_ rules: CallerPolicy, for peer: PeerIdentity, trustDomain: String) throws(Pattern.Invalid) {
+    guard let intention = rules.intention(for: peer, trustDomain: trustDomain) else {
+      let isLocal = peer.trustDomain == trustDomain.asciiLowercased
+      self.init(allowsByDefault: rules.allowsByDefault && isLocal)
+      return
+    }
+    var permissions: [Permission] = []
+    for permission in rules.permissions(of: intention) {
+      let allows = permission.action == Intention.allow
+      let match = try RequestMatcher(permission.http, isDenial: !allows)
+      permissions.append(Permission(match: match, jwt: permission.jwt, allows: allows))
+    }
+    let allowsByDefault = permissions.isEmpty ? intention.action == Intention.allow : rules.allowsByDefault
+    self.init(allowsByDefault: allowsByDefault, jwt: intention.jwt, permissions: permissions)
+  }
+
+  /// Permissions and tokens cannot be checked on a TCP connection, so an intention that has any denies it.
+  var allowsTCP: Bool { allowsByDefault && permissions.isEmpty && jwt == nil }
+  var deniesEverything: Bool { !allowsByDefault && permissions.isEmpty }
+
+  func allows(_ request: Head, claims: VerifiedClaims) -> Bool {
+    if let jwt, !jwt.isSatisfied(by: claims) { return false }
+    for permission in permissions where permission.match.matches(request) {
+      if let jwt = permission.jwt, !jwt.isSatisfied(by: claims) { continue }
+      return permission.allows
+    }
+    return allowsByDefault
+  }
+
+  /// Whether a request in flight, which an earlier policy allowed, is allowed by this one.
+  func stillAllows(_ info: StreamInfo) -> Bool {
+    guard let request = info.request, let authorized = info.authorized else { return false }
+    let original = Head(request.method, request.target, authority: authorized.authority, request.headers)
+    original.contentLength = request.contentLength
+    original.isUpgrade = request.isUpgrade
+    return allows(original, claims: authorized.claims)
+  }
+}
+
+extension CallerPolicy {
+  fileprivate func intention(for peer: PeerIdentity, trustDomain: String) -> Intention? {
+    intentions.first { intention in
+      let sourceDomain = intention.sourcePeer.isEmpty ? trustDomain : peers[intention.sourcePeer]
+      guard sourceDomain?.asciiLowercased == peer.trustDomain else { return false }
+      return intention.sourceName == "*" || intention.sourceName.isExactly(peer.service)
+    }
+  }
+}
+
+extension IntentionJWTRequirement {
+  /// A token of any one of the providers is enough, if it has all the claims that are listed for that provider.
+  fileprivate func isSatisfied(by claims: VerifiedClaims) -> Bool {
+    if providers.isEmpty { return true }
+    return providers.contains { provider in
+      guard let token = claims[provider.name] else { return false }
+      return provider.verifyClaims.allSatisfy { claim in
+        guard let value = claim.path.reduce(token as Dynamic?, { $0?[$1] }) else { return false }
+        return claim.value.isEmpty || value.string?.isExactly(claim.value) == true
+      }
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import Model
+import NIOCore
+import ProconsulProxySpec
+
+/// A route table, compiled and linked to one worker's clusters.
+final class Router {
+  private let worker: Worker
+  private var virtualHosts: [(domain: String, routes: [Route])] = []
+
+  init(_ table: RouteTable, worker: Worker) {
+    self.worker = worker
+    for host in table.hosts {
+      var routes: [Route] = []
+      for route in host.routes {
+        do throws(Pattern.Invalid) {
+          routes.append(try Route(route, of: host, worker: worker))
+        } catch {
+          worker.reportProblem("a route of \(host.name) is ignored: \(error.reason)")
+        }
+      }
+      virtualHosts += host.domains.map { ($0.asciiLowercased, routes) }
+    }
+  }
+
+  /// Selects a route and one of its clusters, and applies the route's changes to the request.
+  func route(_ request: Head, info: StreamInfo) -> RequestDecision {
+    guard let route = firstRoute(matching: request) else { return .reject(.noRoute) }
+    info.route = route
+    guard let target = route.chooseTarget(using: &worker.random) else { return .reject(.noHealthyUpstream) }
+    info.cluster = target.cluster
+    let plan = ForwardingPlan(route: route, target: target)
+    if !route.hashPolicies.isEmpty {
+      let source = info.connection.sourceIP?.description ?? ""
+      plan.affinity = Affinity(route.hashPolicies, request: request, sourceIP: source, using: &worker.random)
+    }
+    if let rewrite = route.prefixRewrite {
+      request.headers["x-envoy-original-path"] = request.target
+      request.path = rewrite.replacement + request.path.dropping(bytes: rewrite.matchedLength)
+      guard request.isWellFormedRequest else { return .reject(.malformed) }
+    }
+    target.requestMutations.apply(to: request)
+    return .forward(plan)
+  }
+
+  /// Only the routes of the most specific virtual host are considered.
+  private func firstRoute(matching request: Head) -> Route? {
+    let authority = request.authority.asciiLowercased
+    var best: (specificity: Int, routes: [Route]) = (-1, [])
+    for host in virtualHosts {
+      guard let specificity = domainSpecificity(of: host.domain, for: authority) else { continue }
+      if specificity > best.specificity { best = (specificity, host.routes) }
+    }
+    return best.routes.first { $0.matcher.matches(request) }
+  }
+}
+
+/// What the filters have decided about a request that is forwarded.
+final class ForwardingPlan {
+  let route: Route
+  let target: Route.Target
+  var affinity = Affinity()
+  var perTryTimeout = TimeAmount.unlimited
+  /// Receives the complete request.
+  var mirror: (([Part]) -> Void)?
+
+  init(route: Route, target: Route.Target) {
+    self.route = route
+    self.target = target
+  }
+}
+
+/// How specifically a domain such as `*.example.com` or `web.ingress.*` matches a host; nil if it does not. An exact match
+/// ranks highest, then suffixes, then prefixes, each by length, and then `*`.
+func domainSpecificity(of domain: String, for host: String) -> Int? {
+  let length = domain.utf8.count
+  if domain == "*" { return 0 }
+  if domain.isExactly(host) { return .max }
+  guard host.utf8.count >= length else { return nil }
+  if domain.begins(with: "*"), host.ends(with: domain.dropping(bytes: 1)) { return (1 << 16) + length }
+  if domain.ends(with: "*"), host.utf8.starts(with: domain.utf8.dropLast()) { return length }
+  return nil
+}

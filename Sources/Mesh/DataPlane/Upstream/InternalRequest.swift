@@ -1,0 +1,44 @@
+/// A request that the proxy makes itself: a mirrored request, or spans for a collector. It acts as its own downstream, and
+/// discards the response.
+final class InternalRequest: HTTPStream, RequestSource {
+  /// Per worker. Further requests are dropped, so that a slow mirror cannot hurt real traffic.
+  private static let maxInFlight = 256
+
+  var delegate: (any StreamDelegate)?
+  var isHTTP2: Bool { true }
+  var connectionInfo: ConnectionInfo { worker.internalConnectionInfo }
+  private let router: Router
+  private let worker: Worker
+  private let completion: (StreamInfo) -> Void
+
+  private init(router: Router, worker: Worker, completion: @escaping (StreamInfo) -> Void) {
+    self.router = router
+    self.worker = worker
+    self.completion = completion
+  }
+
+  /// - Parameter completion: not called if the request is dropped.
+  static func send(
+    _ parts: [Part], through router: Router, worker: Worker, completion: @escaping (StreamInfo) -> Void = { _ in }
+  ) {
+    guard worker.internalRequests.count < maxInFlight else { return }
+    let request = InternalRequest(router: router, worker: worker, completion: completion)
+    let exchange = Exchange(downstream: request, source: request, worker: worker)
+    worker.internalRequests[ObjectIdentifier(request)] = exchange
+    for part in parts { exchange.received(part) }
+  }
+
+  func decide(_ request: Head, info: StreamInfo) -> RequestDecision { router.route(request, info: info) }
+
+  func streamEnded(_ info: StreamInfo) {
+    worker.internalRequests[ObjectIdentifier(self)] = nil
+    info.recordStats()
+    completion(info)
+  }
+
+  func exchangeStarted(_ exchange: Exchange) {}
+  func upgraded(by request: StreamInfo) {}
+  func send(_ part: Part) {}
+  func setPaused(_ isPaused: Bool) {}
+  func reset() {}
+}

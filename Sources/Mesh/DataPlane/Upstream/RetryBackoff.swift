@@ -1,0 +1,8 @@
+import NIOCore
+
+/// Exponential back-off from 25 ms to 250 ms with full jitter, so that the clients of a failed instance do not all reach
+/// the next one together.
+func retryBackoff(afterRetries retries: Int, using random: inout some RandomNumberGenerator) -> TimeAmount {
+  let ceiling = min(Int64(25) << min(retries, 4), 250)
+  return .milliseconds(Int64.random(in: 0...ceiling, using: &random))
+}
