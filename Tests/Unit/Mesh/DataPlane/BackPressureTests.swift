@@ -1,0 +1,75 @@
+import NIOCore
+import Testing
+
+@testable import ProconsulDataPlane
+
+@Suite struct BackPressureTests {
+  private let chunk = String(repeating: "x", count: 32 << 10)
+  /// 2 MiB: more than all the buffers and windows on the way.
+  private let chunkCount = 64
+
+  private func expectBackPressure(from receiver: StreamPeer, to sender: StreamPeer) {
+    receiver.setReading(false)
+    var sent = 0
+    while !sender.isCongested, sent < chunkCount {
+      sender.send(body: chunk, ends: false)
+      sent += 1
+    }
+    #expect(sender.isCongested)
+    receiver.setReading(true)
+    #expect(!sender.isCongested)
+    #expect(receiver.body.utf8.count == sent * chunk.utf8.count)
+  }
+
+  @Test(arguments: Wire.http, Wire.http)
+  func `A slow client slows the instance down, and loses nothing`(downstream: Wire, upstream: Wire) throws {
+    let proxy = try TestProxy(downstream) { $0.cluster.protocol = upstream.rawValue }
+    let client = try proxy.request()
+    let server = try #require(proxy.requests.first)
+    server.respond(ends: false)
+    expectBackPressure(from: client, to: server)
+  }
+
+  @Test(arguments: Wire.http, Wire.http)
+  func `A slow instance slows the upload down, and loses nothing`(downstream: Wire, upstream: Wire) throws {
+    let proxy = try TestProxy(downstream) { $0.cluster.protocol = upstream.rawValue }
+    let client = try proxy.request("POST", ends: false)
+    expectBackPressure(from: try #require(proxy.requests.first), to: client)
+  }
+
+  @Test(arguments: Wire.http)
+  func `An upload is paused while there is no upstream connection`(wire: Wire) throws {
+    let proxy = try TestProxy(wire)
+    proxy.dialOutcomes[1] = .hanging
+    let client = try proxy.request("POST", ends: false)
+    for _ in 0..<chunkCount { client.send(body: chunk, ends: false) }
+    #expect(client.isCongested)
+    proxy.dialOutcomes = [:]
+    proxy.advance(by: .seconds(5))
+    #expect(proxy.requests.first?.body.utf8.count == chunkCount * chunk.utf8.count)
+  }
+
+  @Test func `A stalled HTTP/2 stream does not hold up the others on its connection`() throws {
+    let proxy = try TestProxy(.http2)
+    try proxy.request().setReading(false)
+    let other = try proxy.request()
+    try #require(proxy.requests.count == 2 && proxy.dialedPorts.count == 1)
+    proxy.requests[0].respond(body: String(repeating: chunk, count: chunkCount))
+    proxy.requests[1].respond(body: "quick")
+    #expect(other.body == "quick")
+  }
+
+  @Test(arguments: [true, false])
+  func `A TCP tunnel reads only as fast as the other side does`(isUpload: Bool) throws {
+    let proxy = try TestProxy(.tcp)
+    let client = try proxy.connect()
+    let server = try #require(proxy.rawUpstreams.first)
+    let sender = isUpload ? client : server
+    let receiver = isUpload ? server : client
+    receiver.setReading(false)
+    for _ in 0..<chunkCount { sender.send(chunk) }
+    #expect(!sender.connection.channel.isWritable)
+    receiver.setReading(true)
+    #expect(receiver.text.utf8.count == chunkCount * chunk.utf8.count)
+  }
+}
