@@ -238,8 +238,8 @@ let mesh: [Target] = [
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
-      "NIOTLS", "ProconsulFileDescriptors", "ProconsulJWT", "ProconsulMeshRules", "ProconsulProxySpec",
-      "ProconsulTelemetry", "TransportSecurity",
+      "NIOTLS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulJWT", "ProconsulMeshRules",
+      "ProconsulProxySpec", "ProconsulTelemetry", "TransportSecurity",
     ]),
   .target(
     name: "ProconsulEnvoyDescriptors", path: "Sources/Mesh/EnvoyDescriptors",
@@ -436,7 +436,10 @@ let unitTests: [Target] = [
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
-    ["Model", "NIOCore", "ProconsulDataPlane", "ProconsulProxySpec"]),
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOSSL", "ProconsulCertificates", "ProconsulDataPlane",
+      "ProconsulJWTTestSupport", "ProconsulMeshRules", "ProconsulProxySpec",
+    ]),
   tests(
     "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",
     ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),

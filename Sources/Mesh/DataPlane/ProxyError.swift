@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 
 package struct ProxyError: Error, CustomStringConvertible {
@@ -7,6 +8,6 @@ package struct ProxyError: Error, CustomStringConvertible {
 
   /// The error of the system call that has just failed.
   static func system(_ subject: String) -> ProxyError {
-    ProxyError("\(subject): \(String(cString: strerror(errno)).lowercased())")
+    ProxyError("\(subject): \(errnoText(errno))")
   }
 }

@@ -62,7 +62,7 @@ package struct ProviderClient: ProviderTransport {
     if request.method != .get { sent.body = .bytes(ByteBuffer(bytes: request.body)) }
     do {
       if request.delay > .zero { try await Task.sleep(for: request.delay.duration) }
-      let response = try await client.execute(sent, timeout: .nanoseconds(request.patience.nanoseconds))
+      let response = try await client.execute(sent, timeout: .nanoseconds(request.timeout.nanoseconds))
       let body = try await response.body.collect(upTo: request.answerLimit)
       return .success(
         OutboundResponse(

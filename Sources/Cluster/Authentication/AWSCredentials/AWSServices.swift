@@ -50,7 +50,7 @@ extension AWSCredentialSources {
     var request = OutboundRequest(.put, base + "/latest/api/token")
     request.headers = [("X-aws-ec2-metadata-token-ttl-seconds", "60")]
     // Outside of AWS, there is no such service.
-    request.patience = .seconds(3)
+    request.timeout = .seconds(3)
     return Progress.askingAWS(request, retries: 0)
       .mapError { .provider("\(nothing), and this is not an EC2 instance: \($0)") }
       .then { [self] (response) throws(AuthenticationError) in

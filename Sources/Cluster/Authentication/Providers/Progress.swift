@@ -20,7 +20,7 @@ package struct OutboundRequest: Sendable, Equatable {
   /// Maximum size of the response in bytes.
   package var answerLimit = 1 << 20
   /// Timeout of the whole exchange.
-  package var patience = GoDuration.seconds(15)
+  package var timeout = GoDuration.seconds(15)
   /// Delay before the request, for retries.
   package var delay = GoDuration.zero
 

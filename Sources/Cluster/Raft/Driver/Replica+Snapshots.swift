@@ -337,7 +337,7 @@ extension Replica {
       adoptedSink = nil
       if case .storage? = refused, failure == nil {
         self.restore = restore
-        self.restore?.stage = .adopting(sink, retryAt: now + LogStall.pauses.upperBound)
+        self.restore?.stage = .adopting(sink, retryAt: now + LogStall.backoff.nanoseconds(after: .max))
       } else if let refused {
         // The state machine has the new state, the cluster does not. A restart brings the cluster's state back.
         sink.abort()

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulKernel
@@ -45,8 +46,7 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
 
   /// The polling interval for queries that cannot block or are denied.
   private static var interval: TimeAmount { .seconds(10) }
-  private static var pauseMin: Int64 { 250 }
-  private static var pauseMax: Int64 { 60_000 }
+  private static var backoff: Backoff { Backoff(from: .milliseconds(250), upTo: .seconds(60)) }
 
   let subject: String
   private let loop: any EventLoop
@@ -137,9 +137,8 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
         return (isNew ? Array(state.dependents.values) : [], Self.interval)
       case .failure:
         // This includes a deleted token: its proxies' streams close soon, and Envoy keeps its configuration.
-        state.failures = min(state.failures + 1, 10)
-        let pause = min(Self.pauseMin << Int64(state.failures - 1), Self.pauseMax)
-        return ([], .milliseconds(.random(in: pause / 2...pause)))
+        state.failures += 1
+        return ([], TimeAmount(Self.backoff.delay(after: state.failures, jitter: 0.5...1)))
       }
     }
     for dependent in dependents { dependent.inputChanged() }

@@ -52,7 +52,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   private var waitsSince: NIODeadline?
   /// The time of the last NACK; nil once the resource has been resent.
   private var refusedAt: NIODeadline?
-  private var retryTime = ProxyStream.retryTimeMin
+  private var retries = 0
   /// Whether rejected resources are being resent. The previous problems stay in the status until Envoy responds.
   private var isRetrying = false
   private var retried: (problems: [String], closed: [String])?
@@ -252,7 +252,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     }
     if next == nil, !delivery.awaitsAck, let (problems, closed) = retried.take() {
       isRetrying = false
-      retryTime = Self.retryTimeMin
+      retries = 0
       show(problems: problems, closed: closed)
     }
   }
@@ -299,8 +299,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   /// How long to wait for an ACK or NACK.
   private static let ackTimeout = TimeAmount.seconds(60)
   /// The delay before rejected resources are resent. It doubles each time.
-  private static let retryTimeMin = TimeAmount.seconds(4)
-  private static let retryTimeMax = TimeAmount.seconds(60)
+  private static let backoff = Backoff(from: .seconds(4), upTo: .seconds(60))
 
   /// Rechecks the token and handles timeouts. Called every few seconds.
   func check() {
@@ -309,9 +308,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
         if let refusal = $0 { call.finish(refusal) }
       }
-      if let refusedAt, NIODeadline.now() - refusedAt > retryTime {
+      if let refusedAt, NIODeadline.now() - refusedAt > TimeAmount(Self.backoff.delay(after: retries + 1)) {
         self.refusedAt = nil
-        retryTime = min(retryTime * 2, Self.retryTimeMax)
+        retries += 1
         isRetrying = true
         shared.withLock { $0.refusals = [:] }
         delivery.retry()

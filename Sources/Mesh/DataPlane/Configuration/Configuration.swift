@@ -21,7 +21,7 @@ struct Configuration: Sendable {
   private(set) var breakers: [String: CircuitBreakers] = [:]
   /// Connections to the public listener.
   private(set) var inboundConnections = ResourceCounter()
-  private(set) var rateLimit: TokenBucket?
+  private(set) var rateLimit: RateLimiter?
   private(set) var logFile: LogFile?
   /// The parts that are ignored, with the reasons.
   private(set) var problems: [String] = []
@@ -81,7 +81,7 @@ struct Configuration: Sendable {
     }
     let extensions = snapshot.extensions.filter { $0.applies(to: snapshot.kind) }
     if let limit = extensions.compactMap(\.rateLimit).last {
-      rateLimit = previous.rateLimit?.limit == limit ? previous.rateLimit : TokenBucket(limit)
+      rateLimit = previous.rateLimit?.limit == limit ? previous.rateLimit : RateLimiter(limit)
     }
   }
 

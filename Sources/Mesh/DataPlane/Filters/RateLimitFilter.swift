@@ -4,21 +4,21 @@ import ProconsulProxySpec
 
 /// Implements the extension `builtin/http/localratelimit`.
 struct RateLimitFilter: HTTPFilter {
-  private let bucket: TokenBucket
+  private let limiter: RateLimiter
   private let worker: Worker
 
   /// Only inbound requests and those of an API gateway are limited.
   init?(_ chain: ListenerChain, worker: Worker) {
     let isLimited = chain.callers != nil || worker.configuration.snapshot.kind == ServiceKind.apiGateway
-    guard isLimited, let bucket = worker.configuration.rateLimit else { return nil }
-    self.bucket = bucket
+    guard isLimited, let limiter = worker.configuration.rateLimit else { return nil }
+    self.limiter = limiter
     self.worker = worker
   }
 
   func apply(to request: Head, context: inout FilterContext) -> FilterStatus {
-    guard isSampled(percent: bucket.limit.enabled) else { return .next }
-    if bucket.takeToken(at: context.info.start) { return .next }
-    guard isSampled(percent: bucket.limit.enforced) else { return .next }
+    guard isSampled(percent: limiter.limit.enabled) else { return .next }
+    if limiter.takeToken(at: context.info.start) { return .next }
+    guard isSampled(percent: limiter.limit.enforced) else { return .next }
     worker.countRejection(.rateLimited)
     return .stop(.reject(.rateLimited))
   }

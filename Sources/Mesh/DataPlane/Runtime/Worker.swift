@@ -41,7 +41,8 @@ final class Worker {
   private var flushQueue: [Connection] = []
   private var previousRouteStats: [String: TrafficStats] = [:]
   private var problems: Set<String> = []
-  private var logThrottle = LogThrottle()
+  /// By message.
+  private var logThrottles: [String: LogThrottle] = [:]
 
   /// Must be called on `loop`.
   init(
@@ -183,7 +184,10 @@ final class Worker {
   /// Logs a warning at most once a second. For events that peers can trigger at will.
   func logThrottled(_ message: String, _ metadata: @autoclosure () -> [String: String]) {
     assertInEventLoop()
-    guard logThrottle.allows(message, atTick: coarseNow) else { return }
+    let now = loop.now.uptimeNanoseconds
+    guard logThrottles[message, default: LogThrottle(burst: 1, interval: .seconds(1))].admit(now: now) != nil else {
+      return
+    }
     logger.warning("\(message)", metadata: metadata().mapValues { .string($0) })
   }
 }
