@@ -41,8 +41,13 @@ public struct Sessions: Sendable {
   /// Renews the session's TTL.
   /// - Returns: false if the session no longer exists.
   public func renew(_ id: String, _ options: QueryOptions = QueryOptions()) async throws -> Bool {
-    let response = try await client.perform(APIRequest("PUT", "/v1/session/renew/" + id, options), orStatus: 404)
-    return response.status == 200
+    try await renew(id, options, timeout: nil)
+  }
+
+  func renew(_ id: String, _ options: QueryOptions, timeout: Duration?) async throws -> Bool {
+    var request = APIRequest("PUT", "/v1/session/renew/" + id, options)
+    request.timeout = timeout
+    return try await client.perform(request, orStatus: 404).status == 200
   }
 
   /// Nil if it does not exist.

@@ -25,11 +25,15 @@ actor SessionKeeper {
       while !Task.isCancelled {
         let wait = unanswered == .zero ? ttl / 2 : Self.retryPause
         do { try await pause(wait) } catch { return }
+        unanswered += wait
+        // An agent that hangs must not keep the holder from learning that the session may have expired.
+        let timeout = max(ttl - unanswered, Self.retryPause)
+        let start = ContinuousClock.now
         do {
-          guard try await client.sessions.renew(id, options) else { return }
+          guard try await client.sessions.renew(id, options, timeout: timeout) else { return }
           unanswered = .zero
         } catch {
-          unanswered += wait
+          unanswered += start.duration(to: .now)
           if unanswered >= ttl { return }
         }
       }
