@@ -1,14 +1,14 @@
 import Model
 
-/// The records of the API, which are the agent's own. They stand under this name so that `Node` or `Session` clash with nothing
-/// in your program.
+/// The records of the API, shared with the agent. The namespace keeps `Node` or `Session` from clashing with names in
+/// your program.
 public enum Consul {
   public typealias Node = Model.Node
   /// An instance of a service, as it is registered.
   public typealias Service = NodeService
   /// An instance of a service to register with an agent.
   public typealias ServiceDefinition = Model.ServiceDefinition
-  /// What an agent has to check, and how often.
+  /// The definition of a health check.
   public typealias Check = CheckType
   /// A check with its current status.
   public typealias HealthCheck = Model.HealthCheck
@@ -30,7 +30,7 @@ public enum Consul {
     /// Where to connect: the address of the service, or else that of its node.
     public var host: String { service.address.isEmpty ? node.address : service.address }
     public var port: Int { service.port }
-    /// That of the worst check.
+    /// The status of the worst check.
     public var status: CheckStatus { checks.map(\.health).max() ?? .passing }
 
     public static let schema = Schema<Instance>("api.ServiceEntry") {
@@ -62,7 +62,12 @@ extension ServiceDefinition {
     name: String, id: String = "", address: String = "", port: Int, tags: [String] = [], checks: [CheckType] = []
   ) {
     self.init()
-    (self.name, self.id, self.address, self.port, self.tags, self.checks) = (name, id, address, port, tags, checks)
+    self.name = name
+    self.id = id
+    self.address = address
+    self.port = port
+    self.tags = tags
+    self.checks = checks
   }
 
   /// Whether the service speaks the mesh's mutual TLS itself, without a proxy.
@@ -81,17 +86,26 @@ extension CheckType {
   public static func ttl(_ time: Duration) -> Self { with { $0.ttl = GoDuration(time) } }
 
   public static func http(_ url: String, every interval: Duration) -> Self {
-    with { ($0.http, $0.interval) = (url, GoDuration(interval)) }
+    with {
+      $0.http = url
+      $0.interval = GoDuration(interval)
+    }
   }
 
   /// Connects to `host:port`.
   public static func tcp(_ address: String, every interval: Duration) -> Self {
-    with { ($0.tcp, $0.interval) = (address, GoDuration(interval)) }
+    with {
+      $0.tcp = address
+      $0.interval = GoDuration(interval)
+    }
   }
 
   /// Asks the health service of gRPC at `host:port`.
   public static func grpc(_ address: String, every interval: Duration) -> Self {
-    with { ($0.grpc, $0.interval) = (address, GoDuration(interval)) }
+    with {
+      $0.grpc = address
+      $0.interval = GoDuration(interval)
+    }
   }
 
   private static func with(_ set: (inout CheckOptions) -> Void) -> Self {
@@ -102,7 +116,7 @@ extension CheckType {
 }
 
 extension ConsulClient {
-  /// Sends a read and decodes its answer.
+  /// Sends a read and decodes its response.
   func read<Value: FieldValue>(_ request: APIRequest) async throws -> Answer<Value> {
     let response = try await perform(request)
     return Answer(value: try response.json().read(request.path), metadata: response.metadata)
@@ -110,7 +124,7 @@ extension ConsulClient {
 }
 
 extension Record {
-  /// As a part of a request: only the fields that were set, because older agents refuse fields that they do not know.
+  /// The record for a request body, with only the fields that are set: older agents reject unknown fields.
   func document() throws -> Dynamic {
     try Dynamic(json: Array(json.utf8)).without(Dynamic(json: Array(Self().json.utf8)))
   }

@@ -2,14 +2,14 @@ import AsyncAlgorithms
 import Configuration
 import ConsulClient
 
-/// A provider for swift-configuration that follows the keys below a prefix: with the prefix `web`, the key `web/http/timeout`
-/// is the value of `http.timeout`. While the agent does not answer, the last values stay.
+/// A provider for swift-configuration that watches the keys below a prefix: with the prefix `web`, the key `web/http/timeout`
+/// is the value of `http.timeout`. The last values are kept while the agent is unreachable.
 public struct ConsulProvider: ConfigProvider {
   private let read: Updates<KeySnapshot>.Read
   private let options: QueryOptions
   private let live: LiveValue<KeySnapshot>
 
-  /// Reads the keys and follows them from then on. `isSecret` tells by its full key whether a value must stay out of logs.
+  /// Reads the keys and watches them. `isSecret` decides by the full key whether a value must be kept out of logs.
   public init(
     _ client: ConsulClient, prefix: String, options: QueryOptions = QueryOptions(),
     isSecret: @escaping @Sendable (String) -> Bool = { _ in false },

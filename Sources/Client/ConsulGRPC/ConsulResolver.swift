@@ -24,7 +24,8 @@
       let url = try ServiceURL(url, configuration: configuration)
       var config = serviceConfig
       if config.loadBalancingConfig.isEmpty { config.loadBalancingConfig = [.roundRobin] }
-      (service, self.serviceConfig) = (url.service, config)
+      service = url.service
+      self.serviceConfig = config
       instances = url.instances(try ConsulClient(url.configuration), onFailure: onFailure)
     }
   }
@@ -44,7 +45,8 @@
 
     /// An instance may be registered with a host name. One that does not resolve is left out.
     private static func endpoints(of instance: Consul.Instance) async -> [Endpoint] {
-      let (host, port) = (instance.host, instance.port)
+      let host = instance.host
+      let port = instance.port
       guard IPAddress(host) == nil else {
         return [
           Endpoint(addresses: [host.contains(":") ? .ipv6(host: host, port: port) : .ipv4(host: host, port: port)])

@@ -25,16 +25,22 @@ public struct ServiceRegistration: Service {
     removeAfter: Duration = .seconds(600), logger: Logger = Logger(label: "consul"),
     health: @escaping @Sendable () async throws -> Consul.CheckStatus = { .passing }
   ) {
-    var (definition, check) = (definition, Consul.Check.ttl(ttl))
+    var definition = definition
+    var check = Consul.Check.ttl(ttl)
     if definition.id.isEmpty { definition.id = definition.name }
-    (check.checkID, check.name) = ("service:\(definition.id):ttl", "Heartbeat")
+    check.checkID = "service:\(definition.id):ttl"
+    check.name = "Heartbeat"
     check.options.deregisterCriticalServiceAfter = GoDuration(removeAfter)
     definition.checks.append(check)
-    (self.client, self.definition, checkID) = (client, definition, check.checkID)
-    (self.ttl, self.logger, self.health) = (ttl, logger, health)
+    self.client = client
+    self.definition = definition
+    checkID = check.checkID
+    self.ttl = ttl
+    self.logger = logger
+    self.health = health
   }
 
-  /// - Throws: `ClientError` if the agent refuses the first registration. An agent that does not answer is waited for.
+  /// - Throws: `ClientError` if the agent refuses the first registration. If the agent is unreachable, this retries.
   public func run() async throws {
     try await cancelWhenGracefulShutdown { try await keepRegistered() }
     // In a task of its own, since this one may be cancelled.
@@ -46,11 +52,13 @@ public struct ServiceRegistration: Service {
   }
 
   private func keepRegistered() async throws {
-    var (isRegistered, wasRegistered) = (false, false)
+    var isRegistered = false
+    var wasRegistered = false
     while !Task.isCancelled {
       do {
         if !isRegistered { try await client.agent.register(definition) }
-        (isRegistered, wasRegistered) = (true, true)
+        isRegistered = true
+        wasRegistered = true
         let (status, output) = await currentHealth()
         try await client.agent.update(check: checkID, to: status, output: output)
       } catch {

@@ -1,6 +1,6 @@
 import Model
 
-/// Every error this room returns. Texts that operators know are Consul's.
+/// Every error this module returns. Texts that operators know are Consul's.
 package enum GossipError: Error, Sendable, Equatable, CustomStringConvertible {
   // MARK: Bytes
 
@@ -54,7 +54,7 @@ package enum GossipError: Error, Sendable, Equatable, CustomStringConvertible {
   case timeout
   case addressNotAllowed(String)
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   case cannotBind(address: String, reason: String)
   case unresolvable(host: String, reason: String)

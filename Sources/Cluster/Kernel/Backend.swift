@@ -7,35 +7,35 @@ import NIOCore
 /// (`SnapshotSection`) and leader tasks (`LeaderTask`), with what they share: authorization, overload protection and the agent's
 /// cache. `Backend` executes requests, whether the agent is a server or a client. This module knows no subject and no socket.
 
-/// How a read wants to be answered.
+/// The consistency and blocking options of a read.
 package struct QueryOptions: Sendable, Equatable {
   package enum Consistency: Sendable { case leaseBased, consistent, stale }
 
   package var datacenter = ""
   package var token = ""
   package var consistency = Consistency.leaseBased
-  /// Wait until the answer's index is above this; 0 does not wait.
+  /// Block until the result's index exceeds this; 0 does not block.
   package var minIndex: UInt64 = 0
-  /// How long to wait at most; zero means the default of 5 minutes. At most 10 minutes. Jitter of up to 1/16 is added.
+  /// The maximum wait: 5 minutes if zero, at most 10 minutes. Jitter of up to 1/16 is added.
   package var maxTime = GoDuration.zero
   package var maxStale = GoDuration.zero
-  /// For reads that the agent's cache may answer: how fresh that has to be. Nil asks the servers.
+  /// The freshness required of a response from the agent's cache; nil bypasses the cache.
   package var cache: CacheFreshness?
 
   package init() {}
 }
 
-/// An answer with what the reader may want to know of its origin.
+/// The result of a read, with its query metadata.
 package struct Answer<Reply: Sendable>: Sendable {
   package var value: Reply
   /// Never 0.
   package var index: UInt64
-  /// Milliseconds since the answering server last heard of the leader; 0 on the leader.
+  /// Milliseconds since the responding server's last contact with the leader; 0 on the leader.
   package var lastContactMilliseconds: UInt64 = 0
   package var knownLeader = true
-  /// Whether something was left out that the token may not see.
+  /// Whether ACLs removed something from the result.
   package var isFiltered = false
-  /// Whether a stream of events kept the answer current, instead of a query that waits.
+  /// Whether the result comes from an event stream instead of a blocking query.
   package var isStreamed = false
 
   package init(value: Reply, index: UInt64) {
@@ -50,9 +50,9 @@ package struct Answer<Reply: Sendable>: Sendable {
   }
 }
 
-/// What the front ends and the local agent need from the servers.
+/// What the HTTP API, DNS and the local agent need from the servers.
 ///
-/// Completions run on `loop`. A read that memory can answer completes before the call returns when the caller is on `loop`.
+/// Completions run on `loop`. If the caller is on `loop`, a read served from memory completes before the call returns.
 package protocol Backend: SnapshotBackend {
   /// The agent's own datacenter.
   var datacenter: String { get }
@@ -71,10 +71,10 @@ package protocol Backend: SnapshotBackend {
 
   /// `ip:port` of the leader's RPC address, or "" when none is known.
   var leaderAddress: String { get }
-  /// `ip:port` of every server of the consensus configuration.
+  /// `ip:port` of every server in the Raft configuration.
   var peerAddresses: [String] { get }
-  /// For how long the server that this agent reads from has had no contact with a leader; nil up to `LeaderSilence.limit`.
-  /// Whatever the agent keeps current in memory is then as old.
+  /// How long the server that this agent reads from has had no contact with a leader; nil up to `LeaderSilence.limit`.
+  /// The agent's caches and views are stale by the same amount.
   var leaderSilence: GoDuration? { get }
 }
 
@@ -87,7 +87,7 @@ package enum LeaderSilence {
   package static let limit = Duration.seconds(1)
 }
 
-/// A blocking query that waits; a face cancels it when its client goes away.
+/// A pending blocking query. The caller cancels it when its client disconnects.
 package protocol PendingQuery: Sendable {
   func cancel()
 }

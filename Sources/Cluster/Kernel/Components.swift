@@ -1,4 +1,4 @@
-/// Values by their type. It carries the settings and services of subjects through modules that know no subject.
+/// Values keyed by their type. Carries the settings and services of subjects through modules that know no subject.
 package struct Components: Sendable {
   private var values: [ObjectIdentifier: any Sendable] = [:]
 

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// The servers of an agent that knows none: every call fails, and says why.
+/// The backend of an agent that knows no servers: every call fails with an error that says so.
 package struct NoServers: Backend {
   package let datacenter: String
 

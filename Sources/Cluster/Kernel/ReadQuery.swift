@@ -4,64 +4,64 @@ import ProconsulAuthorization
 import ProconsulStore
 import ProconsulTelemetry
 
-/// A read of the replicated state, under the name and with the fields of Consul's RPC method.
+/// A read of the replicated state, with the name and fields of Consul's RPC method.
 ///
-/// It is carried out where the state is, by `evaluate`; on the way there it travels as `request`, and the answer travels back
-/// as `Response` (`Calls`).
+/// A server executes it with `evaluate`. Over RPC, the query is sent as `request` and its result returned as `Response`
+/// (see `Calls/`).
 package protocol ReadQuery: Sendable {
   associatedtype Reply: Sendable
   associatedtype Request: RPCReadRequest
   associatedtype Response: FieldValue
   /// The RPC method, such as `KVS.Get`.
   static var method: String { get }
-  /// Where the time is recorded that such reads take, unless they block; nil where nobody wants to know.
+  /// The metric for the duration of non-blocking reads; nil if there is none.
   static var duration: MetricSample? { get }
-  /// The answer in one version of the state. Pure; runs where the request arrived.
+  /// The result in one version of the state. Pure; runs on the thread that received the request.
   func evaluate(_ state: StateSnapshot) -> QueryResult<Reply>
-  /// Whether the answer of `evaluate` is only a first selection, because the rest is work that the caller can scale.
+  /// Whether `evaluate` only preselects, because the cost of the remaining work depends on the caller's input.
   var needsRefining: Bool { get }
-  /// That rest. It runs off the event loops, on what the reader may see.
+  /// The remaining work. Runs off the event loops, after ACL filtering.
   func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply
-  /// Whether everyone may ask, with a token that nobody knows, too.
+  /// Whether anyone may run the query, even with an unknown token.
   var isOpen: Bool { get }
-  /// The right without which there is no answer; nil where only parts of it need rights, or none does.
+  /// The permission that the whole query requires; nil if results are only filtered, or not restricted at all.
   func permission(_ reader: Reader) -> Permission?
-  /// Takes out of an answer what the reader may not see (`Authorization/ReadAuthorization.swift`).
+  /// Removes from a result what the reader may not see (`Authorization/ReadAuthorization.swift`).
   ///
-  /// - Returns: whether there was anything.
-  /// - Throws: `ServerError.permissionDenied`, if the answer as a whole is not for them.
+  /// - Returns: whether anything was removed.
+  /// - Throws: `ServerError.permissionDenied` if the reader may not see the result at all.
   func limit(_ reply: inout Reply, to reader: Reader) throws(ServerError) -> Bool
-  /// The answer with `limit`, for queries that need more than that.
+  /// Evaluates the query and applies `limit`. Queries override it if they need the reader during evaluation.
   func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<Reply>
-  /// Whether an answer tells where it comes from: what was refused by its looks comes from nowhere.
+  /// Whether the response includes query metadata. One for a request that was rejected as malformed does not.
   func includesMetadata(_ reply: Reply) -> Bool
-  /// The query with what only servers know; before it is carried out.
+  /// Adds what only servers know, before the query is executed.
   func with(_ server: ServerContext) -> Self
-  /// Counts what was asked and found, once per read.
+  /// Updates the query's counters, once per read.
   func count(_ answer: Reply)
 
-  /// The query as it travels, without what `QueryOptions` says.
+  /// The RPC request, without the `QueryOptions`.
   var request: Request { get }
   init(request: Request) throws(ServerError)
-  /// The answer as it travels, without where it comes from.
+  /// The RPC response, without query metadata.
   static func response(_ reply: Reply) throws(ServerError) -> Response
   static func reply(_ response: Response) -> Reply
-  /// Whether encoding the answer takes long.
+  /// Whether the result is expensive to encode.
   static func isLong(_ reply: Reply) -> Bool
-  /// The answer that the servers give in the form of this error; nil for real errors.
+  /// The result that servers report with this error message; nil for real errors.
   static func reply(error: String) -> Reply?
-  /// Where an answer comes from, for those that tell.
+  /// The query metadata of a response that has any.
   static func meta(of response: Response) -> RPCQueryMeta?
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
-  /// Whether it is refused where there is no service mesh (`connect.enabled`).
+  /// Whether the query is rejected if the service mesh is disabled (`connect.enabled`).
   static var needsMesh: Bool { get }
-  /// Whether it is refused where there can be no tokens of one datacenter alone.
+  /// Whether the query is rejected if local tokens are disabled.
   static var needsLocalTokens: Bool { get }
-  /// Whether secondary datacenters store the answer, so that none of its fields may be lost.
+  /// Whether secondary datacenters store the result, so that none of its fields may be lost.
   static var isReplicated: Bool { get }
-  /// In a secondary datacenter, what to ask the primary instead of this one; nil for what is answered here.
+  /// In a secondary datacenter, the query to send to the primary instead; nil if it is executed locally.
   func forPrimary(_ here: ForwardingContext) -> Self?
-  /// Leaves only the elements that match, where an answer has elements.
+  /// Applies a filter expression, if the response is a collection.
   static func filter(_ response: inout Response, by expression: String) throws(FilterError)
 }
 
@@ -92,10 +92,10 @@ extension ReadQuery where Response: RPCReply {
   }
 }
 
-/// What queries may have to know of the servers beside the state.
+/// The server settings that some queries need besides the state.
 package struct ServerContext: Sendable {
   package var datacenter: String
-  /// Whether services may connect where no intention says otherwise.
+  /// Whether services may connect without a matching intention.
   package var allowsByDefault: Bool
 
   package init(datacenter: String, allowsByDefault: Bool) {

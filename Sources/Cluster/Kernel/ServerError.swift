@@ -4,7 +4,7 @@ import ProconsulAuthorization
 import ProconsulRaft
 import ProconsulTelemetry
 
-/// Why a request was not carried out.
+/// Why a request was not executed.
 package enum ServerError: Error, Equatable, CustomStringConvertible {
   case noLeader
   /// A client agent that knows no server.
@@ -13,27 +13,27 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   /// The datacenter is known, but none of its servers is alive.
   case datacenterUnreachable(String)
   case permissionDenied(String)
-  /// The token lacks a right.
+  /// The token lacks a permission.
   case denied(AccessRefusal)
   case tokenNotFound
-  /// The same in a cluster where nobody has made a token yet.
+  /// The same before the ACL system is bootstrapped.
   case notBootstrapped
-  /// Something of access control that is named does not exist.
+  /// An ACL object named in the request does not exist.
   case accessObjectNotFound(String)
-  /// The request breaks a rule; the text is Consul's.
+  /// The request failed validation.
   case invalid(String)
-  /// The state machine refused the command; the text is Consul's.
+  /// The state machine rejected the command.
   case rejected(String)
   /// The log cannot be written: the disk failed or is full.
   case storage(String)
   case shuttingDown
   /// More requests than `limits.request_limits` allows; `elsewhere` if another server may answer.
   case rateLimited(elsewhere: Bool)
-  /// More work than the agent can do (`Overload`); nothing was carried out.
+  /// The agent is overloaded (`Overload`); nothing was executed.
   case overloaded(elsewhere: Bool)
-  /// More requests for certificates than the authority signs.
+  /// The CA's signing rate limit is exceeded.
   case signingLimit
-  /// The request needs the service mesh, which is switched off.
+  /// The request needs the service mesh, which is disabled.
   case meshDisabled
   /// More requests to the servers than `limits.rpc_rate` of the agent allows.
   case tooManyCalls
@@ -52,7 +52,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
     case .invalid(let text), .rejected(let text), .storage(let text): text
     case .shuttingDown: "server is shutting down"
     case .rateLimited(true): "rate limit exceeded, try again later or against a different server"
-    // With the words on which agents of Consul try again.
+    // Includes the phrase that makes Consul's agents retry.
     case .overloaded(let elsewhere): "agent is overloaded: \(Self.rateLimited(elsewhere: elsewhere))"
     case .signingLimit: "Rate limit reached, try again later"
     case .meshDisabled: "Connect must be enabled in order to use this endpoint"
@@ -64,7 +64,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
 }
 
 extension ServerError {
-  /// Whether it says that the token may not have what was asked for, not that something went wrong.
+  /// Whether this is an ACL denial rather than a failure.
   package var isRefusal: Bool {
     switch self {
     case .permissionDenied, .denied, .tokenNotFound, .notBootstrapped: true

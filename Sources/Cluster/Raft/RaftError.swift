@@ -1,4 +1,4 @@
-/// Every error this room returns.
+/// Every error this module returns.
 package enum RaftError: Error, Sendable, Equatable, CustomStringConvertible {
   /// This server is not the leader; `leader` is, if known.
   case notLeader(leader: RaftServer?)

@@ -1,4 +1,4 @@
-/// Who logged a command, which decides the rules that it is applied by (wire/raft.md, "Rules of a command").
+/// The software that logged a command, which determines how it is applied (wire/raft.md, "Rules of a command").
 ///
 /// Proconsul 0.1 applied some commands differently from Consul. Its logs have to replay to the state that its users have seen,
 /// so its rules stay. The origin follows from the log alone, and so is the same on every server.

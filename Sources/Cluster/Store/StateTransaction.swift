@@ -60,7 +60,7 @@ package struct StateTransaction: ~Copyable {
     }
   }
 
-  // MARK: What operations report
+  // MARK: Change notifications
 
   package mutating func notifyWatchers(of point: WatchPoint) { record(.point(point)) }
   package mutating func notifyWatchers(ofPath path: String) { record(.path(path)) }

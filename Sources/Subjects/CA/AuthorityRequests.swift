@@ -62,7 +62,7 @@ package enum CARootsContent: IndexedContent {
 }
 
 /// What operators want of the certificate authority.
-package struct ConnectCAConfigurationGet: PlainQuery, SingleRightQuery {
+package struct ConnectCAConfigurationGet: PlainQuery, SinglePermissionQuery {
   package static let method = "ConnectCA.ConfigurationGet"
   package static var needsMesh: Bool { true }
 
@@ -74,7 +74,7 @@ package struct ConnectCAConfigurationGet: PlainQuery, SingleRightQuery {
       index: configuration?.modifyIndex ?? 0, value: configuration ?? CAConfiguration(), watch: [])
   }
 
-  package var right: Permission { .operatorWrite }
+  package var requiredPermission: Permission { .operatorWrite }
 }
 
 /// Changes that; another root takes the place of the active one where that needs it.

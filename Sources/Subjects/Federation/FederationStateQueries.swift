@@ -5,7 +5,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// What a datacenter tells the others.
-package struct FederationStateGet: DescribedQuery, SingleRightQuery {
+package struct FederationStateGet: DescribedQuery, SinglePermissionQuery {
   package static let method = "FederationState.Get"
   package static let duration = RequestMetrics.duration("federation_state.get")
   package var name = ""
@@ -17,7 +17,7 @@ package struct FederationStateGet: DescribedQuery, SingleRightQuery {
     state.federationState(of: name)
   }
 
-  package var right: Permission { .operatorRead }
+  package var requiredPermission: Permission { .operatorRead }
   /// All of them are written in the primary datacenter, and are up to date only there.
   package func forPrimary(_ here: ForwardingContext) -> Self? { self }
 
@@ -28,7 +28,7 @@ package struct FederationStateGet: DescribedQuery, SingleRightQuery {
 }
 
 /// The same of all datacenters.
-package struct FederationStateList: PlainQuery, SingleRightQuery {
+package struct FederationStateList: PlainQuery, SinglePermissionQuery {
   package static let method = "FederationState.List"
   package static let duration = RequestMetrics.duration("federation_state.list")
 
@@ -36,7 +36,7 @@ package struct FederationStateList: PlainQuery, SingleRightQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<FederationState>]> { state.federationStates() }
 
-  package var right: Permission { .operatorRead }
+  package var requiredPermission: Permission { .operatorRead }
   package func forPrimary(_ here: ForwardingContext) -> Self? { self }
   package typealias Response = IndexedReply<FederationStatesContent>
 }

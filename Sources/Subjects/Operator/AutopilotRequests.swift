@@ -44,7 +44,7 @@ package struct AutopilotSetConfiguration: WriteRequest {
 }
 
 /// Autopilot's configuration.
-package struct AutopilotGetConfiguration: PlainQuery, SingleRightQuery {
+package struct AutopilotGetConfiguration: PlainQuery, SinglePermissionQuery {
   package static let method = "Operator.AutopilotGetConfiguration"
 
   package init() {}
@@ -55,6 +55,6 @@ package struct AutopilotGetConfiguration: PlainQuery, SingleRightQuery {
       index: row?.value.modifyIndex ?? 0, value: row?.value ?? AutopilotConfiguration(), watch: [])
   }
 
-  package var right: Permission { .operatorRead }
+  package var requiredPermission: Permission { .operatorRead }
   package typealias Response = AutopilotConfiguration
 }

@@ -25,7 +25,7 @@ package struct TxnApply: WriteRequest {
   package static let method = "Txn.Apply"
   package static let duration = RequestMetrics.duration("txn.apply")
   /// Each operation is refused on its own, among the other errors: see `TxnRules`.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   package var ops: [TxnOp]
 
   package init(_ ops: [TxnOp]) { self.ops = ops }

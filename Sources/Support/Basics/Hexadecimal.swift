@@ -1,4 +1,4 @@
-/// Bytes as hexadecimal digits, as hashes and identifiers are shown.
+/// Hexadecimal encoding, for hashes and identifiers.
 public enum Hexadecimal {
   /// Two digits for each byte, in lower case.
   @inlinable public static func text(_ bytes: some Sequence<UInt8>) -> String {
@@ -16,7 +16,7 @@ public enum Hexadecimal {
     value < 10 ? UInt8(ascii: "0") &+ value : UInt8(ascii: "a") &- 10 &+ value
   }
 
-  /// The number that a digit of either case stands for; nil for other characters.
+  /// The value of a digit in either case; nil for other characters.
   @inlinable public static func value(_ digit: UInt8) -> UInt8? {
     switch digit {
     case UInt8(ascii: "0")...UInt8(ascii: "9"): digit &- UInt8(ascii: "0")

@@ -1,8 +1,8 @@
 import Glibc
 
-/// A clock that only goes forward, whatever the machine's time is set to: for durations and deadlines within this process.
+/// A clock that is unaffected by changes to the system time, for durations and deadlines within this process.
 public enum MonotonicClock {
-  /// Nanoseconds. Only differences mean anything.
+  /// Nanoseconds since an arbitrary origin.
   @inlinable public static func now() -> UInt64 {
     var time = timespec()
     clock_gettime(CLOCK_MONOTONIC, &time)

@@ -1,6 +1,6 @@
-/// Any bytes as text that URLs and headers can carry: `%2F` stands for a slash (RFC 3986, section 2.1).
+/// Percent-encoding for URLs and headers: `%2F` is a slash (RFC 3986, section 2.1).
 ///
-/// Bytes go in and come out, because names that users give need not be UTF-8.
+/// It works on bytes, because user-supplied names need not be UTF-8.
 public enum PercentEncoding {
   /// Letters, digits and `-._~`, which mean nothing special anywhere in a URL (RFC 3986, section 2.3).
   @inlinable public static func isUnreserved(_ byte: UInt8) -> Bool {
@@ -15,7 +15,7 @@ public enum PercentEncoding {
 
   /// - Parameters:
   ///   - spaceIsPlus: as in the names and values of a query.
-  ///   - isKept: whether a byte, which must be ASCII, stands for itself.
+  ///   - isKept: whether a byte, which must be ASCII, is left unescaped.
   @inlinable public static func encode(
     _ bytes: some Sequence<UInt8>, spaceIsPlus: Bool = false, keeping isKept: (UInt8) -> Bool = isUnreserved
   ) -> String {
@@ -35,7 +35,7 @@ public enum PercentEncoding {
     return String(decoding: encoded, as: UTF8.self)
   }
 
-  /// What was encoded; nil if two hexadecimal digits are missing after a `%`.
+  /// Decodes; nil if a `%` is not followed by two hexadecimal digits.
   ///
   /// - Parameter plusIsSpace: as in the names and values of a query.
   @inlinable public static func bytes(of text: some Collection<UInt8>, plusIsSpace: Bool = false) -> [UInt8]? {
@@ -54,7 +54,7 @@ public enum PercentEncoding {
     return decoded
   }
 
-  /// What was encoded, perhaps by others who do not encode every `%`: one without two hexadecimal digits stands for itself.
+  /// Decodes leniently: a `%` that is not followed by two hexadecimal digits is kept.
   @inlinable public static func lenientBytes(of text: some Collection<UInt8>) -> [UInt8] {
     var decoded: [UInt8] = []
     decoded.reserveCapacity(text.count)
@@ -63,7 +63,7 @@ public enum PercentEncoding {
     return decoded
   }
 
-  /// Takes the two digits after a `%`; nothing if they are not there.
+  /// Consumes the two digits after a `%`; nil if they are missing.
   @inlinable static func escaped(_ rest: inout some IteratorProtocol<UInt8>) -> UInt8? {
     var digits = rest
     guard let high = digits.next().flatMap(Hexadecimal.value), let low = digits.next().flatMap(Hexadecimal.value)

@@ -1,5 +1,5 @@
-/// Random numbers that follow from a seed: the same ones for the same seed, on every machine and in every release, so that
-/// whatever took its chances from them can be replayed. Not for secrets.
+/// A deterministic random number generator: a seed yields the same sequence on every machine and in every release, so
+/// that runs can be replayed. Not for secrets.
 ///
 /// SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators", 2014).
 public struct SeededRandom: RandomNumberGenerator, Sendable {

@@ -1,8 +1,8 @@
 import Glibc
 
-/// The time of day, for what people see and what ends at a time. It jumps when somebody sets it.
+/// The time of day, for timestamps and expiry times. It jumps when the system time is set.
 public enum WallClock {
-  /// Since 1970-01-01T00:00:00Z: whole seconds, negative before, and what is left of the next one.
+  /// Seconds since 1970-01-01T00:00:00Z, negative for earlier times, and nanoseconds within the second.
   @inlinable public static func read() -> (seconds: Int64, nanoseconds: Int32) {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)

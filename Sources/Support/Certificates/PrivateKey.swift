@@ -138,10 +138,10 @@ package struct PublicKey: Sendable, Hashable {
   /// The length of the modulus for RSA; nil for other algorithms.
   package var rsaBits: Int? { _RSA.Signing.PublicKey(key)?.keySizeInBits }
 
-  /// The SHA-256 hash of the key with its algorithm (`SubjectPublicKeyInfo` of RFC 5280): by this certificates name keys.
+  /// The SHA-256 hash of the key with its algorithm (`SubjectPublicKeyInfo` of RFC 5280): used as the key identifier.
   package var identifier: [UInt8] {
     var coder = DER.Serializer()
-    // The encoder refuses only values that are out of range, of which there is none here.
+    // The encoder rejects only out-of-range values, which cannot occur here.
     try? coder.serialize(key)
     return Array(SHA256.hash(data: coder.serializedBytes))
   }

@@ -5,7 +5,7 @@ import NIOHPACK
 ///
 /// gRPC over HTTP/2 on the event loops of connections: message framing, calls with metadata, status and flow control, and
 /// keepalive, for servers (`GRPCServer`) and clients (`GRPCConnection`). Handlers run on the event loop of the connection,
-/// message by message, without a task per call. This room does not know the content of messages, nor how connections are made.
+/// message by message, without a task per call. This module does not know the content of messages, nor how connections are made.
 ///
 ///     channel ── NIOHTTP2Handler ── GRPCKeepalive          one per connection
 ///                     └── GRPCServerCall → GRPCCallHandler     one per call

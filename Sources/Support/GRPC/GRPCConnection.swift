@@ -16,9 +16,9 @@ extension GRPCResponses {
   package func begun() {}
 }
 
-/// A client connection. Must be used on its event loop.
+/// A client connection. It is created on its event loop; its methods may be called from any thread.
 package final class GRPCConnection: @unchecked Sendable {
-  // Sendable: mutable state is only used on `loop`, except for the atomic `over`.
+  // Sendable: all stored properties are immutable or atomic.
 
   package let loop: any EventLoop
   private let channel: any Channel

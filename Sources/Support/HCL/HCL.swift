@@ -2,7 +2,7 @@ import ProconsulCodec
 
 /// # HCL
 ///
-/// Parses HCL version 1 and JSON, the languages of the agent's files, into a tree with positions. This room owns the two
+/// Parses HCL version 1 and JSON, the languages of the agent's files, into a tree with positions. This module owns the two
 /// grammars, their limits and error texts. It does not know the meaning of documents.
 
 /// HCL, version 1: the language of agent configuration files, service definitions, configuration entries and ACL rules.

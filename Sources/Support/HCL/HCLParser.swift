@@ -19,7 +19,9 @@ struct HCLParser {
   }
 
   private mutating func step() throws(HCLError) {
-    (token, position) = try scanner.next()
+    let next = try scanner.next()
+    token = next.token
+    position = next.position
   }
 
   private func failure(_ reason: HCLError.Reason) -> HCLError { HCLError(reason, at: position, language: .hcl) }

@@ -249,12 +249,13 @@ struct JSONDocumentParser {
     guard current == UInt8(ascii: "\\"), index + 1 < bytes.count, bytes[index + 1] == UInt8(ascii: "u") else {
       return replacement
     }
-    let rewind = (index, position)
+    let rewind = (index: index, position: position)
     advance()
     advance()
     let second = try fourHexadecimalDigits()
     guard (0xDC00...0xDFFF).contains(second) else {
-      (index, position) = rewind
+      index = rewind.index
+      position = rewind.position
       return replacement
     }
     return UnicodeScalar(0x10000 + ((first - 0xD800) << 10) + (second - 0xDC00)) ?? replacement

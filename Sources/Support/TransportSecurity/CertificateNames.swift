@@ -18,7 +18,7 @@ public struct CertificateNames: Sendable, Equatable {
     self.init(der: (try? certificate.toDERBytes()) ?? [])
   }
 
-  /// A certificate that cannot be read has no names, and so is nobody's.
+  /// An unparsable certificate has no names, and so matches no identity.
   init(der: [UInt8]) {
     for name in (try? Self.generalNames(in: der)) ?? [] {
       guard name.identifier.tagClass == .contextSpecific, case .primitive(let bytes) = name.content else { continue }

@@ -39,10 +39,10 @@ public final class TransportSecurity: Sendable {
     case withoutCertificate
   }
 
-  /// What is in force beside the files.
+  /// Certificates issued at run time, in addition to the files.
   private struct Issued: Equatable {
     var automatic: AutomaticCertificate?
-    /// A server's own, from the authority of the mesh.
+    /// A server's own certificate from the mesh CA.
     var mesh: AutomaticCertificate?
     /// Additional CAs (PEM) that may have issued the certificates of internal RPC clients.
     var clientAuthorities: [String] = []
@@ -70,7 +70,8 @@ public final class TransportSecurity: Sendable {
     let interfaces = try Self.load(settings, issued)
     return { [self] in
       let latest = state.withLock { state in
-        (state.settings, state.interfaces) = (settings, interfaces)
+        state.settings = settings
+        state.interfaces = interfaces
         return state.issued
       }
       // Issued between the two steps.
@@ -100,7 +101,7 @@ public final class TransportSecurity: Sendable {
     try issue { $0.clientAuthorities = authorities }
   }
 
-  /// Files are read without the lock, so this begins anew if something else has changed in the meantime.
+  /// Files are read without the lock, so this retries if something else changed in the meantime.
   private func issue(_ change: (inout Issued) -> Void) throws(TLSError) {
     var isDone = false
     while !isDone {
@@ -111,7 +112,8 @@ public final class TransportSecurity: Sendable {
       let interfaces = try Self.load(settings, issued)
       isDone = state.withLock { state in
         guard state.settings == settings, state.issued == before else { return false }
-        (state.issued, state.interfaces) = (issued, interfaces)
+        state.issued = issued
+        state.interfaces = interfaces
         return true
       }
     }
@@ -136,8 +138,8 @@ public final class TransportSecurity: Sendable {
     state.withLock { $0.interfaces[interface]?.serverContext }
   }
 
-  /// When the first of the agent's certificates expires, in seconds since 1970; nil without any. That of the mesh does not
-  /// count: it lives for days only, and nobody has to see to it.
+  /// When the first of the agent's certificates expires, in seconds since 1970; nil without any. The mesh certificate
+  /// does not count: it is renewed automatically.
   public var certificateExpiry: Int? {
     state.withLock { state in state.interfaces.values.compactMap(\.expiry).min() }
   }

@@ -50,7 +50,7 @@ extension DatacenterSimulation {
         return answer(.failure(.noLeader))
       }
       do throws(ServerError) {
-        switch try request.authorised(context(of: server.machine)) {
+        switch try request.authorized(context(of: server.machine)) {
         case .immediate(let reply): answer(.success(reply))
         case .command(let command, let reply): log(command, at: server, reply, answer)
         // There are no simulated identity providers.

@@ -2,7 +2,7 @@ import NIOCore
 import NIOHTTP1
 import NIOTLS
 
-/// Why there was no response, where the system has no error for it.
+/// Connection failures that have no system error.
 enum ConnectionFailure: String, Error {
   case closed = "EOF"
   case timedOut = "request timed out"
@@ -65,7 +65,8 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
 
   /// - Returns: the number of the request.
   private func begin(_ new: Exchange, _ request: HTTPRequestHead, _ bytes: [UInt8], _ timeout: TimeAmount?) -> Int {
-    (exchange, requestCount) = (new, requestCount + 1)
+    exchange = new
+    requestCount = requestCount + 1
     if let failure {
       fail(failure)
       return requestCount
@@ -113,8 +114,10 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
   }
 
   private func fail(_ error: any Error) {
-    let (first, current) = (failure ?? error, exchange)
-    (failure, exchange) = (first, nil)
+    let first = failure ?? error
+    let current = exchange
+    failure = first
+    exchange = nil
     close(after: nil)
     handshake.fail(first)
     current?.head.fail(first)

@@ -3,7 +3,7 @@ import NIOHTTP1
 import NIOPosix
 import Synchronization
 
-/// The connections of one client. A request that finds none idle opens another, so that blocking queries hold up nothing.
+/// The connections of one client. A request that finds none idle opens another, so that blocking queries delay no other requests.
 final class ConnectionPool: Sendable {
   private struct State {
     var open: [ObjectIdentifier: AgentConnection] = [:]
@@ -34,7 +34,8 @@ final class ConnectionPool: Sendable {
     }
   }
 
-  /// Returns at once when the task is cancelled; a connection that comes about all the same closes when it has been idle.
+  /// Returns immediately if the task is cancelled. A connection that is established anyway closes after the idle
+  /// timeout.
   func connect() async throws -> AgentConnection {
     let (outcome, continuation) = AsyncThrowingStream.makeStream(of: AgentConnection.self)
     Task {
@@ -44,10 +45,11 @@ final class ConnectionPool: Sendable {
     throw CancellationError()
   }
 
-  /// Ends the requests under way, too.
+  /// Also ends requests in progress.
   func shutDown() {
     let open = state.withLock { state in
-      (state.isShutDown, state.idle) = (true, [])
+      state.isShutDown = true
+      state.idle = []
       return state.open
     }
     for connection in open.values { connection.channel.close(promise: nil) }

@@ -28,7 +28,7 @@ import NIOCore
       if configuration.tls.verifies { try pipeline.addHandler(ServerNameHandler(tls, nameCheck)) }
     }
 
-    /// Returns once the agent has proved who it is. Nothing may be sent before.
+    /// Returns once the agent's certificate is verified. Nothing may be sent before.
     func verify(_ connection: AgentConnection) async throws {
       do {
         try await connection.secured.get()
@@ -53,7 +53,7 @@ import NIOCore
     }
   }
 #else
-  /// Without the package's `TLS` trait, no connection has any.
+  /// Without the package's `TLS` trait, TLS is unavailable.
   struct ConnectionSecurity: Sendable {
     init?(_ configuration: ClientConfiguration) throws(ClientError) {
       guard configuration.address.isSecure else { return nil }

@@ -1,17 +1,17 @@
 import NIOCore
 import Synchronization
 
-/// Limits how many requests are under way, first come, first served.
+/// Limits the number of concurrent requests, first come, first served.
 final class RequestSlots: Sendable {
   private struct State {
     var free: Int
     var waiting = CircularBuffer<AsyncStream<Slot>.Continuation>()
   }
 
-  /// Free again when it is released.
+  /// The slot is freed when this object is released.
   final class Slot: Sendable {
     private let owner: RequestSlots
-    /// False if it was made for a task that had given up.
+    /// False if its task was cancelled before it got the slot.
     fileprivate let isTaken = Atomic(true)
 
     fileprivate init(_ owner: RequestSlots) { self.owner = owner }

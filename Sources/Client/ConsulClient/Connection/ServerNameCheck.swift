@@ -54,7 +54,7 @@
     }
   }
 
-  /// Stands behind the TLS handler, and reports a handshake as complete only if the certificate has the expected name.
+  /// Follows the TLS handler, and reports a handshake as complete only if the certificate has the expected name.
   final class ServerNameHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 

@@ -12,7 +12,9 @@ extension AgentEndpoint {
   /// Registers a check of an instance, or without one, of the node.
   public func register(_ check: Consul.Check, id: String, service: String = "") async throws {
     var definition = CheckDefinition()
-    (definition.id, definition.serviceID, definition.type) = (id, service, check)
+    definition.id = id
+    definition.serviceID = service
+    definition.type = check
     if check.name.isEmpty { definition.type.name = id }
     try await client.perform(APIRequest("PUT", "/v1/agent/check/register", body: Array(definition.json.utf8)))
   }
@@ -21,7 +23,7 @@ extension AgentEndpoint {
     try await client.perform(APIRequest("PUT", "/v1/agent/check/deregister/" + id))
   }
 
-  /// Sets the status of a TTL check and restarts its time.
+  /// Sets the status of a TTL check and resets its TTL.
   public func update(check id: String, to status: Consul.CheckStatus, output: String = "") async throws {
     let body: Dynamic = ["Status": .string(status.rawValue), "Output": .string(output)]
     try await client.perform(APIRequest("PUT", "/v1/agent/check/update/" + id, body: body.body))

@@ -75,13 +75,14 @@ public struct Catalog: Sendable {
       .map { (list: Dynamic) in try list.elements("Services").map { try $0.read("Services") } }
   }
 
-  /// Registers a node that has no agent, with a service and checks. An agent would remove what it does not know from its own node.
+  /// Registers a node that has no agent, with a service and checks. On an agent's node, anti-entropy would remove them.
   public func register(
     _ node: Consul.Node, service: Consul.Service? = nil, checks: [Consul.HealthCheck] = [],
     _ options: QueryOptions = QueryOptions()
   ) async throws {
     var members = try node.document().object ?? DynamicObject()
-    (members["NodeMeta"], members["Meta"]) = (members["Meta"], nil)
+    members["NodeMeta"] = members["Meta"]
+    members["Meta"] = nil
     members["Service"] = try service?.document()
     members["Checks"] = .array(try checks.map { try $0.document() })
     members["Datacenter"] = .string(datacenter(options))
@@ -103,7 +104,7 @@ public struct Catalog: Sendable {
   }
 
   private func deregister(_ names: KeyValuePairs<String, String>, _ options: QueryOptions) async throws {
-    // Without an id, the whole node would go.
+    // Without an id, the whole node would be deregistered.
     if let empty = names.first(where: \.value.isEmpty) {
       throw ClientError.configuration("\(empty.key) must not be empty")
     }
@@ -111,7 +112,7 @@ public struct Catalog: Sendable {
     try await client.perform(APIRequest("PUT", "/v1/catalog/deregister", options, body: Dynamic.object(members).body))
   }
 
-  /// Writes to the catalog name it in their bodies.
+  /// Catalog writes carry the datacenter in their bodies.
   private func datacenter(_ options: QueryOptions) -> String {
     options.datacenter ?? client.configuration.datacenter ?? ""
   }

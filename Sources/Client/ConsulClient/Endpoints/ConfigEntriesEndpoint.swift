@@ -21,7 +21,7 @@ public struct ConfigEntriesEndpoint: Sendable {
 
   /// Creates an entry, or replaces the one with the same kind and name.
   /// - Parameter index: write only if this is the current modify index, 0 if the entry must not exist; nil to write always.
-  /// - Returns: whether it had.
+  /// - Returns: whether the entry was written.
   public func write(_ entry: ConfigEntry, ifIndex index: UInt64? = nil) async throws -> Bool {
     var request = APIRequest("PUT", "/v1/config", body: Array(entry.record.json.utf8))
     if let index { request.add("cas", String(index)) }
@@ -39,7 +39,7 @@ public struct ConfigEntriesEndpoint: Sendable {
 
   /// Deletes an entry, if it exists.
   /// - Parameter index: delete only if this is the current modify index; nil to delete always.
-  /// - Returns: whether it had.
+  /// - Returns: false if the index did not match.
   public func delete(_ kind: String, _ name: String, ifIndex index: UInt64? = nil) async throws -> Bool {
     var request = APIRequest("DELETE", "/v1/config/\(kind)/\(name)")
     guard let index else {

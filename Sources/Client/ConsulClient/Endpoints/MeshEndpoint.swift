@@ -54,8 +54,8 @@ public struct MeshEndpoint: Sendable {
       .sorted { bytewiseLess($0.key, $1.key) }.map { try $1.read($0) }
   }
 
-  /// A proxy or gateway, with what is configured centrally for it.
-  /// - Parameter node: where the catalog has it; empty for one that is registered at the agent.
+  /// A proxy or gateway, merged with its central configuration.
+  /// - Parameter node: its node in the catalog; empty for one that is registered at the agent.
   public func registration(
     of id: String, onNode node: String = ""
   ) async throws -> (service: NodeService, datacenter: String) {

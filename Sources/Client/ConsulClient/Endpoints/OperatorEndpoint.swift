@@ -54,7 +54,7 @@ public struct OperatorEndpoint: Sendable {
   }
 
   /// - Parameter index: update only if this is the current `ModifyIndex`.
-  /// - Returns: whether it had.
+  /// - Returns: whether the configuration was updated.
   public func setAutopilotConfiguration(_ configuration: Dynamic, ifIndex index: UInt64) async throws -> Bool {
     var request = APIRequest("PUT", "/v1/operator/autopilot/configuration", body: configuration.body)
     request.add("cas", String(index))

@@ -4,7 +4,7 @@ import Model
 public struct PreparedQueries: Sendable {
   let client: ConsulClient
 
-  /// What a query has found.
+  /// The result of executing a query.
   public struct Result: Record {
     public var service = ""
     public var instances: [Consul.Instance] = []

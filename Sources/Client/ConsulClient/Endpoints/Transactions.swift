@@ -3,7 +3,7 @@ import Model
 extension Consul {
   /// One step of a transaction.
   public enum Operation: Sendable {
-    /// A verb with what it needs of the pair: the value, the `modifyIndex` to compare, or the session.
+    /// A verb with its arguments in the pair: the value, the `modifyIndex` to compare, or the session.
     case kv(KVVerb, KVPair)
     case node(CatalogVerb, Node)
     case service(CatalogVerb, Service, node: String)
@@ -27,7 +27,7 @@ extension Consul {
 }
 
 extension ConsulClient {
-  /// Carries out all operations, or none.
+  /// Executes the operations atomically.
   ///
   /// - Throws: ``Consul/RolledBack`` if an operation fails.
   @discardableResult

@@ -4,10 +4,10 @@
   import NIOSSL
   import Synchronization
 
-  /// Mutual TLS for a service that is part of the mesh without a proxy (`connect { native = true }`). It follows the service's
+  /// Mutual TLS for a service that is part of the mesh without a proxy (`connect { native = true }`). It watches the service's
   /// certificate and the roots, so new connections always use current ones.
   public final class MeshIdentity: Sendable {
-    /// Why a handshake was ended.
+    /// Why a handshake was rejected.
     public struct Refusal: Error, Equatable, CustomStringConvertible {
       public let description: String
     }
@@ -27,7 +27,7 @@
     private let roots: LiveValue<Consul.Roots>
     private let cached = Mutex<Credentials?>(nil)
 
-    /// Needs a token that may write the service. `onFailure` learns of failed renewals, and why a peer was refused.
+    /// Needs a token with `service:write`. `onFailure` receives failed renewals and the reasons for rejecting peers.
     public init(_ client: ConsulClient, service: String, onFailure: @escaping @Sendable (any Error) -> Void = { _ in })
       async throws
     {
@@ -66,7 +66,7 @@
       return try NIOSSLClientHandler(context: context, serverHostname: nil, customVerificationCallback: verification)
     }
 
-    /// Takes the place of the TLS library's verification, which has no step at which the agent could be asked.
+    /// Replaces the TLS library's verification, which cannot call the agent to check intentions.
     private func verification(
       by trust: MeshTrust, as role: MeshTrust.Role, admit: @escaping @Sendable (String) async throws -> Void
     ) -> NIOSSLCustomVerificationCallback {

@@ -2,9 +2,9 @@
   import SwiftASN1
   import X509
 
-  /// Decides whether certificates belong to a mesh, and whose they are.
+  /// Verifies that certificates belong to a mesh, and extracts their identities.
   struct MeshTrust: Sendable {
-    /// Which end of a connection showed the certificate.
+    /// Which end of a connection presented the certificate.
     enum Role: Sendable {
       case client
       case server

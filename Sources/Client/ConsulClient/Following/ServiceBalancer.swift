@@ -1,8 +1,8 @@
 import Model
 import Synchronization
 
-/// Spreads calls over the instances of a service, in turn and by their weights, without asking the agent for each call. Like DNS,
-/// it leaves out critical instances and gives those with warnings their lower weight.
+/// Balances calls over the instances of a service by weighted round robin, without a lookup per call. Like DNS, it
+/// excludes critical instances and gives those with warnings their lower weight.
 public final class ServiceBalancer: Sendable {
   public struct NoInstance: Error, Equatable {
     public let service: String
@@ -12,7 +12,7 @@ public final class ServiceBalancer: Sendable {
   private let live: LiveValue<[Consul.Instance]>
   private let rotation = Mutex(Rotation())
 
-  /// Looks the service up and follows it from then on. `onFailure` learns when that fails; the known instances stay in use.
+  /// Looks up the service and watches it. `onFailure` is called when that fails; the known instances stay in use.
   public init(
     _ client: ConsulClient, service: String, tags: [String] = [], inMesh: Bool = false,
     options: QueryOptions = QueryOptions(),
@@ -27,7 +27,7 @@ public final class ServiceBalancer: Sendable {
     live = try await LiveValue(client.watch(options: options, read, onFailure: onFailure))
   }
 
-  /// Those that get calls.
+  /// The instances that receive calls.
   public var instances: [Consul.Instance] { live.value }
 
   public func next() throws(NoInstance) -> Consul.Instance {
@@ -77,7 +77,8 @@ struct Rotation {
     }
   }
 
-  /// A step that visits each of `total` places once per round and, being near the golden section, interleaves the instances.
+  /// A stride that visits each of `total` positions once per round. It is close to the golden ratio, which interleaves
+  /// the instances.
   private static func stride(_ total: Int) -> Int {
     func divisor(_ a: Int, _ b: Int) -> Int { b == 0 ? a : divisor(b, a % b) }
     return (Int(Double(total) * 0.618)...).first { divisor(total, $0) == 1 } ?? 1

@@ -23,7 +23,8 @@ public struct ServiceURL: Sendable, Equatable {
     guard url.hasPrefix("consul://"), !name.isEmpty else {
       throw .configuration("A service's URL is consul://HOST:PORT/SERVICE")
     }
-    (self.configuration, service) = (configuration, try Self.decode(name))
+    self.configuration = configuration
+    service = try Self.decode(name)
     let (login, host) = authority.contains("@") ? Self.split(authority, at: "@") : ("", authority)
     if !host.isEmpty {
       let hasPort = host.last != "]" && host.contains(":")

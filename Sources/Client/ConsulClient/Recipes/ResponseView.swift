@@ -1,18 +1,18 @@
 import Model
 
-/// The form in which client programs see a record: which members, in which order, and which of them are left out when
-/// they hold nothing. Watch handlers receive records in this form, whatever else an agent's answer contains.
+/// The JSON form of a record for watch handlers: its members, their order, and which are omitted when empty. Other
+/// members of the agent's response are dropped.
 struct ResponseView: Sendable {
   enum Member: Sendable {
-    /// Always there; this value if the answer has none.
+    /// Always present; this value if the response has none.
     case always(String, or: Dynamic)
-    /// Only there if it holds something.
+    /// Present only if it is not empty.
     case ifSet(String)
     /// A record within the record.
     case record(String, ResponseView)
-    /// A list of records; `null` if the answer has none.
+    /// A list of records; `null` if the response has none.
     case records(String, ResponseView)
-    /// An object of which only the members that hold something are shown.
+    /// An object whose empty members are omitted.
     case compact(String)
 
     var name: String {
@@ -24,7 +24,7 @@ struct ResponseView: Sendable {
 
   let members: [Member]
 
-  /// - Parameter rest: fields of the record that follow if they hold something, but for those that are `members` already.
+  /// - Parameter rest: further fields that follow if they are not empty, except those already in `members`.
   init(_ members: [Member], rest: [Field] = []) {
     let named = Set(members.map(\.name))
     self.members = members + rest.filter { !named.contains($0.name) }.map { .ifSet($0.name) }

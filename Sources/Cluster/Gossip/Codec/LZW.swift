@@ -171,7 +171,10 @@ enum LZW {
     while true {
       guard let code = reader.read(width: width) else { throw .corruptCompression }
       if code == clear {
-        (width, assigning, last, isFull) = (9, end, nil, false)
+        width = 9
+        assigning = end
+        last = nil
+        isFull = false
         continue
       }
       if code == end { return out }

@@ -46,7 +46,7 @@ package final class GossipPool: Sendable {
     let value = Mutex(Published())
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   /// Binds the sockets and starts. Rejoins the peers in the snapshot file, but no others.
   ///
@@ -88,14 +88,19 @@ package final class GossipPool: Sendable {
   ) async throws(GossipError) {
     let seed = UInt64.random(in: 0...(.max))
     let core = SerfCore(options.settings, seed: seed, snapshot: snapshot, refusal: options.refusal)
-    let (loop, files, published, box) = (loop, files, published, reactor)
+    let loop = loop
+    let files = files
+    let published = published
+    let box = reactor
     let bind = options.bind
     let starting = loop.flatSubmit { () -> EventLoopFuture<Void> in
       let reactor = GossipReactor(
         core, network: options.network, loop: loop, logger: logger, files: files,
         publish: { core, membersChanged in
           let members = membersChanged ? core.memberList : nil
-          let (statistics, coordinate, keyring) = (core.statistics, core.ownCoordinate, core.swim.codec.keyring)
+          let statistics = core.statistics
+          let coordinate = core.ownCoordinate
+          let keyring = core.swim.codec.keyring
           published.value.withLock {
             if let members { $0.members = members }
             $0.statistics = statistics
@@ -236,7 +241,8 @@ package final class GossipPool: Sendable {
       }
     }
     guard !resolved.isEmpty else { return result }
-    let (box, targets) = (reactor, resolved)
+    let box = reactor
+    let targets = resolved
     do {
       let (joined, failures) = try await loop.flatSubmit {
         box.value?.join(targets, ignoresOldEvents: ignoresOldEvents)
@@ -318,7 +324,7 @@ package final class GossipPool: Sendable {
     }
   }
 
-  // MARK: Tools
+  // MARK: Helpers
 
   private func enqueue(_ body: @escaping @Sendable (GossipReactor) -> Void) {
     let box = reactor

@@ -57,7 +57,7 @@ final class GossipReactor {
 
   private var now: GossipInstant { GossipInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   func start(datagrams: any Channel, server: any Channel) throws(GossipError) {
     self.datagrams = datagrams
@@ -89,7 +89,7 @@ final class GossipReactor {
 
   // MARK: Steps
 
-  /// Runs a step of the core and carries out its effects.
+  /// Runs a step of the core and executes its effects.
   private func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
     guard !isStopped else { return }
     let start = MetricClock.now

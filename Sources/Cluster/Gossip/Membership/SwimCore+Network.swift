@@ -157,7 +157,8 @@ extension SwimCore {
       remote.filter { $0.state == NodeState.alive.rawValue && $0.versions.count > 0 }.map {
         ProtocolVersions(bytes: $0.versions.bytes)
       } + nodes.values.filter { $0.state == .alive }.map(\.versions)
-    let (low, high) = (living.map(\.minimum).max() ?? 0, living.map(\.maximum).min() ?? .max)
+    let low = living.map(\.minimum).max() ?? 0
+    let high = living.map(\.maximum).min() ?? .max
     let delegateLow = living.map(\.delegateMinimum).max() ?? 0
     let delegateHigh = living.map(\.delegateMaximum).min() ?? .max
     let all =

@@ -136,7 +136,10 @@ extension SwimCore {
   private mutating func finish(succeeded: Bool, _ now: GossipInstant) {
     if succeeded { changeHealth(by: -1) }
     if let stream = probe?.streamPing, streams.removeValue(forKey: stream) != nil { effects.append(.close(stream)) }
-    if let probe { (tally.probes, tally.lastProbe) = (tally.probes + 1, now - probe.sentAt) }
+    if let probe {
+      tally.probes = tally.probes + 1
+      tally.lastProbe = now - probe.sentAt
+    }
     probe = nil
     if probeIsOverdue { probeNext(now) }
   }

@@ -88,7 +88,7 @@ struct SwimCore: Sendable {
     TransmitQueue.transmitLimit(multiplier: settings.retransmitMultiplier, nodeCount: nodeCount)
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   mutating func start(meta: [UInt8], _ now: GossipInstant) {
     incarnation = 1
@@ -143,7 +143,7 @@ struct SwimCore: Sendable {
     }
   }
 
-  // MARK: Tools
+  // MARK: Helpers
 
   mutating func log(_ level: GossipLogLevel, _ text: @autoclosure () -> String) { notices.append(.log(level, text())) }
 
@@ -232,7 +232,8 @@ struct SwimCore: Sendable {
   private mutating func gossip(_ now: GossipInstant) {
     tally.gossipRounds += 1
     guard !broadcasts.isEmpty || userBroadcasts.contains(where: { !$0.isEmpty }) else { return }
-    let (own, deadTime) = (settings.name, settings.gossipToTheDeadTime)
+    let own = settings.name
+    let deadTime = settings.gossipToTheDeadTime
     let receivers = randomNodes(settings.gossipNodes) { node in
       switch node.state {
       case .alive, .suspect: node.name != own

@@ -64,7 +64,7 @@ extension SerfCore {
       return
     }
     isRejoining = true
-    log(.info, "Attempting re-join to previously known node: \(peer.name): \(peer.address)")
+    log(.info, "rejoining through \(peer.name) at \(peer.address), known from before the restart")
     let ticket = JoinTicket(request: Self.ownRequest, ignoresOldEvents: false)
     exchange(peer.address, ticket: ticket)
     settle(now)
@@ -75,7 +75,7 @@ extension SerfCore {
       log(isNews(failure, of: address) ? .warning : .debug, "failed to reconnect to \(address): \(failure)")
       if isRejoining { rejoinNext(now) }
     } else if isRejoining {
-      log(.info, "Re-joined to previously known node: \(address)")
+      log(.info, "rejoined through \(address)")
       rejoinAddresses = []
       isRejoining = false
     }

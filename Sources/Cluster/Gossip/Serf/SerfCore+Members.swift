@@ -191,9 +191,9 @@ extension SerfCore {
   /// Two nodes use the same name. If it is this node's, a vote of the other members may decide.
   mutating func nameConflict(_ node: Node, _ claimant: NodeAddress, _ now: GossipInstant) {
     guard node.name == settings.name else {
-      return log(.warning, "Name conflict for '\(node.name)' both \(node.address) and \(claimant) are claiming")
+      return log(.warning, "two nodes use the name '\(node.name)': \(node.address) and \(claimant)")
     }
-    log(.error, "Node name conflicts with another node at \(claimant). Names must be unique!")
+    log(.error, "the node at \(claimant) has this node's name; give one of them another node_name")
     guard settings.resolvesNameConflicts, lostVoteSince == nil,
       !outgoingQueries.values.contains(where: \.isNameConflict)
     else { return }
@@ -211,19 +211,19 @@ extension SerfCore {
   mutating func nameConflictEnded(answers: Int, ours: Int, _ now: GossipInstant) {
     if ours >= answers / 2 + 1 {
       lostVoteSince = nil
-      return log(.info, "majority in name conflict resolution [\(ours) / \(answers)]")
+      return log(.info, "keeping the node name, won the name conflict vote [\(ours) / \(answers)]")
     }
     let since = lostVoteSince ?? now
     lostVoteSince = since
     guard now - since < settings.nameConflictTimeout else {
-      log(.warning, "minority in name conflict resolution, quiting [\(ours) / \(answers)]")
+      log(.warning, "shutting down, lost the name conflict vote [\(ours) / \(answers)]")
       return deliver(.nameLost)
     }
     log(
       .error,
       """
-      minority in name conflict resolution [\(ours) / \(answers)]: another node has the name '\(settings.name)'. \
-      Waiting whether it is gone; if it stays, this agent quits
+      lost the name conflict vote [\(ours) / \(answers)]: another node has the name '\(settings.name)'. \
+      This agent exits unless that node goes away; give one of them another node_name
       """)
     timers.schedule(.nameConflict, at: now + Self.nameConflictPause)
   }

@@ -120,7 +120,7 @@ struct SerfCore: Sendable {
     rejoinAddresses.shuffle(using: &random)
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   /// - Throws: `metaTooLarge`.
   mutating func start(_ now: GossipInstant) throws(GossipError) {

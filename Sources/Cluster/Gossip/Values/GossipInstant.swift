@@ -9,7 +9,7 @@ package struct GossipInstant: Sendable, Hashable, Comparable {
 
   package static func < (a: Self, b: Self) -> Bool { a.nanoseconds < b.nanoseconds }
 
-  /// Saturates: what lies beyond the end of the clock never comes.
+  /// Saturates: a deadline beyond the end of the clock is never reached.
   static func + (instant: Self, duration: GoDuration) -> Self {
     let (sum, overflow) = instant.nanoseconds.addingReportingOverflow(duration.nanoseconds)
     return Self(nanoseconds: overflow ? (duration.nanoseconds > 0 ? .max : .min) : sum)

@@ -1,6 +1,6 @@
 import Basics
 
-/// Where a node of gossip listens, over UDP and TCP alike.
+/// The gossip address of a node, for both UDP and TCP.
 package struct NodeAddress: Sendable, Hashable, CustomStringConvertible {
   package var ip: IPAddress
   package var port: UInt16

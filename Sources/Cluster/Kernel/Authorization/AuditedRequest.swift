@@ -2,8 +2,8 @@ import ProconsulAuthorization
 import ProconsulTelemetry
 import Synchronization
 
-/// A request on its way into the audit log. It is recorded once both its outcome and its token's accessor are known; if it never
-/// gets an outcome, when it is released.
+/// A pending audit event. It is recorded once both the outcome and the token's accessor ID are known, or on release if
+/// the request never completes.
 package final class AuditedRequest: Sendable {
   private let log: AuditLog
   private let state: Mutex<(event: AuditEvent, missing: Int)>
@@ -11,7 +11,7 @@ package final class AuditedRequest: Sendable {
   package init(_ event: AuditEvent, token: String, _ resolver: (any AuthorizerResolver)?, to log: AuditLog) {
     self.log = log
     state = Mutex((event, resolver == nil ? 1 : 2))
-    // Now, because the request may delete its own token.
+    // Resolved now, because the request may delete its own token.
     resolver?.accessor(of: token) { accessor in self.complete { $0.accessor = accessor } }
   }
 
@@ -22,7 +22,11 @@ package final class AuditedRequest: Sendable {
   package func received(body: [UInt8]) { state.withLock { $0.event.body = body } }
 
   package func ended(_ decision: AuditEvent.Decision, status: Int? = nil, answer: [UInt8]) {
-    complete { ($0.decision, $0.status, $0.answer) = (decision, status, answer) }
+    complete {
+      $0.decision = decision
+      $0.status = status
+      $0.answer = answer
+    }
   }
 
   private func complete(_ fill: (inout AuditEvent) -> Void) {

@@ -2,15 +2,15 @@ import Model
 import ProconsulAuthorization
 import ProconsulStore
 
-// What readers need for each query, and what they see of its answer. Every face gets its answers from where this is asked:
-// on the server that carries the query out.
+// ACL enforcement for reads: the permissions that a query requires, and the filtering of its result. It runs on the
+// server that executes the query, so it covers HTTP, DNS and RPC alike.
 
-/// An answer, and whether some of it was left out.
+/// A query result after ACL filtering.
 package struct LimitedResult<Value: Sendable>: Sendable {
   package var result: QueryResult<Value>
-  /// As far as the reader may know it.
+  /// Whether ACLs removed something. Always false for anonymous readers.
   package var isFiltered = false
-  /// Whether the answer tells where it comes from.
+  /// Whether the response includes query metadata, such as its index.
   package var includesMetadata = true
 
   package init(_ result: QueryResult<Value>, isFiltered: Bool = false, includesMetadata: Bool = true) {
@@ -23,10 +23,10 @@ package struct LimitedResult<Value: Sendable>: Sendable {
 extension ReadQuery {
   package func permission(_ reader: Reader) -> Permission? { nil }
 
-  /// The answer as the reader may see it.
+  /// Evaluates the query and filters the result by the reader's permissions.
   ///
-  /// - Parameter reader: nil on servers without access control.
-  /// - Throws: `ServerError.denied`, if there is no answer at all for them.
+  /// - Parameter reader: nil if ACLs are disabled.
+  /// - Throws: `ServerError.denied` if the reader lacks a permission that the whole query requires.
   package func answer(_ state: StateSnapshot, for reader: Reader?) throws(ServerError) -> LimitedResult<Reply> {
     var found: LimitedResult<Reply>
     if let reader {
@@ -48,27 +48,27 @@ extension ReadQuery {
   }
 }
 
-/// A query that one right is enough for, whatever its answer is.
-package protocol SingleRightQuery: ReadQuery {
-  var right: Permission { get }
+/// A query that requires one permission and whose result is not filtered.
+package protocol SinglePermissionQuery: ReadQuery {
+  var requiredPermission: Permission { get }
 }
 
-extension SingleRightQuery {
-  package func permission(_ reader: Reader) -> Permission? { right }
+extension SinglePermissionQuery {
+  package func permission(_ reader: Reader) -> Permission? { requiredPermission }
   package func limit(_ reply: inout Reply, to reader: Reader) -> Bool { false }
 }
 
-// MARK: Parts of answers
+// MARK: Filtering results
 
-/// Something that not everyone may see.
+/// A value whose visibility depends on ACLs.
 package protocol Guarded {
   func isVisible(to reader: Reader) -> Bool
 }
 
-/// An answer that shows each of its parts to those who may see it.
+/// A result whose elements are filtered by ACLs one by one.
 package protocol GuardedReply {
-  /// Takes out what the reader may not see.
-  /// - Returns: whether there was anything.
+  /// Removes what the reader may not see.
+  /// - Returns: whether anything was removed.
   mutating func limit(to reader: Reader) -> Bool
 }
 
@@ -78,7 +78,7 @@ extension ReadQuery where Reply: GuardedReply {
 
 extension Array: GuardedReply where Element: Guarded {
   package mutating func limit(to reader: Reader) -> Bool {
-    // A list of which nothing is taken out is not copied.
+    // Avoids a copy if nothing has to be removed.
     guard contains(where: { !$0.isVisible(to: reader) }) else { return false }
     removeAll { !$0.isVisible(to: reader) }
     return true

@@ -1,11 +1,11 @@
 import Model
 import ProconsulAuthorization
 
-/// What the token of one request may do, found out when it is first asked.
+/// The permissions of a request's token, resolved on demand.
 package struct RequestAuthorization: Sendable {
   package let token: String
   package let resolver: any AuthorizerResolver
-  /// Whether lists of keys need a right of their own (`acl.enable_key_list_policy`).
+  /// Whether listing keys requires the `list` permission (`acl.enable_key_list_policy`).
   package let listsKeysByPolicy: Bool
 
   package init(_ token: String, _ resolver: any AuthorizerResolver, listsKeysByPolicy: Bool = false) {
@@ -23,41 +23,41 @@ package struct RequestAuthorization: Sendable {
     }
   }
 
-  /// Who reads, as of now.
-  /// - Throws: as `authorizer` does.
+  /// The token's current permissions.
+  /// - Throws: the same as `authorizer`.
   package func reader() throws(ServerError) -> Reader { Reader(try authorizer(), self) }
 
   package func require(_ permission: Permission) throws(ServerError) { try reader().require(permission) }
 
-  /// Nanoseconds until the token stops being valid; nil for never.
+  /// Nanoseconds until the token expires; nil if it never does.
   package func lifetime() -> Int64? { resolver.lifetime(of: token) }
 }
 
-/// Somebody who follows a stream: when what their token may see changes, the stream ends.
+/// Detects changes to the permissions of a subscriber's token, which end its stream.
 package final class StreamAuthorization: Sendable {
   private let token: String
   private let seen: ObjectIdentifier?
   private let resolver: any AuthorizerResolver
 
-  /// - Parameter authorizer: the rights of the token when the stream began.
+  /// - Parameter authorizer: the token's permissions when the stream started.
   package init(_ token: String, _ authorizer: any Authorizer, _ resolver: any AuthorizerResolver) {
     self.token = token
     seen = authorizer.identity
     self.resolver = resolver
   }
 
-  /// Whether the token may do something else now, or is not valid any more.
+  /// Whether the token's permissions have changed or it is no longer valid.
   package func hasChanged() -> Bool {
     guard let seen else { return false }
     guard let now = try? resolver.authorizer(for: token) else { return true }
     return now.identity != seen
   }
 
-  /// Nanoseconds until the token stops being valid; nil for never.
+  /// Nanoseconds until the token expires; nil if it never does.
   package func lifetime() -> Int64? { resolver.lifetime(of: token) }
 }
 
-/// Somebody who reads, and what they may see at one moment.
+/// The caller of a read, with its permissions at one point in time.
 package struct Reader: Sendable {
   private let authorizer: any Authorizer
   private let access: RequestAuthorization
@@ -68,27 +68,27 @@ package struct Reader: Sendable {
     isUnlimited = authorizer.isUnlimited
   }
 
-  /// Whether everything may be seen, so that nothing need be looked at.
+  /// Whether the reader may see everything, so that filtering can be skipped.
   package let isUnlimited: Bool
-  /// Whether the request has the anonymous token. Nobody is told then that something is kept from them.
+  /// Whether the request uses the anonymous token. Anonymous callers are not told that results were filtered.
   package var isAnonymous: Bool { ACLToken.isAnonymous(secret: access.token) }
   package var token: String { access.token }
   package var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
-  /// The same for readers who may see the same; nil where nobody knows.
+  /// Equal for readers with the same permissions; nil if that cannot be determined.
   package var identity: ObjectIdentifier? { authorizer.identity }
 
   package func allows(_ permission: Permission) -> Bool { isUnlimited || authorizer.allows(permission) }
 
-  /// The same for nodes and services that a peer may have shared. Those may be seen all or not at all, whatever their names
-  /// (Consul documentation, "Establish cluster peering connections").
+  /// The same for nodes and services that may be imported from a peer. Imported ones are visible all or none,
+  /// regardless of their names (Consul documentation, "Establish cluster peering connections").
   ///
-  /// - Parameter peer: "" for what is of this cluster.
+  /// - Parameter peer: "" for the local cluster.
   package func allows(_ permission: Permission, at peer: String) -> Bool {
     if peer.isEmpty { return allows(permission) }
     return allows(.serviceWriteAny) || (allows(.serviceReadAll) && allows(.nodeReadAll))
   }
 
-  /// Whether every key that begins with `prefix` may be read, or none; nil where it depends on the key.
+  /// True if all keys with this prefix are readable, false if none is, nil if it depends on the key.
   package func allowsReadingKeys(under prefix: String) -> Bool? { authorizer.allowsReadingKeys(under: prefix) }
 
   /// - Throws: `ServerError.denied`.
@@ -96,13 +96,13 @@ package struct Reader: Sendable {
     if let refusal = refusal(of: permission) { throw .denied(refusal) }
   }
 
-  /// Why this is not allowed; nil if it is.
+  /// Why the permission is denied; nil if it is granted.
   package func refusal(of permission: Permission) -> AccessRefusal? {
     allows(permission)
       ? nil : AccessRefusal(permission, accessor: authorizer.accessorID, isAnonymous: isAnonymous)
   }
 
-  /// Who reads with another token of the request; nil for one that does not exist.
+  /// The reader for another token named in the request; nil if that token does not exist.
   package func with(token: String) -> Reader? {
     let other = RequestAuthorization(token, access.resolver, listsKeysByPolicy: listsKeysByPolicy)
     return try? other.reader()

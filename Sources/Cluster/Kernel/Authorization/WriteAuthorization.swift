@@ -1,13 +1,13 @@
 import Model
 import ProconsulAuthorization
 
-/// The right that a change needs because of one record that it creates, changes or removes: to write that record, by the name
-/// that it has, or is to have.
+/// The permission needed for one record that a command creates, changes or deletes: write access under the record's
+/// current or new name.
 package struct RequiredPermission: Sendable, Equatable {
   package var permission: Permission
-  /// The right to what the record is a part of, where that is enough as well.
+  /// A permission on the record's parent that is also sufficient.
   package var alternative: Permission?
-  /// Whether the record is there already and the request does not name it. Who may not change it is not told what it is.
+  /// Whether the record exists and the request does not name it. A denial then must not reveal its name.
   package var isHidden = false
 
   package init(_ permission: Permission, or alternative: Permission? = nil, isHidden: Bool = false) {
@@ -18,18 +18,18 @@ package struct RequiredPermission: Sendable, Equatable {
 }
 
 extension WriteRequest {
-  /// The change as the token of the request may make it. Whoever carries changes out begins here: whatever a change touches,
-  /// and however it came, its records are asked for in this one place.
+  /// Prepares the write and checks the token's permission for every record that it affects. All writes start here,
+  /// whichever interface received them.
   ///
-  /// - Throws: what `prepare` throws; `ServerError.denied` or `.permissionDenied` for a token without a right to some record.
-  package func authorised(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
+  /// - Throws: what `prepare` throws; `ServerError.denied` or `.permissionDenied` if a permission is missing.
+  package func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
     let write = try prepare(context)
-    return Self.authorisesItself ? write : try write.authorised(context)
+    return Self.authorizesItself ? write : try write.authorized(context)
   }
 }
 
 extension PreparedWrite {
-  fileprivate func authorised(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
+  fileprivate func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
     switch self {
     case .immediate: return self
     case .command(let command, _):
@@ -42,7 +42,7 @@ extension PreparedWrite {
             result.flatMap { write in
               var context = context
               context.state = context.current()
-              return Result { () throws(ServerError) in try write.authorised(context) }
+              return Result { () throws(ServerError) in try write.authorized(context) }
             })
         }
       }

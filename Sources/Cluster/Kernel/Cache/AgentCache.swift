@@ -62,7 +62,7 @@ package final class AgentCache: Sendable {
     return read.pending
   }
 
-  /// Makes answers from memory tell that their source has lost the leader.
+  /// Adds the server's time without a leader to cached responses.
   private func aging<Reply>(_ completion: @escaping Completion<Reply>) -> Completion<Reply> {
     { [backend] result in
       guard case .success(var cached) = result, let silence = backend.leaderSilence else { return completion(result) }
@@ -74,7 +74,7 @@ package final class AgentCache: Sendable {
     }
   }
 
-  /// Asks the leader if `read` gives an answer that is older than `max_stale`.
+  /// Repeats the read on the leader if its result is older than `max_stale`.
   private func withinMaxStale<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>,
     read: (@escaping Completion<Query.Reply>) -> PendingQuery?

@@ -175,7 +175,10 @@ final class CacheEntry<Reply: Sendable>: AnyCacheEntry {
   func end() {
     let (pending, pause) = state.withLock { state in
       state.isOver = true
-      defer { (state.pending, state.pause) = (nil, nil) }
+      defer {
+        state.pending = nil
+        state.pause = nil
+      }
       return (state.pending, state.pause)
     }
     pending?.cancel()

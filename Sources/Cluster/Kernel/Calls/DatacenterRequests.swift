@@ -1,19 +1,19 @@
 import Model
 
-/// Who asks, for answers that depend on it.
+/// The origin of a query, for sorting results by network distance.
 package struct QuerySource: Record {
   package var datacenter = ""
   package var segment = ""
-  /// The node whose neighbours come first.
+  /// The node to sort by distance from.
   package var node = ""
   package var nodePartition = ""
   package var ip = ""
-  /// Whether the order is not to depend on `node`.
+  /// Disables sorting by distance from `node`.
   package var disableNode = false
 
   package init() {}
 
-  /// The node whose neighbours come first; "" for none.
+  /// The node to sort by distance from; "" for no sorting.
   package var near: String { disableNode ? "" : node }
 
   package static let schema = Schema<QuerySource>("structs.QuerySource") {
@@ -26,7 +26,7 @@ package struct QuerySource: Record {
   }
 }
 
-/// Asks for something that a datacenter has one of.
+/// The arguments of a read that has no parameters besides the datacenter.
 package struct DCSpecificRequest: RPCSourcedRequest {
   package var datacenter = ""
   package var nodeMetaFilters = StringMap()
@@ -45,7 +45,7 @@ package struct DCSpecificRequest: RPCSourcedRequest {
   }
 }
 
-/// Asks for all datacenters.
+/// The arguments for listing datacenters.
 package struct DatacentersRequest: RPCGeneralRequest {
   package var options = RPCQueryOptions()
 

@@ -1,4 +1,4 @@
-/// A query whose answer is one value that travels as it is, beside where it comes from. The query describes that answer:
+/// A query whose response is one value plus query metadata. The query describes that response:
 ///
 ///     public typealias Value = [GatewayService]
 ///     public typealias Response = IndexedReply<Self>

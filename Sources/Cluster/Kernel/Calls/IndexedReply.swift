@@ -1,6 +1,6 @@
 import Model
 
-/// The answer of most reads: one value, and where it comes from.
+/// The response of most reads: one value plus query metadata.
 package struct IndexedReply<Content: IndexedContent>: RPCReply {
   package var value = Content.empty
   package var meta = RPCQueryMeta()
@@ -15,7 +15,7 @@ package struct IndexedReply<Content: IndexedContent>: RPCReply {
   package static var schema: Schema<Self> { Content.schema }
 }
 
-/// What such an answer holds.
+/// Describes the value in an `IndexedReply`.
 ///
 ///     public enum SessionsContent: IndexedContent {
 ///       public typealias Value = [Row<Session>]
@@ -25,14 +25,14 @@ package protocol IndexedContent: Sendable {
   associatedtype Value: FieldValue & Equatable
   static var empty: Value { get }
   static var schema: Schema<IndexedReply<Self>> { get }
-  /// Leaves only the elements that match, where there are elements.
+  /// Applies a filter expression, if the value is a collection.
   static func filter(_ value: inout Value, by expression: String) throws(FilterError)
 }
 
 extension IndexedContent {
   /// - Parameters:
-  ///   - name: the type of the answer in errors.
-  ///   - field: under which the value stands.
+  ///   - name: the response's type name in error messages.
+  ///   - field: the name of the value's field.
   package static func describe(
     _ name: String, _ field: String, _ options: FieldOptions = []
   ) -> Schema<IndexedReply<Self>> {
@@ -53,11 +53,11 @@ extension IndexedContent where Value: ExpressibleByNilLiteral {
   package static var empty: Value { nil }
 }
 
-/// Answers whose elements a filter selects.
+/// Content whose elements can be selected with a filter expression.
 package protocol FilteredContent: IndexedContent where Value == [Element] {
   associatedtype Element: FieldValue & Equatable
   associatedtype Root: Filterable
-  /// What the filter looks at.
+  /// The value that selectors are evaluated against.
   static func root(_ element: Element) -> Root
 }
 

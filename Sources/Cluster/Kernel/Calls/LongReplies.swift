@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 import ProconsulStore
 
-/// An answer that may be so long that encoding it would hold up everybody else whom the event loop serves.
+/// A response that may be large enough to stall the event loop while it is encoded.
 package protocol CountableReply {
   var isLong: Bool { get }
 }
@@ -21,12 +21,12 @@ extension ReadQuery where Reply: CountableReply {
 }
 
 package enum LongReplies {
-  /// Elements that are encoded within a millisecond.
+  /// The number of elements that can be encoded in a millisecond.
   package static let elements = 1000
-  /// Bytes that are decoded within a millisecond.
+  /// The number of bytes that can be decoded in a millisecond.
   package static let bytes = 256 * 1024
 
-  /// Does some work and hands on what came of it: at once, or, if there is much to do, on another thread. `done` runs on `loop`.
+  /// Runs small work immediately and large work on another thread. `done` receives the result on `loop`.
   package static func work<Value: Sendable>(
     isLong: Bool, on loop: any EventLoop, _ work: @escaping @Sendable () -> Value,
     _ done: @escaping @Sendable (Value) -> Void

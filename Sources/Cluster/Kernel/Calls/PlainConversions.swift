@@ -1,8 +1,8 @@
 import Model
 
-// What most requests have in common on their way: answers that travel as they are, or alone beside their metadata.
+// Default conversions between results and RPC responses: unchanged, or wrapped with query metadata.
 
-/// An answer that holds one value.
+/// A response that holds one value.
 package protocol SingleValueReply: RPCReply {
   associatedtype Value
   init(_ value: Value)
@@ -26,7 +26,7 @@ extension WriteRequest where Response == Reply {
   package func reply(_ response: Response) -> Reply { response }
 }
 
-/// Changes that are answered with nothing but that they were made.
+/// Writes with an empty response.
 extension WriteRequest where Response == RPCEmpty, Reply == Bool {
   package func response(_ reply: Bool) throws(ServerError) -> RPCEmpty { RPCEmpty() }
   package func reply(_ response: RPCEmpty) -> Bool { true }

@@ -1,6 +1,6 @@
 import Model
 
-/// A list that stands alone: empty, it is an empty list and not nil (wire/messagepack.md, "Structs").
+/// A top-level list, which is encoded as an empty list instead of nil (wire/messagepack.md, "Structs").
 package struct RPCList<Element: FieldValue>: FieldValue {
   package var elements: [Element]
 

@@ -1,19 +1,19 @@
 import Model
 
-/// What every read says of how it wants to be answered (wire/rpc.md, section 7.2).
+/// The options that every read request carries (wire/rpc.md, section 7.2).
 package struct RPCQueryOptions: Record {
   package var token = ""
-  /// An expression that the elements of the answer have to match.
+  /// A filter expression for the elements of the result.
   package var filter = ""
-  /// Wait until the answer has a higher index.
+  /// Block until the result's index exceeds this.
   package var minIndex: UInt64 = 0
-  /// How long to wait.
+  /// The maximum wait.
   package var maxTime = GoDuration.zero
   package var allowStale = false
   package var requireConsistent = false
-  /// This and the next three are for the cache of agents; servers pass them over.
+  /// This field and the next three control the agent's cache; servers ignore them.
   package var useCache = false
-  /// For the caller: an answer that is older is not taken.
+  /// Enforced by the caller, which rejects older results.
   package var maxStale = GoDuration.zero
   package var maxAge = GoDuration.zero
   package var mustRevalidate = false
@@ -38,10 +38,10 @@ package struct RPCQueryOptions: Record {
   }
 }
 
-/// Where an answer comes from (wire/rpc.md, section 7.3).
+/// The query metadata of a response (wire/rpc.md, section 7.3).
 package struct RPCQueryMeta: Record {
   package var index: UInt64 = 0
-  /// Since the answering server heard of the leader.
+  /// Time since the responding server's last contact with the leader.
   package var lastContact = GoDuration.zero
   package var knownLeader = false
   /// Never set by servers.
@@ -75,7 +75,7 @@ extension RPCQueryOptions {
     requireConsistent = options.consistency == .consistent
   }
 
-  /// The same as the servers' own calls have it.
+  /// Converts to the options that `Backend` takes.
   package func queryOptions(datacenter: String) -> QueryOptions {
     var options = QueryOptions()
     options.datacenter = datacenter
@@ -91,7 +91,7 @@ extension RPCQueryOptions {
 extension RPCQueryMeta {
   package init<Reply>(_ answer: Answer<Reply>) {
     self.init()
-    // Answers that nobody can wait for have no index.
+    // Results that never block have no index.
     index = answer.index == .max ? 1 : answer.index
     lastContact = GoDuration(nanoseconds: Int64(clamping: answer.lastContactMilliseconds.multipliedClamping(1_000_000)))
     knownLeader = answer.knownLeader

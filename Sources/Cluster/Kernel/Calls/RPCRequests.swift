@@ -1,10 +1,10 @@
 import Model
 
-/// A request that says which datacenter it is for.
+/// A request addressed to a datacenter.
 package protocol RPCRequest: Record {
-  /// On its way to another server never "" (`RPCArgument`).
+  /// Never "" when sent to another server (`RPCArgument`).
   var datacenter: String { get set }
-  /// Names a datacenter wherever the request leaves that open.
+  /// Sets all empty datacenter fields to `own`.
   mutating func complete(in own: String)
 }
 
@@ -14,34 +14,34 @@ extension RPCRequest {
   }
 }
 
-/// A request that is about no datacenter.
+/// A request without a datacenter.
 package protocol RPCGeneralRequest: Record {}
 
-/// A request that reads.
+/// A read request.
 package protocol RPCReadRequest: RPCRequest {
   var options: RPCQueryOptions { get set }
 }
 
-/// A request whose answer may depend on where somebody is.
+/// A read request whose result may be sorted by distance from its source.
 package protocol RPCSourcedRequest: RPCReadRequest {
   var source: QuerySource { get set }
 }
 
 extension RPCSourcedRequest {
-  /// A node from which distances count is in the datacenter that is asked: they are known within one only, and
-  /// Consul's agents always name it.
+  /// The source defaults to the target datacenter: distances are only known within one, and Consul's agents always set
+  /// it.
   package mutating func complete(in own: String) {
     if datacenter.isEmpty { datacenter = own }
     if source.datacenter.isEmpty, !(source.node.isEmpty && source.ip.isEmpty) { source.datacenter = datacenter }
   }
 }
 
-/// A request that changes something.
+/// A write request.
 package protocol RPCWriteRequest: RPCRequest {
   var token: String { get set }
 }
 
-// What is logged is also what travels to the leader.
+// The log command doubles as the RPC request.
 extension AutopilotSetConfigRequest: RPCWriteRequest {}
 extension ConfigEntryRequest: RPCWriteRequest {}
 extension DeregisterRequest: RPCWriteRequest {}
@@ -53,10 +53,10 @@ extension RegisterRequest: RPCWriteRequest {}
 extension SessionRequest: RPCWriteRequest {}
 extension TxnRequest: RPCWriteRequest {}
 
-/// An answer that tells where it comes from.
+/// A response with query metadata.
 package protocol RPCReply: Record {
   var meta: RPCQueryMeta { get set }
-  /// Leaves only the elements that match.
+  /// Removes the elements that do not match.
   mutating func filter(_ expression: String) throws(FilterError)
 }
 
@@ -65,7 +65,7 @@ extension RPCReply {
 }
 
 extension Array {
-  /// Leaves only the elements that match.
+  /// Removes the elements that do not match.
   package mutating func filter<Root: Filterable>(
     _ expression: String, _ root: (Element) -> Root
   ) throws(FilterError) {
@@ -73,7 +73,7 @@ extension Array {
   }
 }
 
-/// What is sent where there is nothing to say: an empty map.
+/// An empty request or response, encoded as an empty map.
 package struct RPCEmpty: RPCGeneralRequest {
   package init() {}
   package static let schema = Schema<RPCEmpty>("struct{}") { _ in }

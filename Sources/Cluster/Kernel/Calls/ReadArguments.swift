@@ -1,6 +1,6 @@
 import Model
 
-/// A query that travels as it is: its own fields beside those that all reads have.
+/// A query whose RPC arguments are its own fields plus the common read options.
 ///
 ///     public static let arguments = describe("structs.KeyRequest") { $0.field("Key", \.query.key) }
 package protocol DescribedQuery: ReadQuery, Equatable where Request == ReadArguments<Self> {
@@ -8,7 +8,7 @@ package protocol DescribedQuery: ReadQuery, Equatable where Request == ReadArgum
   static var arguments: Schema<ReadArguments<Self>> { get }
 }
 
-/// The arguments of a call that reads.
+/// The RPC arguments of a read.
 package struct ReadArguments<Query: DescribedQuery>: RPCReadRequest {
   package var datacenter = ""
   package var query = Query()
@@ -20,7 +20,7 @@ package struct ReadArguments<Query: DescribedQuery>: RPCReadRequest {
 }
 
 extension DescribedQuery {
-  /// - Parameter name: the type of the arguments in errors.
+  /// - Parameter name: the type name in error messages.
   package static func describe(
     _ name: String, _ fields: (inout SchemaBuilder<ReadArguments<Self>>) -> Void
   ) -> Schema<ReadArguments<Self>> {
@@ -40,7 +40,7 @@ extension DescribedQuery {
   package init(request: ReadArguments<Self>) throws(ServerError) { self = request.query }
 }
 
-/// A query about something that each datacenter has one of.
+/// A query without parameters besides the datacenter.
 package protocol PlainQuery: ReadQuery where Request == DCSpecificRequest {
   init()
 }

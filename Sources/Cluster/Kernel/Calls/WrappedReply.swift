@@ -1,7 +1,7 @@
 import Model
 
-/// An answer that travels as a raw string: what is in it can only be read in order, because a kind stands before what has that
-/// kind (wire/messagepack.md, "Wrapped types").
+/// A response encoded inside a raw string. Its contents must be read in order, because each kind precedes the value
+/// that it describes (wire/messagepack.md, "Wrapped types").
 package protocol WrappedReply: RPCReply {
   func encodeContent(_ writer: inout MessagePackWriter)
   init(content reader: inout MessagePackReader) throws(MessagePackError)

@@ -1,6 +1,6 @@
 import Model
 
-/// A change that travels as it is: its own fields beside the datacenter and the token.
+/// A write whose RPC arguments are its own fields plus the datacenter and the token.
 ///
 ///     public static let arguments = describe("structs.ACLRoleSetRequest") { $0.field("Role", \.write.role) }
 package protocol DescribedWrite: WriteRequest, Equatable where Request == WriteArguments<Self> {
@@ -8,7 +8,7 @@ package protocol DescribedWrite: WriteRequest, Equatable where Request == WriteA
   static var arguments: Schema<WriteArguments<Self>> { get }
 }
 
-/// The arguments of a call that changes something.
+/// The RPC arguments of a write.
 package struct WriteArguments<Write: DescribedWrite>: RPCWriteRequest {
   package var write = Write()
   package var datacenter = ""
@@ -20,7 +20,7 @@ package struct WriteArguments<Write: DescribedWrite>: RPCWriteRequest {
 }
 
 extension DescribedWrite {
-  /// - Parameter name: the type of the arguments in errors.
+  /// - Parameter name: the type name in error messages.
   package static func describe(
     _ name: String, _ fields: (inout SchemaBuilder<WriteArguments<Self>>) -> Void
   ) -> Schema<WriteArguments<Self>> {

@@ -102,7 +102,7 @@ package final class LeaderProposals: Sendable {
     }
   }
 
-  // MARK: What has to wait for other servers
+  // MARK: Commands that wait for outdated servers
 
   /// Whether such commands can be proposed now. If not, `resume` is called once they can.
   package func canPropose(_ command: Command) -> Bool {

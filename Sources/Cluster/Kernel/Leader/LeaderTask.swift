@@ -38,7 +38,7 @@ package struct AppliedBatch: Sendable {
   }
 }
 
-/// What subjects make their leader tasks from, once for each server.
+/// The inputs from which subjects create their leader tasks, once per server.
 package struct LeaderContext {
   package let datacenter: String
   package let store: StateStore

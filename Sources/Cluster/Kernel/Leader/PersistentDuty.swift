@@ -1,8 +1,8 @@
 import NIOCore
 import Synchronization
 
-/// Commands that a leader owes the cluster and that no later event would bring about. If one of them is lost, because the disk is
-/// full or a restore or a transfer of leadership is under way, what is missing is determined and proposed again.
+/// Commands that a leader must commit and that no later event would trigger again. If one is lost to a full disk, a
+/// restore or a leadership transfer, the missing commands are recomputed and proposed again.
 package final class PersistentDuty: Sendable {
   private static let retryDelay = TimeAmount.seconds(1)
 

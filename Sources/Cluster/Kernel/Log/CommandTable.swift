@@ -40,7 +40,7 @@ package struct CommandTable: Sendable {
     var body = CommandBody(
       type: type, bytes: UnsafeRawBufferPointer(rebasing: bytes.dropFirst()), depthLimit: depthLimit)
     let command = try entry.command.init(type: type, &body)
-    // What a server may ignore as a whole, it may ignore in part.
+    // An ignorable command may also have unknown fields.
     if let field = body.unknownField, !entry.type.isIgnorable { throw .unknownField(field) }
     return Command(command)
   }

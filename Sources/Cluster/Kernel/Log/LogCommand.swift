@@ -103,7 +103,7 @@ package struct CommandBody {
   }
 }
 
-/// The times that the operations of one kind of command take, as a metric with the label `op`.
+/// The durations of one command's operations, as a metric with the label `op`.
 package struct OperationMetrics: Sendable {
   private let samples: [String: MetricSample]
 
@@ -113,7 +113,7 @@ package struct OperationMetrics: Sendable {
 
   package subscript(operation: String) -> MetricSample? { samples[operation] }
 
-  /// Looks one up in the registry: for commands that are too rare for that to matter.
+  /// Looks the metric up on every call; for rare commands only.
   package static func sample(_ name: String, _ operation: String) -> MetricSample {
     MetricsRegistry.shared.sample(name, [MetricLabel("op", operation)])
   }

@@ -1,10 +1,10 @@
 import Model
 
-/// Something in log entries that servers support only from some release on. Older ones crash on such an entry, again at every
-/// restart, or apply it differently.
+/// A property of log entries that servers support only from some release on. Older servers would crash on such an
+/// entry, on every restart too, or apply it differently.
 ///
-/// Fields that older servers ignore are not features, unless ignoring them would grant access that they deny. Where Consul's
-/// documentation is ambiguous, a feature names the later release.
+/// Fields that older servers ignore are not features, unless ignoring them would grant access that they deny. Where
+/// Consul's documentation is ambiguous, a feature names the later release.
 package struct LogFeature: Sendable, Hashable {
   /// Its name in messages, with an article.
   package var name: String

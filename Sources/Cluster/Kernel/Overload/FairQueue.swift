@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Work that waits, taken from each caller in turn. A value: time is passed in as monotonic nanoseconds.
+/// Queued work, served round-robin by caller. A value: time is passed in as monotonic nanoseconds.
 struct FairQueue<Job> {
   private var waiting: [Int: CircularBuffer<(job: Job, since: UInt64)>] = [:]
   /// The callers with waiting work, the next one first.

@@ -10,7 +10,7 @@ struct FairShare {
   private var lateRounds = 0
   private var spent: [Int: UInt64] = [:]
   private var total: UInt64 = 0
-  /// Work that was admitted when the round was full.
+  /// Work admitted after the round's budget was used up.
   private var beyond: UInt64 = 0
 
   init(delayMax: UInt64) { self.delayMax = delayMax }
@@ -20,7 +20,7 @@ struct FairShare {
 
   func admits(_ caller: Int) -> Bool {
     guard total > delayMax else { return true }
-    // Very many modest callers are too much as well.
+    // Many small callers can overload the loop, too.
     return beyond < delayMax && spent[caller, default: 0] < total / UInt64(spent.count)
   }
 
@@ -33,6 +33,7 @@ struct FairShare {
   mutating func roundEnded(lateBy delay: UInt64) {
     lateRounds = max(delay, total) > delayMax ? min(lateRounds + 1, Self.lateRoundsTolerated) : 0
     spent.removeAll()
-    (total, beyond) = (0, 0)
+    total = 0
+    beyond = 0
   }
 }

@@ -5,7 +5,7 @@ import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
-/// An agent's protection against more work than it can do (`limits.overload`): see docs/reference/limits.md.
+/// Overload protection (`limits.overload`); see docs/reference/limits.md.
 package final class Overload: Sendable {
   package enum Work: String, CaseIterable, Sendable {
     case reads, writes, watches, proxies
@@ -49,7 +49,7 @@ package final class Overload: Sendable {
     window = Mutex(WriteWindow(delayMax: UInt64(clamping: limits.delayMax.nanoseconds)))
   }
 
-  /// - Parameter carriesRaft: whether messages of consensus arrive on the loop, which tolerate a quarter of the delay.
+  /// - Parameter carriesRaft: whether the loop also receives Raft messages, which tolerate only a quarter of the delay.
   package func load(of loop: any EventLoop, carriesRaft: Bool = false) -> LoopLoad {
     loops.withLock { loops in
       let delayMax = UInt64(clamping: limits.delayMax.nanoseconds) / (carriesRaft ? 4 : 1)
@@ -74,7 +74,7 @@ package final class Overload: Sendable {
     window.withLock { $0.finished(place: write.place, after: time) }
   }
 
-  /// Whether a blocking request of the HTTP API may begin; if so, `watchEnded` has to follow.
+  /// Whether a blocking HTTP request may start; if so, call `watchEnded` afterwards.
   package func admitWatch() -> Bool {
     guard admitsWatch(beside: watches.load(ordering: .relaxed)) else { return false }
     watches.add(1, ordering: .relaxed)
@@ -109,7 +109,7 @@ package final class Overload: Sendable {
 
 /// Measures how far one event loop is behind, and refuses reads by `FairShare`. An idle loop has no timer.
 package final class LoopLoad: @unchecked Sendable {
-  // Sendable so that its timer can carry it: everything here is used on `loop` only.
+  // Sendable so that its timer can capture it: everything here is used on `loop` only.
 
   private let loop: any EventLoop
   private let refused: () -> Void

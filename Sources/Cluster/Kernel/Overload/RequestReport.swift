@@ -1,6 +1,6 @@
 import Model
 
-/// Who has used an agent's HTTP API in the last five to ten minutes, and its last slow requests.
+/// The clients of an agent's HTTP API in the last five to ten minutes, and its most recent slow requests.
 package struct RequestReport: Record {
   package struct Client: Record {
     /// "" for a Unix socket.

@@ -1,9 +1,9 @@
-/// What tokens may do while no server can be asked (`acl.down_policy`).
+/// What tokens may do while they cannot be resolved (`acl.down_policy`).
 package enum DownPolicy: String, Sendable {
   case allow
   case deny
-  /// What is remembered, however old; nothing beyond that.
+  /// Cached permissions stay valid regardless of their age; other tokens are denied.
   case extendCache = "extend-cache"
-  /// The same, and who asks never waits for a token that is remembered: it is fetched anew behind their back.
+  /// The same, and a request never waits for a cached token, which is refreshed in the background.
   case asyncCache = "async-cache"
 }

@@ -3,17 +3,17 @@ import Model
 import ProconsulAuthorization
 import ProconsulStore
 
-/// What the configuration of a secondary datacenter says of the one that its config entries and its access control come from.
+/// A secondary datacenter's settings for the primary, from which it replicates config entries and ACLs.
 package struct PrimaryDatacenter: Sendable {
   package var name: String
-  /// Whether global tokens are kept here too (`acl.enable_token_replication`): then tokens work while the primary is away,
-  /// and there can be tokens of this datacenter alone.
+  /// Whether global tokens are replicated too (`acl.enable_token_replication`). They then keep working while the
+  /// primary is unreachable, and local tokens are allowed.
   package var replicatesTokens = false
-  /// With what the primary is asked (`acl.tokens.replication`).
+  /// The token for requests to the primary (`acl.tokens.replication`).
   package var replicationToken = Secret()
-  /// Until the primary is asked again what a token may do that is not kept here.
+  /// How long a token resolved by the primary is cached.
   package var tokenTTL = GoDuration.seconds(30)
-  /// What such tokens may do while the primary cannot be asked.
+  /// What such tokens may do while the primary is unreachable.
   package var downPolicy = DownPolicy.extendCache
   package var pace = ReplicationPace()
 
@@ -38,9 +38,9 @@ package struct ReplicationPace: Sendable {
   }
 }
 
-/// What decides where a request of access control belongs, in a secondary datacenter.
+/// Determines whether a secondary datacenter forwards an ACL request to the primary.
 package struct ForwardingContext: Sendable {
-  /// Logins make tokens of one datacenter alone.
+  /// Logins create local tokens.
   package static let needsTokenReplication = ServerError.invalid(
     "Token replication is required for auth methods to function")
 

@@ -1,9 +1,9 @@
 import ProconsulTelemetry
 
 package enum ReplicationMetrics {
-  /// Records how a round of replication ended.
+  /// Records the outcome of a replication round.
   ///
-  /// - Parameter index: how far the primary datacenter was followed; nil after a failure.
+  /// - Parameter index: the primary's index that was reached; nil after a failure.
   package static func record(_ subject: String, index: UInt64?) {
     let registry = MetricsRegistry.shared
     registry.gauge("leader.replication.\(subject).status").set(index == nil ? 0 : 1)

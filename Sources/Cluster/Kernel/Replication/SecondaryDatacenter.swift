@@ -4,7 +4,7 @@ import ProconsulAuthorization
 import ProconsulStore
 import Synchronization
 
-/// The relation of a secondary datacenter's server to the primary: which requests belong there, and how to send them.
+/// A secondary datacenter's link to the primary: which requests to forward, and how to send them.
 package final class SecondaryDatacenter: Sendable {
   private struct WeakBackend {
     weak var value: (any Backend & AnyObject)?
@@ -36,7 +36,7 @@ package final class SecondaryDatacenter: Sendable {
   /// Determines which ACL requests belong to the primary.
   package var view: ForwardingContext { ForwardingContext(allowsLocalTokens: allowsLocalTokens, state: state()) }
 
-  // MARK: asking the primary
+  // MARK: Requests to the primary
 
   /// Sets the backend that reaches the primary, which is created after this object.
   package func connect(_ backend: any Backend & AnyObject) { self.backend.withLock { $0.value = backend } }

@@ -15,11 +15,12 @@ package enum SnapshotError: Error, Equatable, CustomStringConvertible {
     switch self {
     case .malformed(let offset, let error): "snapshot record at byte \(offset) does not decode: \(error)"
     case .truncated(let offset): "snapshot ends within the record at byte \(offset)"
-    case .unknownRecord(let type): "Unrecognized msg type \(type)"
+    case .unknownRecord(let type): "the snapshot has a record of unknown type \(type)"
     case .enterpriseRecord(let type):
-      "msg type <\(type)> is a Consul Enterprise log entry. Consul OSS cannot restore it"
+      "the snapshot was saved by Consul Enterprise and has a record of type \(type), which cannot be restored here. "
+        + "Export the data from that cluster through its API instead"
     case .unknownField(let field):
-      "\(field): the snapshot is of another release, and would mean something else without it. "
+      "\(field): the snapshot comes from another release, and dropping the field would change its meaning. "
         + "Remove what uses the field there, and take another snapshot"
     case .inconsistent(let reason): reason
     }

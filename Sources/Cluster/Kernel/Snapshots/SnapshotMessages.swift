@@ -1,6 +1,6 @@
 import Model
 
-/// Asks for the whole state, or brings another one (wire/rpc.md, section 8).
+/// A request to save or restore a snapshot (wire/rpc.md, section 8).
 package struct SnapshotRequest: RPCRequest {
   package static let save = 0
   package static let restore = 1
@@ -20,9 +20,9 @@ package struct SnapshotRequest: RPCRequest {
   }
 }
 
-/// What comes before the archive.
+/// The response that precedes the archive.
 package struct SnapshotResponse: Record {
-  /// "" for success; nothing follows otherwise.
+  /// "" for success; after an error no archive follows.
   package var error = ""
   package var meta = RPCQueryMeta()
 

@@ -230,7 +230,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     }
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
   func yamux(_ handler: YamuxHandler, _ event: YamuxSession.Event) {
     switch event {

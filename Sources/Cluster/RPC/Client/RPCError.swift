@@ -29,7 +29,7 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
 }
 
 extension ServerError {
-  /// Converts an RPC error to a server error. Errors travel as text, and every hop adds a prefix.
+  /// Converts an RPC error to a server error. Errors are sent as strings, and every hop adds a prefix.
   init(_ error: RPCError) {
     if error == .rateLimited {
       self = .tooManyCalls

@@ -155,7 +155,10 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler, @unche
     let deadline = session.nextDeadline
     if let timer, timer.deadline <= deadline { return }
     timer?.task.cancel()
-    guard deadline != .max else { return timer = nil }
+    guard deadline != .max else {
+      timer = nil
+      return
+    }
     let delay = TimeAmount.nanoseconds(Int64(clamping: deadline) &- Int64(clamping: MonotonicClock.now()))
     let task = context.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in timerFired() }
     timer = (deadline, task)

@@ -121,7 +121,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, @unchecked Sendable {
     if deadline <= .now() { fail("i/o timeout") } else { armTimer() }
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     reader.append(unwrapInboundIn(data))

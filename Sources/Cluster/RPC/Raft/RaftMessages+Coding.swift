@@ -144,7 +144,7 @@ extension RaftInstallRecord {
   }
 }
 
-// MARK: Answers
+// MARK: Responses
 
 extension RaftResponse {
   /// The encoded response: an error text, which is "" here, and the struct.

@@ -132,7 +132,7 @@ extension ClusterBackend {
     }
   }
 
-  // MARK: Who leads
+  // MARK: Leader and peers
 
   /// RPC address of a datacenter's leader, or "" without one.
   package func leaderAddress(

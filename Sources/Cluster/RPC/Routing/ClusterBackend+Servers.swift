@@ -90,7 +90,7 @@ extension ClusterBackend {
     }
   }
 
-  // MARK: Balance
+  // MARK: Rebalancing
 
   /// Moves calls and streams away from servers that do not answer or have lost the leader.
   package func startMonitoring(on loop: any EventLoop) { monitor.start(on: loop) }

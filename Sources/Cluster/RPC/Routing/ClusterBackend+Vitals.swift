@@ -6,8 +6,8 @@ import ProconsulSubjects
 extension ClusterBackend {
   private static let vitalsTimeout = TimeAmount.seconds(3)
 
-  /// Asks one server directly, whether or not there is a leader. One that will not tell its vitals, such as a server of Consul,
-  /// is asked for its leader and peers; the result then has no time.
+  /// Queries one server directly, with or without a leader. If it does not provide diagnostics, as Consul's servers do
+  /// not, it is asked for its leader and peers, and the result has no timestamp.
   package func vitals(of address: String, token: String, on loop: any EventLoop) async throws -> Vitals {
     var request = DCSpecificRequest()
     request.options.token = token

@@ -58,7 +58,7 @@ package final class ClusterBackend: Sendable {
     monitor = ServerMonitor(client: client, servers: servers, members: nil)
   }
 
-  // MARK: Where to
+  // MARK: Destinations
 
   /// - Parameter tried: servers of another datacenter that have already failed this request.
   func destination(of requirements: RouteRequirements, tried: Set<String> = []) -> Destination {
@@ -241,7 +241,7 @@ extension ClusterBackend: Backend {
   ) -> Result<Answer<Query.Reply>, RPCError> {
     switch result {
     case .failure(.remote(let text)):
-      // Some replies travel as errors.
+      // Some results are sent as errors.
       guard let reply = Query.reply(error: text) else { return .failure(.remote(text)) }
       return .success(Answer(value: reply, index: .max))
     case .failure(let error): return .failure(error)

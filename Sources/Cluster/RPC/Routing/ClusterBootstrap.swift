@@ -62,11 +62,13 @@ package final class ClusterBootstrap: Sendable {
       case .success(let peers) where peers.isEmpty: ask(others.dropFirst(), configuration)
       case .success:
         logger.info(
-          "Existing Raft peers reported by server, disabling bootstrap mode", metadata: ["server": "\(next.name)"])
+          "another server already belongs to a cluster, waiting to be added to it", metadata: ["server": "\(next.name)"]
+        )
         end()
       case .failure(let error) where attempt >= Self.attempts:
         logger.error(
-          "Failed to confirm peer status for server", metadata: ["server": "\(next.name)", "error": "\(error)"])
+          "cannot ask a server whether it already belongs to a cluster",
+          metadata: ["server": "\(next.name)", "error": "\(error)"])
         end()
       case .failure:
         let pause = TimeAmount(Self.backoff.delay(after: attempt))
@@ -81,7 +83,7 @@ package final class ClusterBootstrap: Sendable {
 
   private func begin(_ configuration: RaftConfiguration) {
     logger.info(
-      "Found expected number of peers, attempting bootstrap",
+      "all servers of bootstrap_expect have joined, bootstrapping the cluster",
       metadata: ["peers": "\(configuration.servers.map(\.address).joined(separator: ","))"])
     server.raft.bootstrap(configuration) { [self] result in
       if case .failure(let error) = result {

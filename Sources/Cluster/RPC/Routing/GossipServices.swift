@@ -39,7 +39,8 @@ package enum DatacenterOrder {
   static func sorted(_ names: [String], own: String, distances: [String: Double]) -> [String] {
     [own]
       + names.filter { $0 != own }.sorted { first, second in
-        let (a, b) = (distances[first] ?? .infinity, distances[second] ?? .infinity)
+        let a = distances[first] ?? .infinity
+        let b = distances[second] ?? .infinity
         return a == b ? bytewiseLess(first, second) : a < b
       }
   }

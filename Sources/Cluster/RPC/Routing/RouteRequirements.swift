@@ -18,13 +18,13 @@ struct RouteRequirements: Sendable {
   var blockingTime: TimeAmount?
   /// When a blocking query began, and the wait that it asked for.
   private(set) var wait: (start: NIODeadline, asked: GoDuration)?
-  /// Whether a call stays at its server however that fares. A restore keeps all followers from their leader for a while.
+  /// Whether the call never fails over. During a restore, all followers lose contact with the leader for a while.
   var staysAtServer = false
 
-  /// Whether executing it twice does no harm.
+  /// Whether the request is safe to execute twice.
   var isRepeatable: Bool { isRead || method == SessionRenew.method }
 
-  /// What is left of the wait of a blocking query that begins anew at another server; nil if it has only just begun.
+  /// The remaining wait of a blocking query that restarts on another server; nil if it has only just started.
   var remainingWait: GoDuration? {
     guard let wait else { return nil }
     let elapsed = NIODeadline.now() - wait.start

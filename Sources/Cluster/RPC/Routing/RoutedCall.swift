@@ -15,7 +15,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, ServerUser, @unchecked Se
 
   /// How often a held request checks for a leader. A check costs one lock.
   private static var pollInterval: TimeAmount { .milliseconds(5) }
-  /// How long a write may still take at a server that other calls have left. It cannot be sent again.
+  /// The grace period for a write on a server that other calls have left. Writes cannot be resent.
   private static var writeGrace: TimeAmount { .seconds(1) }
 
   private let requirements: RouteRequirements
@@ -32,7 +32,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, ServerUser, @unchecked Se
   /// Servers of another datacenter that have been tried.
   private var tried: Set<String> = []
   private var current: (any PendingQuery)?
-  /// Where the current attempt waits, if at another server.
+  /// The server of the current attempt, if it is remote.
   private var server: ServerUsers.Server?
   private var attempt = 0
   private var timer: Scheduled<Void>?

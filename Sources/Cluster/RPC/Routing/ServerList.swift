@@ -12,7 +12,7 @@ package final class ServerList: Sendable {
   private static let avoidanceTime = TimeAmount.seconds(30)
 
   private let state: Mutex<State>
-  /// What waits at these servers, and at those of other datacenters.
+  /// The pending calls and streams on these servers and on those of other datacenters.
   let users = ServerUsers()
 
   /// - Parameter addresses: `host:port` of each server, in any order.

@@ -25,14 +25,15 @@ extension RPCMethodTable {
       [backend, server] (request: CASignRequest, loop, completion: @escaping RPCAnswer<AutoEncryptReply>) in
       guard let settings else {
         return completion(
-          .failure(.invalid("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint")))
+          .failure(
+            .invalid("this server does not issue certificates to agents; set auto_encrypt.allow_tls on the servers")))
       }
       guard request.datacenter == server.datacenter else {
         return completion(
           .failure(
             .invalid(
-              "mismatched datacenter (client_dc='\(request.datacenter)' server_dc='\(server.datacenter)'); check client "
-                + "has same datacenter set as servers")))
+              "the agent is in datacenter '\(request.datacenter)', but this server is in '\(server.datacenter)'; "
+                + "correct the agent's datacenter setting or its join addresses")))
       }
       AutoEncryptCall(backend, settings, on: loop, completion).start(request)
     }

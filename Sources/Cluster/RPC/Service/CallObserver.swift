@@ -6,7 +6,7 @@ import ProconsulServer
 import ProconsulSubjects
 import ProconsulTelemetry
 
-/// Follows one received call for its trace, the audit log and the metric of its method.
+/// Observes one received call for tracing, the audit log and the method's metric.
 struct CallObserver: Sendable {
   /// What all requests with a token have in common.
   private struct Credentials: Record {
@@ -20,7 +20,7 @@ struct CallObserver: Sendable {
   private let labels: [MetricLabel]?
   private let start = MetricClock.now
 
-  /// Nil where nobody wants to know.
+  /// Nil if none of these is enabled.
   init?(_ header: RPCRequestHeader, _ body: ByteBuffer, from peer: String, _ methods: RPCMethods) {
     let isMeasured = MetricsRegistry.shared.recordsCalls
     guard isMeasured || methods.settings.audit != nil || !header.traceParent.isEmpty, methods.has(header.method) else {
@@ -36,13 +36,13 @@ struct CallObserver: Sendable {
         MetricLabel("method", header.method), MetricLabel("rpc_type", "net/rpc"),
         MetricLabel("leader", String(server?.isLeader == true)),
       ] : nil
-    // Agents ping each other and report coordinates all day.
+    // Agents ping servers and report coordinates constantly.
     let isRoutine = header.method.hasPrefix("Status.") || header.method == CoordinateUpdate.method
     audited = (isRoutine ? nil : methods.settings.audit).map { log in
       var event = AuditEvent(.rpc, header.method, from: peer)
       event.body = Array(body.readableBytesView)
       let isConfigEntry = [ConfigEntryApply.method, ConfigEntryDelete.method].contains(header.method)
-      // Requests with a config entry travel in an encoding of their own.
+      // Requests with a config entry have their own encoding.
       guard isConfigEntry, let request = try? ConfigEntryApply.Request(decoding: body) else {
         let token = (try? Credentials(decoding: body))?.token
         return AuditedRequest(event, token: token ?? "", token == nil ? nil : server?.access, to: log)

@@ -15,9 +15,9 @@ package final class RPCMethods: Sendable {
     package var requestBytesMax = 64 << 20
     /// Nil if calls are not audited.
     package var audit: AuditLog?
-    /// Examines this server's process, on a thread that may block.
+    /// Collects diagnostics of this server's process, on a thread that may block.
     package var vitals: (@Sendable () -> Vitals)?
-    /// How long the rest of a request may take to arrive, unless much of it keeps coming.
+    /// Timeout for the rest of a request, unless it keeps making progress.
     package var requestTimeout = TimeAmount.seconds(10)
 
     package init() {}
@@ -39,7 +39,7 @@ package final class RPCMethods: Sendable {
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerAll()
     if let vitals = settings.vitals { table.registerVitals(vitals) }
-    // Without their tokens, client agents would refuse everything.
+    // Client agents that cannot resolve tokens would deny every request.
     dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }
     methods = table.methods
     services = Set(table.methods.keys.compactMap { $0.split(separator: ".").first.map(String.init) })
@@ -57,7 +57,8 @@ package final class RPCMethods: Sendable {
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerUncertified(settings)
     methods = table.methods
-    (services, dispensable) = ([], [])
+    services = []
+    dispensable = []
   }
 
   /// The names of all methods.

@@ -34,14 +34,14 @@ final class RPCSession: @unchecked Sendable {
   /// Received bytes that are not acknowledged yet, because a request is being executed.
   private var unconsumed = 0
   private var isHandling = false
-  /// Runs while a request has begun and is not complete.
+  /// Runs while a request is partly received.
   private var deadline: Scheduled<Void>?
   /// Bytes that arrived since the deadline was set.
   private var progress = 0
 
   /// A method's name, a sequence number and a trace context.
   private static let headerBytesMax = 512
-  /// What has to arrive of an incomplete request in each `requestTimeout`.
+  /// The minimum bytes of an incomplete request that must arrive per `requestTimeout`.
   private static let progressMin = 64 << 10
 
   init(
@@ -60,6 +60,7 @@ final class RPCSession: @unchecked Sendable {
   }
 
   func receive(_ bytes: ByteBuffer) {
+    loop.assertInEventLoop()
     if case .over = state { return consume(bytes.readableBytes) }
     decoder.append(bytes)
     progress += bytes.readableBytes
@@ -73,6 +74,7 @@ final class RPCSession: @unchecked Sendable {
 
   /// The caller has half-closed the session and expects no more responses.
   func callerEnded() {
+    loop.assertInEventLoop()
     if case .over = state { return }
     cancel()
     end()
@@ -80,8 +82,12 @@ final class RPCSession: @unchecked Sendable {
 
   /// Cancels the current request.
   func cancel() {
+    loop.assertInEventLoop()
     deadline.take()?.cancel()
-    guard case .busy(let waiting) = state else { return state = .over }
+    guard case .busy(let waiting) = state else {
+      state = .over
+      return
+    }
     state = .over
     waiting?.cancel()
   }
@@ -153,7 +159,7 @@ final class RPCSession: @unchecked Sendable {
       bytes.writeRPCMessage(response, body: body)
     case .failure(let failure):
       ServerMetrics.requestError.increment()
-      // Errors quote requests, and callers give up a header that is too long.
+      // Errors may quote the request, and callers reject oversized headers.
       response.error = failure.text.shortened(to: 32 << 10)
       bytes.writeRPCMessage(response, body: RPCBody.empty)
       state = failure.endsSession ? .over : .idle

@@ -63,7 +63,10 @@ final class SnapshotHandler: ChannelInboundHandler, @unchecked Sendable {
   private func takeRequest(_ scanner: MessagePackScanner) throws {
     var scanner = scanner
     let length = try received.withUnsafeReadableBytes { try scanner.scan($0) }
-    guard let length, let body = received.readSlice(length: length) else { return state = .request(scanner) }
+    guard let length, let body = received.readSlice(length: length) else {
+      state = .request(scanner)
+      return
+    }
     let request = try SnapshotRequest(decoding: body)
     guard let server = backend.server else { return admit(request) }
     state = .asking
@@ -106,7 +109,7 @@ final class SnapshotHandler: ChannelInboundHandler, @unchecked Sendable {
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
-  // MARK: Answers
+  // MARK: Responses
 
   private func save(_ request: SnapshotRequest) {
     state = .answering

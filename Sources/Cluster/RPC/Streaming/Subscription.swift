@@ -63,7 +63,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     }
   }
 
-  // MARK: Rights
+  // MARK: Permissions
 
   /// Ends the subscription when the token's permissions change.
   private func watchPermissions() {
@@ -94,6 +94,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   // MARK: Events
 
   func begin(_ start: Start) {
+    loop.assertInEventLoop()
     guard call.isOpen, !hasBegun else { return }
     hasBegun = true
     call.sendHead()
@@ -110,6 +111,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   }
 
   func publish(_ event: PublishedEvent) {
+    loop.assertInEventLoop()
     guard call.isOpen, hasBegun else { return }
     if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
     guard let frame = frame(event) else { return }
@@ -118,7 +120,10 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     if waitingBytes > Self.waitingBytesMax { finish(Self.reset) }
   }
 
-  func sendReset() { finish(Self.reset) }
+  func sendReset() {
+    loop.assertInEventLoop()
+    finish(Self.reset)
+  }
 
   /// Sends a frame or queues it. Returns whether it was sent.
   @discardableResult

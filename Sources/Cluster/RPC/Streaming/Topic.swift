@@ -40,6 +40,7 @@ final class Topic: @unchecked Sendable {
 
   /// - Parameter seen: the last index that the subscriber knows; 0 for none.
   func add(_ subscriber: Subscription, seen: UInt64) {
+    loop.assertInEventLoop()
     guard !isOver else { return }
     refresh()
     let id = ObjectIdentifier(subscriber.loop)
@@ -57,6 +58,7 @@ final class Topic: @unchecked Sendable {
   }
 
   func remove(_ subscriber: Subscription) {
+    loop.assertInEventLoop()
     let id = ObjectIdentifier(subscriber.loop)
     groups[id]?.subscribers[ObjectIdentifier(subscriber)] = nil
     if groups[id]?.subscribers.isEmpty == true { groups[id] = nil }
@@ -72,6 +74,7 @@ final class Topic: @unchecked Sendable {
 
   /// Stops watching the state.
   func end() {
+    loop.assertInEventLoop()
     isOver = true
     if let watch { store.cancel(watch) }
     watch = nil
@@ -110,7 +113,9 @@ final class Topic: @unchecked Sendable {
     let new = result.value
     guard isLoaded else {
       isLoaded = true
-      (content, buffer, ready) = (new, EventBuffer(at: index), nil)
+      content = new
+      buffer = EventBuffer(at: index)
+      ready = nil
       return
     }
     let updates = new.updates(since: content)

@@ -93,7 +93,8 @@ extension TopicContent {
   /// Merges both lists. Unchanged rows are identical objects in both versions of the state.
   private static func differences(_ old: [ServiceInstance], _ new: [ServiceInstance]) -> [TopicUpdate] {
     var updates: [TopicUpdate] = []
-    var (a, b) = (old[...], new[...])
+    var a = old[...]
+    var b = new[...]
     while let first = a.first, let second = b.first {
       if first.service === second.service {
         if !first.isSame(as: second) { updates.append(TopicUpdate(CatalogOp.register, second)) }
@@ -101,7 +102,8 @@ extension TopicContent {
         b.removeFirst()
         continue
       }
-      let (place, other) = (InstancePosition(first), InstancePosition(second))
+      let place = InstancePosition(first)
+      let other = InstancePosition(second)
       if place < other {
         updates.append(TopicUpdate(CatalogOp.deregister, first))
         a.removeFirst()

@@ -7,7 +7,7 @@ package struct RPCRequestHeader: Record {
   package var sequence: UInt64 = 0
   /// Such as `KVS.Get`.
   package var method = ""
-  /// The caller's span, as in W3C Trace Context. Consul passes over it.
+  /// The caller's span, as in W3C Trace Context. Consul ignores it.
   package var traceParent = ""
 
   package init() {}

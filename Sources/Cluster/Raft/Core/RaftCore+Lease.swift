@@ -1,8 +1,8 @@
-// How long what a server knows about the leader stays true without another step (the dissertation, section 6.4.1).
+// How long a server's knowledge of the leader stays valid without another step (the dissertation, section 6.4.1).
 
 extension RaftCore {
-  /// When the newest requests were sent that a quorum has answered; nil on other servers than the leader. The only voter is its
-  /// own quorum for ever.
+  /// The send time of the newest requests that a quorum has answered; nil on followers. A sole voter is always its own
+  /// quorum.
   var quorumContact: MonotonicInstant? {
     guard let leadership else { return nil }
     let needed = membership.latest.quorum - (isVoter ? 1 : 0)
@@ -18,7 +18,7 @@ extension RaftCore {
     return quorumContact.map { $0 + timing.lease }
   }
 
-  /// When `leader` is out of date unless there is news: by then a step would have cleared it.
+  /// When `leader` expires without further contact: by then a step would have cleared it.
   var leaderKnownUntil: MonotonicInstant? {
     if isLeader { return quorumContact.map { $0 + timing.lease } }
     guard leader != nil else { return nil }

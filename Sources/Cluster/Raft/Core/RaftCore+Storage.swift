@@ -21,7 +21,7 @@ extension RaftCore {
     if !isLeader { electionDeadline = now + random.timeout(timing.election) }
   }
 
-  /// The response to a request that cannot be carried out.
+  /// The response to a request that cannot be executed.
   func refusal(of request: RaftRequest) -> RaftResponse {
     switch request {
     case .appendEntries:

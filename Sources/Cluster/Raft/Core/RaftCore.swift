@@ -1,6 +1,6 @@
 import Basics
 
-/// Raft for one server, as a value: no I/O, no clock, no threads. `step` takes an event and returns the effects to carry out,
+/// Raft for one server, as a value: no I/O, no clock, no threads. `step` takes an event and returns the effects to execute,
 /// in order. Log entries stay outside; the core sees indexes and terms (`LogView`).
 struct RaftCore: Sendable {
   enum Role: UInt8, Sendable { case follower, candidate, leader }
@@ -27,7 +27,7 @@ struct RaftCore: Sendable {
   var lastContact: MonotonicInstant?
   /// When the last message of a leader arrived. Unlike `lastContact`, it has no part in elections and is never cleared.
   var leaderHeardAt: MonotonicInstant?
-  /// When this server last kept up with a leader, or was one. It stands still while appends wait for the disk.
+  /// When this server last kept up with a leader, or was one. It does not advance while appends wait for the disk.
   var keptUpAt: MonotonicInstant?
   /// Follower: when to start an election unless the leader makes contact. Candidate: when to retry.
   var electionDeadline: MonotonicInstant?

@@ -33,7 +33,7 @@ enum RaftEvent: Sendable {
   case finishRestore(success: Bool)
 }
 
-/// An effect to carry out, in the order returned.
+/// An effect to execute, in the order returned.
 enum RaftEffect: Sendable {
   /// Must be durable before any other effect.
   case persist(HardState)

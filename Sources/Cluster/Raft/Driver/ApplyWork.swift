@@ -27,7 +27,7 @@ final class ApplyProgress: Sendable {
   init() {}
 }
 
-/// Carries out work on the state machine. Called from one thread at a time.
+/// Executes work on the state machine. Called from one thread at a time.
 struct ApplyWorker: Sendable {
   let machine: any StateMachine
   let progress: ApplyProgress

@@ -21,7 +21,7 @@ package final class LeaderLease: Sendable {
 
   /// Called by one thread only.
   func update(from replica: Replica) {
-    // The term first: whoever sees the new end also sees the term that it belongs to.
+    // The term first: a thread that sees the new end also sees the term that it belongs to.
     term.store(replica.core.term, ordering: .releasing)
     let leaseEnd = replica.failure == nil ? replica.core.leaseEnd : nil
     end.store(leaseEnd?.nanoseconds ?? 0, ordering: .releasing)

@@ -1,6 +1,6 @@
 import ProconsulTelemetry
 
-/// The metrics of consensus, under Consul's names. Durations are in milliseconds.
+/// The metrics of Raft, under Consul's names. Durations are in milliseconds.
 enum RaftMetrics {
   private static let registry = MetricsRegistry.shared
 
@@ -50,7 +50,7 @@ enum RaftMetrics {
   }
 }
 
-/// The share of its time in which a thread works, from 0 to 1, recorded at most once a second.
+/// The fraction of time that a thread is busy, from 0 to 1, recorded at most once a second.
 struct Saturation {
   private let sample: MetricSample
   private var since = MetricClock.now
@@ -65,7 +65,8 @@ struct Saturation {
     busy &+= now &- start
     guard now &- since >= 1_000_000_000 else { return false }
     sample.record(Double(busy) / Double(now &- since))
-    (since, busy) = (now, 0)
+    since = now
+    busy = 0
     return true
   }
 }

@@ -1,13 +1,13 @@
 import ProconsulTelemetry
 
-// The consensus thread: passes inputs to the replica and carries out its effects.
+// The consensus thread: passes inputs to the replica and executes its effects.
 
 extension RaftNode {
   func runLoop(_ replica: Replica) {
     var loop = ConsensusLoop()
     var meter = ReplicaMeter()
     meter.turnEnded(replica, since: MetricClock.now)
-    // Carry out what recovery left to do before waiting for input.
+    // Execute what recovery left to do before waiting for input.
     drain(replica, &loop)
     while true {
       // Do not wait while there is something to write.
@@ -27,7 +27,8 @@ extension RaftNode {
         inbox.isWaiting = true
         return nil
       }
-      let (now, start) = (SystemClock.now(), MetricClock.now)
+      let now = SystemClock.now()
+      let start = MetricClock.now
       busy.begin(at: now.nanoseconds)
       if let received {
         for input in received.inputs { replica.handle(completed(input), now: now) }
@@ -52,7 +53,7 @@ extension RaftNode {
   /// Maximum number of entries that this thread writes and applies itself: that takes less time than two thread switches.
   private static let inPlaceEntriesMax = 4
 
-  /// Carries out the replica's effects. Messages are sent before the local disk is written, and committed entries are applied
+  /// Executes the replica's effects. Messages are sent before the local disk is written, and committed entries are applied
   /// while the disk writes the next ones.
   private func drain(_ replica: Replica, _ loop: inout ConsensusLoop) {
     deliver(replica.takeOutputs(), replica)

@@ -8,7 +8,8 @@ extension RaftNode {
     _ request: RaftRequest, from: RaftHeader, content: (any SnapshotContent)?,
     reply: @escaping @Sendable (RaftResponse) -> Void
   ) {
-    let (duration, start) = (RaftMetrics.handling(request), MetricClock.now)
+    let duration = RaftMetrics.handling(request)
+    let start = MetricClock.now
     let token = replies.withLock { replies in
       replies.next += 1
       replies.waiting[replies.next] = {

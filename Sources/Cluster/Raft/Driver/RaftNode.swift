@@ -11,7 +11,7 @@ import Synchronization
 /// one sync. When many writes overlap, the log has its own thread: proposals that arrive during a sync form the next batch,
 /// which is written while the previous one is applied and answered.
 ///
-/// All methods may be called from any thread and return immediately. Completions run on this room's threads and must not block.
+/// All methods may be called from any thread and return immediately. Completions run on this module's threads and must not block.
 package final class RaftNode: Sendable {
   struct Inbox {
     var proposals: [Proposal] = []
@@ -35,7 +35,7 @@ package final class RaftNode: Sendable {
   let replies = Mutex(Replies())
   let published: Mutex<PublishedStatus>
   let lease: LeaderLease
-  /// Since the current turn of the consensus thread began, or the next one was due.
+  /// When the current iteration of the consensus thread began, or the next one was due.
   let busy = BusyTime()
   let progress = ApplyProgress()
   let executor: ApplyExecutor
@@ -120,8 +120,8 @@ package final class RaftNode: Sendable {
     submit(Proposal(kind: .command, data: command, extensions: extensions, completion: completion))
   }
 
-  /// Completes once every entry committed before the call was applied. Not public: the state machine takes a barrier
-  /// for the sign of a leader that runs Consul (wire/raft.md, "Rules of a command").
+  /// Completes once every entry committed before the call was applied. Not public: the state machine interprets a
+  /// barrier as the mark of a leader that runs Consul (wire/raft.md, "Rules of a command").
   func barrier(completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void) {
     submit(Proposal(kind: .barrier, data: [], extensions: [], completion: completion))
   }

@@ -8,7 +8,7 @@ package struct RaftStall: Sendable, Equatable {
     case disk
     /// Applying entries to the state machine.
     case apply
-    /// A turn of the consensus thread, which includes storing a vote and reading old entries.
+    /// An iteration of the consensus thread, which includes storing a vote and reading old entries.
     case consensus
   }
 
@@ -21,7 +21,7 @@ package struct RaftStall: Sendable, Equatable {
   }
 }
 
-/// Since when a thread has been busy with its current piece of work, for other threads to read.
+/// When a thread started its current piece of work. Readable from other threads.
 final class BusyTime: Sendable {
   /// Monotonic nanoseconds; 0 while idle.
   private let start = Atomic<UInt64>(0)

@@ -39,7 +39,8 @@ package struct RaftStatus: Sendable, Equatable {
   package var failure: RaftError?
 }
 
-/// What a server knows about the leader, as instants: it stays true while the consensus thread does not run.
+/// A server's contact with the leader, as points in time, so that it stays accurate while the consensus thread is
+/// stalled.
 struct LeaderContact: Sendable {
   var isLeader = false
   var knownUntil: MonotonicInstant?
@@ -49,7 +50,7 @@ struct LeaderContact: Sendable {
 
   func age(at now: MonotonicInstant) -> Duration? {
     if isLeader, knowsLeader(at: now) { return .zero }
-    // Zero is how a leader is recognised.
+    // Zero identifies the leader.
     return keptUpAt.map { max(now.duration(since: $0), .nanoseconds(1)) }
   }
 }

@@ -14,9 +14,12 @@ struct Recovery {
       try storage.snapshots.removeAll()
       let state = HardState(term: found.term, votedFor: HardState.incompleteLog)
       try storage.term.store(state)
-      (hardState, log) = (state, RecoveredLog())
+      hardState = state
+      log = RecoveredLog()
     }
-    (snapshot, warnings) = try storage.snapshots.newestUsable()
+    let (newest, skipped) = try storage.snapshots.newestUsable()
+    snapshot = newest
+    warnings = skipped
     let snapshotIndex = snapshot?.index ?? 0
     let snapshotTerm = snapshot?.term ?? 0
 

@@ -1,9 +1,9 @@
-// Carries out the effects of the core.
+// Executes the effects of the core.
 
 extension Replica {
   func perform(_ effect: RaftEffect) {
     switch effect {
-    case .persist, .adoptSnapshot: break  // Already carried out.
+    case .persist, .adoptSnapshot: break  // Already executed.
     case .append(let entries):
       cache.append(entries, completions: completionsOfProposal)
       completionsOfProposal = []

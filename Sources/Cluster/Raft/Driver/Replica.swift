@@ -4,7 +4,7 @@ import Synchronization
 
 /// One server, driven step by step: connects the core with storage and collects work for others.
 ///
-/// It has no threads and reads no clock. The driver passes inputs to `handle`, then carries out the results of `takeOutputs`,
+/// It has no threads and reads no clock. The driver passes inputs to `handle`, then executes the results of `takeOutputs`,
 /// `takeApplyWork`, `takeJobs` and `takeLogBatch`: in production on threads, in the simulation in any order.
 final class Replica: @unchecked Sendable {
   // Only one thread uses a replica: the consensus thread, and before it starts, the thread that created the replica.
@@ -187,7 +187,7 @@ final class Replica: @unchecked Sendable {
   func emit(_ work: ApplyWork) { applyWork.append(work) }
   func emit(job: @escaping @Sendable () -> Void) { jobs.append(job) }
 
-  /// Passes an event to the core and carries out the effects.
+  /// Passes an event to the core and executes the effects.
   /// - Returns: why the event was rejected, if it was.
   @discardableResult
   func step(_ event: RaftEvent) -> RaftError? {

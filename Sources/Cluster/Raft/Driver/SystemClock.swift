@@ -1,8 +1,8 @@
 import Basics
 
-/// The clocks of the operating system, as times of this room.
+/// The clocks of the operating system, in this module's time types.
 package enum SystemClock {
-  /// Runs on while the machine's time is set; comparable with deadlines of `Monitor`.
+  /// Unaffected by changes to the system time; comparable with the deadlines of `Monitor`.
   static func now() -> MonotonicInstant { MonotonicInstant(nanoseconds: MonotonicClock.now()) }
 
   @Sendable package static func wallTime() -> WallTime {

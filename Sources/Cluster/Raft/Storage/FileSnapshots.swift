@@ -242,7 +242,9 @@ private final class FileSink: SnapshotSink {
   }
 
   func publish() throws(StorageError) {
-    let (disk, directory, path) = (storage.disk, storage.directory, storage.directory + "/" + name)
+    let disk = storage.disk
+    let directory = storage.directory
+    let path = storage.directory + "/" + name
     progress.withLock { $0.wasNamed = true }
     try onDisk { () throws(DiskError) in
       try disk.rename(temporary, to: path)

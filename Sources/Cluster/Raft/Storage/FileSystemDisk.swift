@@ -12,7 +12,7 @@ package final class FileSystemDisk: Disk {
       try createDirectory(parent)
       guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .current(.createDirectory, path) }
     }
-    // Otherwise a power failure could take the new directory away, with all files that were synced in it.
+    // Otherwise a power failure could lose the new directory, with all files that were synced in it.
     try synchronizeDirectory(parent)
   }
 

@@ -91,10 +91,13 @@ package struct ForeignState: Sendable {
     _ dataDirectory: String, _ disk: any Disk
   ) throws(StorageError) -> (last: String?, free: String) {
     let name = Places(dataDirectory).aside
-    var (last, free, number) = (String?.none, name, 1)
+    var last = String?.none
+    var free = name
+    var number = 1
     while try onDisk({ () throws(DiskError) in try disk.exists(free) }) {
       number += 1
-      (last, free) = (free, "\(name).\(number)")
+      last = free
+      free = "\(name).\(number)"
     }
     return (last, free)
   }

@@ -2,7 +2,7 @@
 package protocol LogStorage: AnyObject, Sendable {
   /// The contents of the log when it was opened.
   func recovered() -> RecoveredLog
-  /// Carries out all operations in order; on return they are durable.
+  /// Executes all operations in order; on return they are durable.
   ///
   /// - Throws: `noSegment` if there is no room for the batch: nothing was written, and the log remains usable. After any other
   ///   error the log is unusable: no part of the batch counts as written, and every later call throws.

@@ -8,7 +8,7 @@ extension ServerNode {
   /// The health of the servers.
   package var autopilotState: AutopilotState { memberReconciler.currentHealth() }
 
-  // MARK: membership of consensus
+  // MARK: Raft membership
 
   /// Removes a server from the Raft configuration.
   package func removePeer(

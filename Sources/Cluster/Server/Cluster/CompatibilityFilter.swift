@@ -32,7 +32,7 @@ package final class CompatibilityFilter: Sendable {
   private func logOnce(_ reason: String, _ server: ServerMember) {
     guard logged.withLock({ $0.insert(reason).inserted }) else { return }
     logger.error(
-      "a server stays behind, because the next entries would crash it or change their meaning there",
+      "replication to an outdated server is paused: it would crash on the next entries or misapply them",
       metadata: ["server": "\(server.name)", "reason": "\(reason)"])
   }
 
@@ -51,7 +51,8 @@ package final class CompatibilityFilter: Sendable {
 
   // MARK: Snapshots
 
-  /// A request of another server as this one keeps it: a snapshot of Consul gets an ending that says who leads.
+  /// Prepares a received request for storage: a snapshot from Consul gets a final record that marks the term as
+  /// Consul's.
   package func toStore(
     _ request: RaftRequest, _ content: (any SnapshotContent)?, from id: ServerID
   ) -> (request: RaftRequest, content: (any SnapshotContent)?) {

@@ -179,7 +179,7 @@ final class MemberReconciler: Sendable {
     }
   }
 
-  // MARK: consensus
+  // MARK: Raft
 
   private var membership: RaftMembership? {
     state.withLock { $0.raft }.map { raft in

@@ -42,7 +42,7 @@ struct MemberReconciliation: Sendable {
     }
   }
 
-  // MARK: who is meant
+  // MARK: Ownership
 
   /// Only agents of this datacenter are registered.
   private func isLocal(_ member: ClusterMember) -> Bool {
@@ -65,7 +65,7 @@ struct MemberReconciliation: Sendable {
     Self.status(of: node, in: state) != nil || !node.id.isEmpty && node.id.isSameName(as: member.nodeID)
   }
 
-  // MARK: what is written
+  // MARK: Commands
 
   private func registration(of member: ClusterMember, in state: StateSnapshot) -> [Command] {
     let node = state.node(named: member.name)?.value
@@ -131,7 +131,7 @@ struct MemberReconciliation: Sendable {
     return Command(request)
   }
 
-  // MARK: what is there
+  // MARK: Current state
 
   private static func status(of node: Node, in state: StateSnapshot) -> String? {
     state.check(CheckID.serfHealth, node: node.node)?.value.status

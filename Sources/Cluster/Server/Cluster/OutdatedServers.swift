@@ -10,7 +10,8 @@ struct OutdatedServers: Error, Equatable, CustomStringConvertible {
     for feature in features {
       let outdated = servers.filter { !feature.isKnown(to: $0.software) }
       guard !outdated.isEmpty else { continue }
-      (self.feature, self.servers) = (feature, outdated)
+      self.feature = feature
+      self.servers = outdated
       return
     }
     return nil

@@ -60,7 +60,7 @@ struct QuorumStatus: Sendable, Equatable {
 extension ServerNode {
   package static let lostLogRemedy = """
     A leader will replicate the log if the other servers can elect one. If there are none, stop the agent, move the directory \
-    raft out of the data directory, start the agent and run `consul snapshot restore FILE`; or follow raft/peers.info to go on \
+    raft out of the data directory, start the agent and run `consul snapshot restore FILE`; or follow raft/peers.info to continue \
     from the last snapshot in raft/snapshots, without the writes since then.
     """
 }

@@ -4,17 +4,17 @@ import NIOCore
 import ProconsulRaft
 import Synchronization
 
-/// Decides what to do about work of Raft that does not finish. A pure core.
+/// Decides how to react when Raft's work stalls. A pure core.
 struct StallResponse: Sendable {
   enum Action: Sendable, Equatable {
     case report(RaftStall)
-    /// With the duration that was seen last.
+    /// Carries the last observed duration.
     case reportEnd(RaftStall)
-    /// A leader that cannot store or apply holds up every writer, although its heartbeats go out.
+    /// A leader that cannot store or apply entries blocks all writes, although it still sends heartbeats.
     case handOverLeadership
   }
 
-  /// Longer than a sync on any disk that can carry a server.
+  /// Longer than an fsync on any disk that is fit for a server.
   static let reportAfter = Duration.seconds(3)
   static let handOverAfter = Duration.seconds(10)
 
@@ -43,7 +43,7 @@ struct StallResponse: Sendable {
   }
 }
 
-/// Looks at Raft's threads from an event loop, since a thread that is stuck cannot say so itself.
+/// Monitors Raft's threads from an event loop, since a stuck thread cannot report itself.
 final class StallWatchdog: Sendable {
   private let response = Mutex(StallResponse())
   private let timer = Mutex<RepeatedTask?>(nil)
@@ -76,7 +76,7 @@ final class StallWatchdog: Sendable {
 }
 
 extension RaftNode {
-  /// What has been going on for so long that operators should know.
+  /// A stall that has lasted long enough to be reported to operators.
   package var longStall: RaftStall? { stall(longerThan: StallResponse.reportAfter) }
 }
 

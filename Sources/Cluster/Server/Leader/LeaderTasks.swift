@@ -9,7 +9,7 @@ import Synchronization
 
 /// Runs the leader tasks of all subjects. `MemberReconciler` handles the members.
 final class LeaderTasks: Sendable {
-  /// The settings of the subjects, and what they have made of them.
+  /// The settings of the subjects, and the services and tasks that they have created.
   let components: Components
   private let tasks: [any LeaderTask]
   private let loop: any EventLoop

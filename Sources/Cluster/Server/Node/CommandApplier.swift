@@ -98,7 +98,7 @@ final class CommandApplier: StateMachine {
     let type = entry.data.first ?? 0
     ServerMetrics.refusedEntries.increment()
     logger.error(
-      "log entry cannot be applied and is passed over by all servers",
+      "log entry cannot be applied and is skipped by all servers",
       metadata: ["index": "\(entry.index)", "type": "\(type & ~Command.ignoreFlag)", "reason": "\(reason)"])
     _ = transaction.apply(Command(IgnoredCommand(type: type)), index: entry.index)
     return .failed("log entry \(entry.index) cannot be applied: \(reason)")

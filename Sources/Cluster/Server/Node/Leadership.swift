@@ -19,7 +19,7 @@ final class Leadership: Sendable {
     return term != 0 && lease.holds(in: term, now: now)
   }
 
-  /// Whether the last change that was reported is a gain. The lease may have run out since.
+  /// Whether the last reported change was gaining leadership. The lease may have expired since.
   var wasAcquired: Bool { term.load(ordering: .acquiring) != 0 }
 
   func acquired(term gained: Term) {

@@ -6,10 +6,10 @@ import ProconsulSubjects
 import Synchronization
 import TransportSecurity
 
-/// What a server's ports have from the authority of the mesh: the certificate that proxies see (`ports.grpc_tls`) and, where
-/// servers issue certificates to agents (`auto_encrypt.allow_tls`), the roots that those are trusted by.
+/// What a server's listeners need from the mesh CA: the certificate presented to proxies (`ports.grpc_tls`) and, with
+/// `auto_encrypt.allow_tls`, the roots for verifying agents.
 ///
-/// Follows the roots in the server's own state, and signs with the key there.
+/// Watches the roots in the server's own state, and signs with the key stored there.
 package final class ServerCredentials: Sendable {
   private static let retryDelay = TimeAmount.seconds(10)
 
@@ -68,7 +68,7 @@ package final class ServerCredentials: Sendable {
       do throws(TLSError) {
         try security.setClientAuthorities(roots.certificates)
       } catch {
-        logger.error("the cluster's roots cannot be used", metadata: ["error": "\(error)"])
+        logger.error("failed to load the CA roots", metadata: ["error": "\(error)"])
       }
     }
     certify()
@@ -85,7 +85,7 @@ package final class ServerCredentials: Sendable {
         AutomaticCertificate(chain: issued.certPEM, key: issued.privateKeyPEM.revealed, authorities: []))
       renew(in: issued.untilRenewal)
     } catch {
-      logger.error("this server has no new certificate for gRPC", metadata: ["error": "\(error)"])
+      logger.error("failed to issue this server's gRPC certificate", metadata: ["error": "\(error)"])
       renew(in: Self.retryDelay)
     }
   }

@@ -116,7 +116,7 @@ extension ServerNode: Backend {
     return blocking
   }
 
-  /// Has answers refined off the event loop before `completion` gets them.
+  /// Wraps `completion` so that results are first refined off the event loop.
   private func refining<Query: ReadQuery>(
     _ query: Query, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
@@ -193,7 +193,7 @@ extension ServerNode: Backend {
     whenResolved(token, on: loop) { [self] in
       let start = MetricClock.now
       do throws(ServerError) {
-        execute(Request.self, try request.authorised(writeContext(token: token)), since: start, on: loop, completion)
+        execute(Request.self, try request.authorized(writeContext(token: token)), since: start, on: loop, completion)
       } catch {
         completion(.failure(error))
       }

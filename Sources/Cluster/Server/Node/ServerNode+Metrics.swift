@@ -26,7 +26,7 @@ extension ServerNode {
     collectStateMetrics(into: registry)
   }
 
-  /// When the root of the mesh expires, and the certificate that signs this datacenter's leaves, in seconds since 1970.
+  /// When the mesh's root and this datacenter's signing certificate expire, in seconds since 1970.
   package var authorityExpiry: (root: Int64, signing: Int64)? {
     guard let root = store.current.activeCARoot else { return nil }
     // In the primary datacenter, the root signs; its intermediates only bridge a rotation.

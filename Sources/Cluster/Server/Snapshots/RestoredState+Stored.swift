@@ -5,16 +5,17 @@ import ProconsulStore
 import ProconsulSubjects
 
 extension RestoredState {
-  /// Reads a snapshot in this server's storage.
+  /// Reads a snapshot from this server's storage.
   ///
-  /// - Throws: also `SnapshotError.unknownField`, if the servers of Consul that sent it have what this one would lack.
+  /// - Throws: also `SnapshotError.unknownField` if it came from Consul's servers and has a field that this server
+  ///   would lose.
   init(stored reader: any SnapshotContent, logger: Logger) throws {
     try self.init(Subjects.snapshotFormat) { try reader.read(into: $0) }
     guard let field = unknownField else { return }
     if isSentByConsul { throw SnapshotError.unknownField(field) }
     // The first release accepted such snapshots, and has run without the field since.
     logger.warning(
-      "the stored snapshot has a field that this release does not know, and that has no effect",
+      "ignoring a field of the stored snapshot that this release does not know",
       metadata: ["field": "\(field)"])
   }
 }

@@ -5,7 +5,7 @@ final class RadixStorage: ManagedBuffer<RadixNode.Header, UInt64> {
   deinit { RadixNode(self).releaseContents() }
 }
 
-/// A node of the radix tree, as a raw pointer to its `RadixStorage`: the only place in this room with unsafe memory access.
+/// A node of the radix tree, as a raw pointer to its `RadixStorage`: the only place in this module with unsafe memory access.
 ///
 ///     object header (16)  Header (32)  children (8 × capacity)  labels (1 × capacity, sparse only)  compressed path
 ///

@@ -76,7 +76,7 @@ extension StateKey {
 }
 
 @usableFromInline package final class Slot<Value: Sendable>: AnySlot, @unchecked Sendable {
-  /// Access is exclusive because that to the `Tables` around it is.
+  /// Exclusive access to the enclosing `Tables` implies exclusive access here.
   @usableFromInline @exclusivity(unchecked) package var value: Value
   @usableFromInline let countRows: @Sendable (Value) -> Int
 

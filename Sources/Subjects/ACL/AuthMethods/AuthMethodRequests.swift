@@ -6,7 +6,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// One auth method, by its name.
-package struct AuthMethodRead: DescribedQuery, SingleRightQuery {
+package struct AuthMethodRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.AuthMethodRead"
   package static var needsLocalTokens: Bool { true }
   package var name = ""
@@ -16,7 +16,7 @@ package struct AuthMethodRead: DescribedQuery, SingleRightQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLAuthMethod>?> { state.aclAuthMethod(name) }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLAuthMethodGetRequest") {
     $0.field("AuthMethodName", \.query.name)
@@ -30,7 +30,7 @@ package enum AuthMethodContent: IndexedContent {
 }
 
 /// All auth methods, without their settings.
-package struct AuthMethodList: PlainQuery, SingleRightQuery {
+package struct AuthMethodList: PlainQuery, SinglePermissionQuery {
   package static let method = "ACL.AuthMethodList"
   package static var needsLocalTokens: Bool { true }
 
@@ -40,7 +40,7 @@ package struct AuthMethodList: PlainQuery, SingleRightQuery {
     state.aclAuthMethods().map { $0.map { ACLAuthMethodListStub($0.value) } }
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package typealias Response = IndexedReply<AuthMethodStubsContent>
 }

@@ -6,7 +6,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// One binding rule, by its id.
-package struct BindingRuleRead: DescribedQuery, SingleRightQuery {
+package struct BindingRuleRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.BindingRuleRead"
   package static var needsLocalTokens: Bool { true }
   package var id = ""
@@ -16,7 +16,7 @@ package struct BindingRuleRead: DescribedQuery, SingleRightQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLBindingRule>?> { state.aclBindingRule(id) }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLBindingRuleGetRequest") {
     $0.field("BindingRuleID", \.query.id)
@@ -30,7 +30,7 @@ package enum BindingRuleContent: IndexedContent {
 }
 
 /// Binding rules, all or those of an auth method.
-package struct BindingRuleList: DescribedQuery, SingleRightQuery {
+package struct BindingRuleList: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.BindingRuleList"
   package static var needsLocalTokens: Bool { true }
   /// "" for all.
@@ -43,7 +43,7 @@ package struct BindingRuleList: DescribedQuery, SingleRightQuery {
     state.aclBindingRules(authMethod: authMethod)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLBindingRuleListRequest") {
     $0.field("AuthMethod", \.query.authMethod)

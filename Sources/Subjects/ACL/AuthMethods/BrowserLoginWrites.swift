@@ -54,7 +54,7 @@ package struct OIDCAuthURL: WriteRequest {
 package struct OIDCCallback: WriteRequest {
   package static let method = "ACL.OIDCCallback"
   /// The identity that the provider vouches for decides.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   package var authMethod: String
   package var state: String
   package var code: Secret

@@ -10,7 +10,7 @@ package struct Login: DescribedWrite {
   package static let method = "ACL.Login"
   package static let duration = RequestMetrics.duration("acl.login")
   /// The identity behind the bearer token decides.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   private var credentials: ACLLoginParams?
 
   package init() {}
@@ -140,7 +140,7 @@ package struct Logout: DescribedWrite {
   package static let method = "ACL.Logout"
   package static let duration = RequestMetrics.duration("acl.logout")
   /// Whoever has a token may end it.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   package var token = Secret()
 
   package init() {}

@@ -8,7 +8,7 @@ import ProconsulKernel
 package struct ACLBootstrap: WriteRequest {
   package static let method = "ACL.BootstrapTokens"
   /// There is no token yet that could have the right.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   /// The secret that the token is to have; empty for a random one.
   package var secret: Secret
 

@@ -5,7 +5,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// One policy, by its id or its name.
-package struct PolicyRead: DescribedQuery, SingleRightQuery {
+package struct PolicyRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.PolicyRead"
   package var id = ""
   package var name = ""
@@ -18,7 +18,7 @@ package struct PolicyRead: DescribedQuery, SingleRightQuery {
     id.isEmpty ? state.aclPolicy(name: name) : state.aclPolicy(id: id)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLPolicyGetRequest") {
     $0.field("PolicyID", \.query.id)
@@ -33,7 +33,7 @@ package enum PolicyContent: IndexedContent {
 }
 
 /// All policies, without their rules.
-package struct PolicyList: PlainQuery, SingleRightQuery {
+package struct PolicyList: PlainQuery, SinglePermissionQuery {
   package static let method = "ACL.PolicyList"
 
   package init() {}
@@ -42,7 +42,7 @@ package struct PolicyList: PlainQuery, SingleRightQuery {
     state.aclPolicies().map { $0.map { ACLPolicyListStub($0.value) } }
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package typealias Response = IndexedReply<PolicyStubsContent>
 }
@@ -53,7 +53,7 @@ package enum PolicyStubsContent: IndexedContent {
 }
 
 /// Policies with their rules, by their ids.
-package struct PolicyBatchRead: DescribedQuery, SingleRightQuery {
+package struct PolicyBatchRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.PolicyBatchRead"
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
@@ -67,7 +67,7 @@ package struct PolicyBatchRead: DescribedQuery, SingleRightQuery {
       watch: state.aclPolicies().watch)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
   package typealias Response = IndexedReply<PoliciesContent>

@@ -5,7 +5,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// One role, by its id or its name.
-package struct RoleRead: DescribedQuery, SingleRightQuery {
+package struct RoleRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.RoleRead"
   package var id = ""
   package var name = ""
@@ -18,7 +18,7 @@ package struct RoleRead: DescribedQuery, SingleRightQuery {
     id.isEmpty ? state.aclRole(name: name) : state.aclRole(id: id)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLRoleGetRequest") {
     $0.field("RoleID", \.query.id)
@@ -32,7 +32,7 @@ package enum RoleContent: IndexedContent {
   package static let schema = describe("structs.ACLRoleResponse", "Role")
 }
 
-package struct RoleList: DescribedQuery, SingleRightQuery {
+package struct RoleList: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.RoleList"
   /// Only roles with the policy of that id; "" for all.
   package var policy = ""
@@ -44,7 +44,7 @@ package struct RoleList: DescribedQuery, SingleRightQuery {
     state.aclRoles(policy: policy.isEmpty ? nil : policy)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLRoleListRequest") { $0.field("Policy", \.query.policy) }
   package typealias Response = IndexedReply<RoleListContent>
@@ -56,7 +56,7 @@ package enum RoleListContent: IndexedContent {
 }
 
 /// Roles, by their ids.
-package struct RoleBatchRead: DescribedQuery, SingleRightQuery {
+package struct RoleBatchRead: DescribedQuery, SinglePermissionQuery {
   package static let method = "ACL.RoleBatchRead"
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
@@ -70,7 +70,7 @@ package struct RoleBatchRead: DescribedQuery, SingleRightQuery {
       watch: state.aclRoles().watch)
   }
 
-  package var right: Permission { .aclRead }
+  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLRoleBatchGetRequest") { $0.field("RoleIDs", \.query.ids) }
   package typealias Response = IndexedReply<RolesContent>

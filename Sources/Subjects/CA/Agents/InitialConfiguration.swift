@@ -33,7 +33,7 @@ package struct AutoConfigService: Sendable {
 package struct InitialConfiguration: WriteRequest {
   package static let method = "AutoConfig.InitialConfiguration"
   /// The introduction decides.
-  package static var authorisesItself: Bool { true }
+  package static var authorizesItself: Bool { true }
   let wanted: AutoConfigRequest
 
   package init(_ wanted: AutoConfigRequest) { self.wanted = wanted }

@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulStore
 
 /// How much the catalog holds, under the name of the datacenter.
-package struct UsageQuery: SingleRightQuery, IndexedQuery {
+package struct UsageQuery: SinglePermissionQuery, IndexedQuery {
   package typealias Value = [String: ServiceUsage]
   package typealias Response = IndexedReply<Self>
   package static let method = "Operator.Usage"
@@ -21,7 +21,7 @@ package struct UsageQuery: SingleRightQuery, IndexedQuery {
       index: max(nodes.index, services.index), value: [datacenter: usage], watch: nodes.watch + services.watch)
   }
 
-  package var right: Permission { .operatorRead }
+  package var requiredPermission: Permission { .operatorRead }
 
   package var request: OperatorUsageRequest {
     var request = OperatorUsageRequest()

@@ -1,8 +1,8 @@
-/// Something that filters can look into: a record, or an answer made of several.
+/// A value that filter expressions can inspect: a record, or a view of several.
 public protocol Filterable {
-  /// The names that selectors may start with, and what is behind each.
+  /// The top-level selectors and their shapes.
   static var filterMembers: [(name: String, shape: Shape)] { get }
-  /// The value behind `filterMembers[index]`.
+  /// The value of `filterMembers[index]`.
   func filterMember(_ index: Int) -> Selected
 }
 
@@ -18,25 +18,24 @@ extension Field {
   var filterShape: Shape { options.contains(.notSelectable) ? .hidden : type.shape }
 }
 
-/// Checks of filter texts that do not ask what the selectors select.
+/// Checks the syntax of filter expressions without resolving their selectors.
 public enum FilterSyntax {
-  /// - Throws: `FilterError` for text outside the grammar.
+  /// - Throws: `FilterError` for a syntax error.
   public static func check(_ text: String) throws(FilterError) { _ = try FilterParser.parse(text) }
 }
 
-/// A filter expression bound to the fields of a type: ready to be asked of each element of an answer.
+/// A filter expression bound to the fields of a type, ready to be evaluated for each element of a result.
 public struct Filter<Root: Filterable>: Sendable {
   private let root: BoundFilter
 
-  /// - Throws: `FilterError` for text outside the grammar, selectors that the type does not have, operators and values
-  ///   that do not fit them.
+  /// - Throws: `FilterError` for a syntax error, an unknown selector, or an operator or value of the wrong type.
   public init(_ text: String) throws(FilterError) {
-    // The parts of all its patterns together.
+    // Limits the total size of the expression's patterns.
     var compilation = WorkBudget(steps: 100_000)
     root = try BoundFilter(try FilterParser.parse(text), Root.filterMembers, &compilation)
   }
 
-  /// For a single element. One that takes more than its budget does not match.
+  /// Evaluates the filter for one element. Exceeding the budget counts as no match.
   public func matches(_ element: Root) -> Bool {
     var budget = WorkBudget(elements: 1)
     return (try? matches(element, &budget)) ?? false
@@ -49,10 +48,10 @@ public struct Filter<Root: Filterable>: Sendable {
     return result
   }
 
-  /// The elements that match.
+  /// The matching elements.
   ///
-  /// - Parameter budget: nil for that of so many elements.
-  /// - Throws: `tooExpensive` if it runs out.
+  /// - Parameter budget: nil for the default for this number of elements.
+  /// - Throws: `tooExpensive` if the budget runs out.
   public func select<Element>(
     from elements: [Element], budget: WorkBudget? = nil, _ root: (Element) -> Root
   ) throws(FilterError) -> [Element] {
@@ -90,7 +89,7 @@ private indirect enum BoundFilter: Sendable {
     }
   }
 
-  /// The steps from the value of the first name to the one that the whole selector names.
+  /// Resolves the rest of a selector into steps, starting at the value of its first name.
   private static func resolve(
     _ selector: [String], from first: Shape
   ) throws(FilterError) -> ([FilterStep], Shape) {
@@ -138,7 +137,7 @@ private indirect enum BoundFilter: Sendable {
     _ value: Selected, _ steps: ArraySlice<FilterStep>, _ test: FilterTest, _ negated: Bool, _ budget: inout WorkBudget
   ) -> Bool {
     guard budget.spend(10 + value.length) else { return false }
-    // Of a list of records one that fits is enough, for the negated operators, too.
+    // A list of records matches if any element does, for negated operators too.
     if case .records(let records) = value, !steps.isEmpty {
       return records.contains { Self.test(.record($0), steps, test, negated, &budget) }
     }
@@ -158,13 +157,13 @@ private indirect enum BoundFilter: Sendable {
   }
 }
 
-/// One step of a selector behind its first name.
+/// One step of a selector after its first name.
 private enum FilterStep: Sendable {
   case field(Field)
   case key(String)
 }
 
-/// A comparison with its value in the type of what it is compared with.
+/// A comparison whose operand is converted to the type of the selected field.
 private enum FilterTest: Sendable {
   case string(String), int(Int64), uint(UInt64), double(Double), bool(Bool)
   case contains(String)
@@ -228,7 +227,7 @@ private enum FilterTest: Sendable {
 }
 
 extension Selected {
-  /// The bytes or elements that a comparison may have to look at.
+  /// The number of bytes or elements that a comparison may have to examine.
   fileprivate var length: Int {
     switch self {
     case .string(let text): text.utf8.count
@@ -241,7 +240,7 @@ extension Selected {
   }
 }
 
-/// The texts that Go reads as booleans.
+/// Parses the strings that Go accepts as booleans.
 private func goBool(_ text: String) -> Bool? {
   switch text {
   case "1", "t", "T", "true", "TRUE", "True": true
@@ -251,12 +250,12 @@ private func goBool(_ text: String) -> Bool? {
 }
 
 extension String {
-  /// In a time linear in both texts (Knuth, Morris, Pratt: "Fast Pattern Matching in Strings", 1977).
+  /// Substring search in linear time (Knuth, Morris, Pratt: "Fast Pattern Matching in Strings", 1977).
   fileprivate func containsBytes(of part: String) -> Bool {
     if part.isEmpty { return true }
     if part.utf8.count > utf8.count { return false }
     let part = Array(part.utf8)
-    // For each beginning of `part`: how long the longest shorter beginning is that it ends with.
+    // For each prefix of `part`, the length of its longest proper prefix that is also a suffix.
     var borders = [0]
     var matched = 0
     for byte in part.dropFirst() {

@@ -1,6 +1,6 @@
 /// The filter language of list endpoints: `Service == web and "v1" in Tags` (Consul documentation, "Filtering").
 ///
-/// `FilterParser` reads the text into this tree, `Filter` binds it to the fields of a record type and evaluates it.
+/// `FilterParser` parses an expression into this tree, `Filter` binds it to the fields of a record type and evaluates it.
 indirect enum FilterExpression: Equatable {
   case or(FilterExpression, FilterExpression)
   case and(FilterExpression, FilterExpression)
@@ -19,7 +19,7 @@ enum FilterOperator: String {
   case matches = "Matches"
   case notMatches = "Not Matches"
 
-  /// The operator whose answer is the opposite, and whether this one is the negated of the two.
+  /// The positive form of the operator, and whether this one is its negation.
   var positive: (operator: FilterOperator, negated: Bool) {
     switch self {
     case .notEqual: (.equal, true)
@@ -33,14 +33,14 @@ enum FilterOperator: String {
 
 /// Why a filter cannot be used. Descriptions are those of Consul.
 public enum FilterError: Error, Equatable, CustomStringConvertible {
-  /// The text breaks the grammar.
+  /// The expression has a syntax error.
   case syntax(String)
   case invalidSelector(String)
   case invalidOperator(String, selector: String)
   case notCoercible(value: String, selector: String, reason: String)
   case invalidPattern(String, reason: String)
   case tooLong(limit: Int)
-  /// It takes more than its `WorkBudget`.
+  /// Evaluation exceeds its `WorkBudget`.
   case tooExpensive
 
   public var description: String {
@@ -48,7 +48,7 @@ public enum FilterError: Error, Equatable, CustomStringConvertible {
       ? "Failed to apply the filter: " + detail : "Failed to create boolean expression evaluator: " + detail
   }
 
-  /// What is wrong, without saying what was being done.
+  /// The cause, without the prefix that names the operation.
   public var detail: String {
     switch self {
     case .syntax(let text): text

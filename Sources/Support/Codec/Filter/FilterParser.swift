@@ -1,5 +1,6 @@
-/// Reads filter text. A recursive descent that, like a parsing expression grammar, tries alternatives in order and remembers
-/// what it expected at the farthest place it reached: that list is the error that users of Consul know.
+/// Parses filter expressions by recursive descent. The parser, like a parsing expression grammar, tries alternatives in
+/// order and remembers
+/// what it expected at the farthest position it reached: that list is the error that users of Consul know.
 ///
 ///     Or       <- And (_ "or" _ Or)?            And   <- Not (_ "and" _ And)?
 ///     Not      <- "not" _ Not / Paren           Paren <- "(" _? Or _? ")" / Match
@@ -14,7 +15,7 @@ struct FilterParser {
   private var place = 0
   private var farthest = 0
   private var expected: Set<String> = []
-  /// Errors with a text of their own; they take precedence over "no match found".
+  /// Errors with their own message; they take precedence over "no match found".
   private var complaints: [String] = []
   private var depth = 0
 
@@ -47,7 +48,8 @@ struct FilterParser {
 
   private mutating func and() -> FilterExpression? { row("and", FilterExpression.and) { $0.not() } }
 
-  /// One operand or more with `name` between them. Scripts write rows of thousands: they are no nesting.
+  /// One or more operands separated by `name`. Generated filters chain thousands of them, which does not count as
+  /// nesting.
   private mutating func row(
     _ name: String, _ join: (FilterExpression, FilterExpression) -> FilterExpression,
     _ operand: (inout FilterParser) -> FilterExpression?
@@ -64,7 +66,7 @@ struct FilterParser {
     }
   }
 
-  /// The operands as the flattest tree that they make: whoever walks over it goes as deep.
+  /// Joins the operands into a balanced tree, to bound the recursion depth of its traversal.
   private static func joined(
     _ operands: ArraySlice<FilterExpression>, _ join: (FilterExpression, FilterExpression) -> FilterExpression
   ) -> FilterExpression? {

@@ -1,10 +1,10 @@
 extension Pattern {
-  /// What `groups(in:)` takes at most for a text of `length` bytes, in steps of some nanoseconds: every instruction may run at
-  /// every place, and may have to copy the places of all groups.
+  /// An upper bound for the cost of `groups(in:)` on `length` bytes, in steps of a few nanoseconds: every instruction
+  /// may run at every position and copy the positions of all groups.
   public func groupSteps(length: Int) -> Int { program.count * (groupCount + 1) * length }
 
-  /// What the first match in `text` and each of its groups matched, the whole match first; groups that took no part are "".
-  /// Nil without a match. Of several matches at the same place the one that a backtracking matcher would find first counts.
+  /// The first match in `text`, followed by its capture groups; unmatched groups are "". Nil without a match. Among
+  /// matches at the same position, the one that a backtracking matcher would find first wins.
   public func groups(in text: String) -> [String]? {
     let scalars = Array(text.unicodeScalars)
     var machine = GroupMachine(program: program, text: scalars, slotCount: 2 * (groupCount + 1))
@@ -18,7 +18,7 @@ extension Pattern {
   }
 }
 
-/// Pike's virtual machine: every thread carries the places that it noted, and threads stand in the order of their priority.
+/// Pike's virtual machine: each thread carries its capture positions, and threads are ordered by priority.
 private struct GroupMachine {
   typealias Slots = [Int?]
 
@@ -74,7 +74,7 @@ private struct GroupMachine {
     }
   }
 
-  /// Adds an instruction and all that it leads to without reading, what is preferred first.
+  /// Adds an instruction and all that are reachable from it without consuming input, in priority order.
   private func add(_ start: Int, _ slots: Slots, at place: Int, to threads: inout Threads) {
     var pending = [(start, slots)]
     while let (instruction, slots) = pending.popLast() {

@@ -1,11 +1,11 @@
 /// A regular expression in the syntax of RE2 (github.com/google/re2/wiki/Syntax), matched in time linear in the text: the
 /// program runs all alternatives at once (Thompson 1968, Pike's virtual machine). That is still the size of the pattern
-/// times the length of the text, so patterns of callers are matched with a `WorkBudget`.
+/// times the length of the text, so user-supplied patterns are matched with a `WorkBudget`.
 ///
-/// Answers whether a match exists somewhere in the text, and what its groups matched. Unicode classes by name (`\p{…}`) are
+/// Reports whether a match exists somewhere in the text, and what its groups matched. Unicode classes by name (`\p{…}`) are
 /// not supported.
 public struct Pattern: Sendable {
-  /// Why a text is no pattern, in RE2's words.
+  /// Why a pattern is invalid, in RE2's terms.
   public struct Invalid: Error, Equatable {
     public let reason: String
   }
@@ -16,7 +16,7 @@ public struct Pattern: Sendable {
     case jump(Int)
     case split(Int, Int)
     case assert(Assertion)
-    /// Notes the place of the text as the beginning or end of a group.
+    /// Records the current position as the start or end of a capture group.
     case save(Int)
   }
 
@@ -25,12 +25,12 @@ public struct Pattern: Sendable {
   }
 
   let program: [Instruction]
-  /// How many groups in parentheses the pattern has.
+  /// The number of capture groups.
   public let groupCount: Int
-  /// The number of its parts once repetitions are written out: what it costs to compile, and at most for each character.
+  /// The number of nodes after expanding repetitions: the cost of compiling, and the maximum cost per character.
   public let size: Int
 
-  /// - Throws: `Invalid` for text that is no pattern, or one whose program would be too large.
+  /// - Throws: `Invalid` for a syntax error, or if the program would be too large.
   public init(_ text: String) throws(Invalid) {
     var parser = PatternParser(text)
     let compiled = try PatternCompiler(try parser.pattern())
@@ -52,7 +52,7 @@ public struct Pattern: Sendable {
     return machine.run(&budget)
   }
 
-  /// The set of instructions that are live at one place of the text.
+  /// The set of instructions that are live at one position of the input.
   struct Threads {
     private(set) var list: [Int] = []
     private var seen: [Bool]
@@ -75,7 +75,7 @@ public struct Pattern: Sendable {
   private struct Machine {
     let program: [Instruction]
     let text: [UnicodeScalar]
-    /// The instructions that `add` has yet to look at.
+    /// The instructions that `add` has yet to visit.
     var pending: [Int] = []
 
     mutating func run(_ budget: inout WorkBudget) -> Bool {
@@ -96,7 +96,7 @@ public struct Pattern: Sendable {
       return false
     }
 
-    /// Adds an instruction and all that it leads to without reading; true when a match is among them.
+    /// Adds an instruction and all that are reachable from it without consuming input. Returns true if one is a match.
     private mutating func add(_ start: Int, at place: Int, to threads: inout Threads) -> Bool {
       pending.append(start)
       while let instruction = pending.popLast() {

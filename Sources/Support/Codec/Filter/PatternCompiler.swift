@@ -1,8 +1,8 @@
-/// Turns the tree into a program.
+/// Compiles a pattern's syntax tree into a program.
 struct PatternCompiler {
   static let programLimit = 20_000
 
-  /// Parts that match nothing make no instructions, however often they are repeated.
+  /// Empty subpatterns produce no instructions, however often they are repeated.
   private static let sizeLimit = 5 * programLimit
 
   private(set) var program: [Pattern.Instruction] = []
@@ -42,7 +42,7 @@ struct PatternCompiler {
     }
   }
 
-  /// Into a repetition or past it: what is tried first wins.
+  /// A branch that enters or skips a repetition; the first alternative has priority.
   private func choice(_ inside: Int, _ outside: Int, _ isLazy: Bool) -> Pattern.Instruction {
     isLazy ? .split(outside, inside) : .split(inside, outside)
   }

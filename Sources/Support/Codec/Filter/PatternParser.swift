@@ -5,9 +5,9 @@ indirect enum PatternNode {
   case assertion(Pattern.Assertion)
   case sequence([PatternNode])
   case alternatives([PatternNode])
-  /// What a group in parentheses matched is noted under its number, from 1 on.
+  /// A capture group, numbered from 1.
   case group(PatternNode, number: Int)
-  /// `maximum` nil is without end. A lazy one would rather match less.
+  /// A nil `maximum` is unbounded. A lazy repetition prefers fewer iterations.
   case repetition(PatternNode, minimum: Int, maximum: Int?, isLazy: Bool)
 }
 
@@ -290,7 +290,7 @@ struct PatternParser {
     return try escapedScalar(escape, from: start)
   }
 
-  /// The rest of `[:name:]`, or nil if it is none.
+  /// Parses the rest of `[:name:]`; nil if the input is not a named class.
   private mutating func namedClass() -> [ClosedRange<UInt32>]? {
     let mark = place
     place += 1

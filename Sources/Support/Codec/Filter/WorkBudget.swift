@@ -1,4 +1,4 @@
-/// How much work a caller's expression may still cause, in steps of a few nanoseconds.
+/// The remaining work allowed for a caller's expression, in steps of a few nanoseconds.
 ///
 /// Steps are counted instead of time, so that the same request has the same outcome on every machine.
 public struct WorkBudget: Sendable {
@@ -6,16 +6,16 @@ public struct WorkBudget: Sendable {
 
   public init(steps: Int) { self.steps = steps }
 
-  /// For filtering so many elements: some 100 ms, and for each element several times what usual filters take.
+  /// The budget for filtering a list: about 100 ms, plus several times the cost of a typical filter per element.
   public init(elements: Int) { steps = 20_000_000 + 2000 * elements }
 
-  /// What may be done on an event loop: about a millisecond.
+  /// The budget on an event loop: about a millisecond.
   public static let inline = WorkBudget(steps: 200_000)
 
-  /// Once it is, results that were computed with it mean nothing.
+  /// Results computed with an exhausted budget are invalid.
   public var isExhausted: Bool { steps < 0 }
 
-  /// - Returns: whether the work may go on.
+  /// - Returns: whether the work may continue.
   mutating func spend(_ cost: Int) -> Bool {
     if steps >= 0 { steps -= cost }
     return steps >= 0

@@ -1,13 +1,13 @@
 import Basics
 
-/// Why a text is not JSON.
+/// Why input is not valid JSON.
 public enum JSONError: Error, Equatable, CustomStringConvertible {
   case unexpectedEnd
-  /// A character that cannot stand there. `context` says where, in the words of Go's decoder.
+  /// An unexpected character. `context` describes its position as Go's decoder does.
   case invalidCharacter(UInt8, context: String, offset: Int)
   case tooDeep(limit: Int)
   case tooManyValues(limit: Int)
-  /// Larger than any number of 64 bits with a fraction.
+  /// Beyond the range of a 64-bit floating-point number.
   case outOfRange(number: String)
   case trailingData(offset: Int)
 
@@ -22,7 +22,7 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
     }
   }
 
-  /// The description with the line of the place in `text`, if it has several.
+  /// The description, with the line number if `text` has several lines.
   public func description(in text: [UInt8]) -> String {
     guard text.dropLast().contains(UInt8(ascii: "\n")) else { return description }
     let offset: Int
@@ -66,7 +66,7 @@ struct JSONParser {
     self.limits = limits
   }
 
-  /// Reads the value that fills the text.
+  /// Parses a document that consists of exactly one value.
   mutating func document() throws(JSONError) -> Dynamic {
     let result = try value()
     skipSpace()

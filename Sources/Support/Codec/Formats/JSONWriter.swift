@@ -4,11 +4,10 @@ import Basics
   import Glibc
 #endif
 
-/// Writes JSON text into memory of its own, the way Go's encoder does: no white space, `<`, `>` and `&` escaped, map keys
-/// in byte order (which is the callers' part).
+/// Writes JSON into its own buffer as Go's encoder does: without white space, and with `<`, `>` and `&` escaped.
+/// Callers must write map keys in byte order.
 ///
-/// A comma is written before a member or element when the text so far does not end with an opening bracket or a colon, so
-/// callers never count.
+/// Commas are inserted automatically, unless the output ends with an opening bracket or a colon.
 public struct JSONWriter: ~Copyable {
   @usableFromInline var base: UnsafeMutablePointer<UInt8>
   @usableFromInline var count = 0
@@ -27,7 +26,7 @@ public struct JSONWriter: ~Copyable {
 
   public var isEmpty: Bool { count == 0 }
 
-  /// Starts again with an empty text and keeps the memory.
+  /// Empties the buffer and keeps its capacity.
   public mutating func clear() { count = 0 }
 
   public func finish() -> [UInt8] { Array(bytes) }
@@ -85,8 +84,8 @@ public struct JSONWriter: ~Copyable {
     digits(value)
   }
 
-  /// As Go writes floating-point numbers: the shortest text, with an exponent below 1e-6 and from 1e21. What is infinite or no
-  /// number at all is null, as JSON has neither.
+  /// Formats as Go does: the shortest representation, with an exponent below 1e-6 and from 1e21. Infinity and NaN
+  /// become null, since JSON has neither.
   public mutating func double(_ value: Double) {
     guard value.isFinite else { return null() }
     separate()
@@ -98,7 +97,7 @@ public struct JSONWriter: ~Copyable {
     quoted(text)
   }
 
-  /// The members or elements of JSON text that is already written.
+  /// Appends members or elements that are already encoded.
   public mutating func json(_ text: UnsafeRawBufferPointer) {
     separate()
     append(text)
@@ -115,7 +114,7 @@ public struct JSONWriter: ~Copyable {
     append(UInt8(ascii: "\""))
   }
 
-  // MARK: text
+  // MARK: strings
 
   @inline(__always)
   private mutating func separate() {
@@ -127,7 +126,7 @@ public struct JSONWriter: ~Copyable {
   }
 
   private mutating func quoted(_ text: String) {
-    // Native strings lend their bytes; a copy to take them from would be retained.
+    // Borrows the bytes of a native string, which avoids retaining a copy.
     if text.utf8.withContiguousStorageIfAvailable({ quoted($0) }) == nil {
       var text = text
       text.withUTF8 { quoted($0) }
@@ -153,7 +152,7 @@ public struct JSONWriter: ~Copyable {
     append(UInt8(ascii: "\""))
   }
 
-  /// Copies bytes that stand for themselves and returns their number. There is room for the whole text.
+  /// Copies bytes that need no escaping and returns their number. Capacity for the whole string is already reserved.
   @inline(__always)
   private mutating func copyPlain(_ utf8: UnsafeBufferPointer<UInt8>, from start: Int) -> Int {
     var index = start
@@ -172,12 +171,13 @@ public struct JSONWriter: ~Copyable {
       && (utf8[index + 2] == 0xA8 || utf8[index + 2] == 0xA9)
   }
 
-  /// A byte that is no part of UTF-8.
+  /// Whether this is the marker of a byte that is not valid UTF-8 (`WireText`).
   private func isMark(_ utf8: UnsafeBufferPointer<UInt8>, _ index: Int) -> Bool {
     WireText.markedByte(UnsafeRawBufferPointer(utf8), index) != nil
   }
 
-  /// Writes U+FFFD for a marked byte, or the character that four of them are, and returns how much of the text that was.
+  /// Writes U+FFFD for a marked byte, or the character that four marked bytes form. Returns the number of bytes
+  /// consumed.
   private mutating func unmark(_ utf8: UnsafeBufferPointer<UInt8>, _ index: Int) -> Int {
     let text = UnsafeRawBufferPointer(utf8)
     let marked = [0, 4, 8, 12].compactMap { WireText.markedByte(text, index + $0) }
@@ -189,7 +189,7 @@ public struct JSONWriter: ~Copyable {
     return 4
   }
 
-  /// Writes the escape of the character at `index` and returns how many bytes of input it stands for.
+  /// Writes the escape of the character at `index` and returns the number of bytes consumed.
   private mutating func escape(_ utf8: UnsafeBufferPointer<UInt8>, _ index: Int) -> Int {
     let byte = utf8[index]
     switch byte {
@@ -275,13 +275,13 @@ public struct JSONWriter: ~Copyable {
 }
 
 enum JSONEscapes {
-  /// One bit for each byte below 128 that stands for itself inside a JSON string: all but control characters, `"`, `\`, and
-  /// what HTML gives a meaning (`<`, `>`, `&`), as Go's encoder has it.
+  /// One bit for each ASCII byte that needs no escaping in a JSON string: all except control characters, `"`, `\` and,
+  /// as in Go's encoder, the HTML characters `<`, `>` and `&`.
   private static let plain: (UInt64, UInt64) = (
     ~(0xFFFF_FFFF | 1 << 0x22 | 1 << 0x26 | 1 << 0x3C | 1 << 0x3E), ~(1 << (0x5C - 64))
   )
 
-  /// Which bytes stand for themselves. 0xE2 does not: it may begin a line separator. Nor does what may begin a mark.
+  /// Whether a byte needs no escaping. False for the first bytes of line separators (0xE2) and of markers.
   @inline(__always)
   static func isPlain(_ byte: UInt8) -> Bool {
     if byte >= 0x80 { return byte != 0xE2 && byte != WireText.lead }
@@ -324,7 +324,7 @@ private func plainDecimal(_ mantissa: String, _ exponent: Int) -> String {
   return negative ? "-" + text : text
 }
 
-/// Compact JSON text laid out with line breaks, four spaces a level, and a line break at the end, as `?pretty` answers.
+/// Reformats compact JSON for `?pretty`: line breaks, four spaces per level, and a final newline.
 public func prettyJSON(_ compact: UnsafeRawBufferPointer, indent: String = "    ") -> [UInt8] {
   var out: [UInt8] = []
   out.reserveCapacity(compact.count * 2)

@@ -1,16 +1,16 @@
-/// Why bytes are not the MessagePack value that was expected.
+/// Why the input is not the expected MessagePack value.
 public enum MessagePackError: Error, Equatable, CustomStringConvertible {
-  /// The value goes on behind the end of the bytes.
+  /// The input ends within the value.
   case incomplete
   case mismatch(expected: String, found: UInt8, offset: Int)
   /// An integer outside the range of its field.
   case outOfRange(offset: Int)
   case tooDeep(limit: Int)
-  /// A count of elements that the rest of the bytes cannot hold.
+  /// An element count that exceeds the remaining input.
   case impossibleCount(Int, offset: Int)
-  /// A config entry of a kind that this release does not have.
+  /// A config entry of a kind unknown to this release.
   case unknownKind(String)
-  /// Only where the reader was asked to refuse such fields.
+  /// Thrown only if the reader is asked to reject unknown fields.
   case unknownField(UnknownField)
 
   public var description: String {
@@ -27,15 +27,15 @@ public enum MessagePackError: Error, Equatable, CustomStringConvertible {
   }
 }
 
-/// Reads MessagePack of every profile in wire/messagepack.md from bytes that outlive it. It never reads past the value it
-/// returns, so that `offset` tells where the next one starts.
+/// Reads all MessagePack profiles of wire/messagepack.md from a buffer that must outlive it. It never reads past the
+/// value that it returns, so `offset` is the start of the next one.
 public struct MessagePackReader {
   private let bytes: UnsafeRawBufferPointer
-  /// Levels of lists and maps in each other.
+  /// The maximum nesting of lists and maps.
   private let depthLimit: Int
   public private(set) var offset = 0
   private var depth = 0
-  /// The first field that was passed over although it may have mattered.
+  /// The first unknown field that was skipped although it may matter.
   public private(set) var unknownField: UnknownField?
 
   public init(_ bytes: UnsafeRawBufferPointer, depthLimit: Int = Nesting.readable) {
@@ -159,8 +159,8 @@ public struct MessagePackReader {
     return UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + count])
   }
 
-  /// Reads a value that was put into a string. The string is whole: a value that goes on behind its end is wrong, and
-  /// more bytes would not help.
+  /// Reads a value that is encoded inside a string. The string is complete, so a truncated value is an error that more
+  /// input cannot fix.
   package mutating func wrapped<Value>(
     _ read: (inout MessagePackReader) throws(MessagePackError) -> Value
   ) throws(MessagePackError) -> Value {
@@ -228,7 +228,7 @@ public struct MessagePackReader {
     return count
   }
 
-  /// Passes over one value of any kind.
+  /// Skips one value of any type.
   public mutating func skip() throws(MessagePackError) {
     let byte = try peek()
     switch byte {
@@ -277,7 +277,7 @@ public struct MessagePackReader {
     offset += size + 1
   }
 
-  /// One value of any kind. Strings are text; map keys that are not text are shown as JSON.
+  /// Reads one value of any type. Map keys that are not strings are converted to JSON.
   public mutating func dynamic() throws(MessagePackError) -> Dynamic {
     let byte = try peek()
     switch byte {
@@ -287,7 +287,7 @@ public struct MessagePackReader {
     case 0xC2, 0xC3: return .bool(try bool())
     case 0xCA, 0xCB:
       let number = try double()
-      // No other codec has infinite numbers or those that are none.
+      // The other formats cannot represent infinity or NaN.
       return number.isFinite ? .double(number) : .null
     case 0xCF:
       let value: UInt64 = try integer()
@@ -320,7 +320,7 @@ public struct MessagePackReader {
     return .object(members.lastOfEachName)
   }
 
-  /// Lists and maps are no keys: shown as JSON inside JSON they would double in size with every level.
+  /// Lists and maps are rejected as keys: as JSON inside JSON, they would double in size with every level.
   private mutating func dynamicKey() throws(MessagePackError) -> String {
     let isContainer =
       switch try peek() {
@@ -333,10 +333,10 @@ public struct MessagePackReader {
   }
 }
 
-// MARK: Fields that a record does not have
+// MARK: Unknown fields
 
 extension MessagePackReader {
-  /// Reads a value that will be stored or passed on.
+  /// Reads a value that will be stored or forwarded.
   ///
   /// - Throws: also `unknownField`, if a part of the value would be lost.
   public mutating func whole<Value>(
@@ -349,7 +349,7 @@ extension MessagePackReader {
     return value
   }
 
-  /// Passes over the value of a field that `record` does not have, and notes the field unless nothing is lost.
+  /// Skips the value of a field unknown to `record`, and records the field unless nothing is lost.
   package mutating func skipField(_ key: UnsafeRawBufferPointer, of record: String) throws(MessagePackError) {
     var value = self
     try skip()
@@ -359,11 +359,11 @@ extension MessagePackReader {
     if (try? value.readsZero()) != true { unknownField = field }
   }
 
-  /// Whether the next value is what Go writes for a field that nobody has set. Reads all of it only if it is.
+  /// Whether the next value is Go's encoding of an unset field. Only then is it consumed entirely.
   private mutating func readsZero() throws(MessagePackError) -> Bool {
     switch try peek() {
     case 0x80...0x8F, 0xDE, 0xDF:
-      // A struct has all its fields, set or not.
+      // A struct is encoded with all of its fields, set or not.
       let count = try mapHeader() ?? 0
       for _ in 0..<count {
         try skip()

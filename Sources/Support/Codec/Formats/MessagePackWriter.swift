@@ -1,5 +1,5 @@
-/// Writes MessagePack, profile `rpc` (wire/messagepack.md): raw strings of the old family for text and bytes, the smallest
-/// integer format, unsigned for all that is not negative.
+/// Writes MessagePack in the `rpc` profile (wire/messagepack.md): the old raw format for strings and bytes, and the
+/// smallest format for integers, unsigned unless they are negative.
 public struct MessagePackWriter: Sendable {
   public private(set) var bytes: [UInt8] = []
 
@@ -100,7 +100,7 @@ public struct MessagePackWriter: Sendable {
     }
   }
 
-  /// Bytes that are MessagePack already.
+  /// Appends bytes that are already encoded.
   mutating func raw(_ encoded: UnsafeRawBufferPointer) { bytes.append(contentsOf: encoded) }
 
   public mutating func raw(_ encoded: [UInt8]) { bytes.append(contentsOf: encoded) }

@@ -1,30 +1,28 @@
-/// How deep lists and objects may lie in each other, in one place for every codec.
+/// The nesting limits of all codecs.
 ///
-/// What a client writes is read many times: as JSON when it comes in, as MessagePack by every server that applies it and again
-/// from each snapshot, and from answers in JSON, MessagePack or Protocol Buffers. Each time it lies inside something else: a
-/// service in an operation in a transaction, an entry in a list in an answer. So each limit leaves room below the next, and what
-/// is accepted once can be read for good:
-///
-///     written < logged < applied < readable
+/// A client's input is decoded many times: as JSON on arrival, as MessagePack by every server that applies it or
+/// restores a snapshot, and from responses in JSON, MessagePack or Protocol Buffers. Each time it is wrapped in more
+/// levels, such as a service in an operation in a transaction. So each limit leaves a margin below the next, and
+/// whatever was accepted once stays readable: `written` < `logged` < `applied` < `readable`.
 public enum Nesting {
-  /// Bodies of requests, configuration files and definitions of services: what people and their programs write.
+  /// User input: request bodies, configuration files and service definitions.
   public static let written = 64
-  /// Commands that a leader logs, and registrations that an agent keeps on its disk. What wraps a body takes a few levels.
+  /// Commands that a leader logs, and registrations that an agent persists. Their envelope adds a few levels.
   public static let logged = written + 32
-  /// Commands that servers apply. All servers have to agree on this, and logs and snapshots of earlier releases hold values
-  /// up to here: it does not change.
+  /// Commands that servers apply. It must never change: all servers have to agree on it, and logs and snapshots of
+  /// earlier releases contain values this deep.
   public static let applied = 128
-  /// Whatever wraps an applied value: answers of all kinds, snapshots.
+  /// Responses and snapshots, which wrap applied values.
   public static let readable = applied + 32
-  /// Messages in messages of Protocol Buffers, where a value without a fixed shape takes up to three for each of its levels.
+  /// Protocol Buffers messages, where each level of a dynamic value takes up to three.
   static let messages = 3 * readable
 }
 
-/// What reading a text may cost. The size of the text is the caller's part.
+/// Limits for parsing a document. The caller limits its size.
 public struct TextLimits: Sendable, Equatable {
-  /// Levels of lists and objects.
+  /// The maximum nesting of lists and objects.
   public var depth: Int
-  /// Values of any kind, those within lists and objects included. Each takes many times the memory that its text has.
+  /// The maximum number of values, including nested ones. Each takes many times the memory of its source text.
   public var values: Int
 
   public init(depth: Int, values: Int = .max) {
@@ -32,8 +30,8 @@ public struct TextLimits: Sendable, Equatable {
     self.values = values
   }
 
-  /// For what comes from outside.
+  /// For external input.
   public static let request = TextLimits(depth: Nesting.written, values: 100_000)
-  /// For what a program of the cluster wrote, which wraps what came in once.
+  /// For responses of other agents, which wrap earlier input.
   public static let answer = TextLimits(depth: Nesting.readable)
 }

@@ -1,5 +1,5 @@
-/// A field that a record does not have, with a value that says something. Another release wrote it, and the record may mean
-/// something else without it (wire/messagepack.md, "Unknown fields").
+/// An unknown field with a non-zero value. Another release wrote it, and dropping it may change the record's meaning
+/// (wire/messagepack.md, "Unknown fields").
 public struct UnknownField: Sendable, Equatable, CustomStringConvertible {
   /// The name of the record's schema.
   public let record: String
@@ -14,10 +14,10 @@ public struct UnknownField: Sendable, Equatable, CustomStringConvertible {
     "unknown field \(name.goQuoted) in \(record.split(separator: ".").last ?? "a record")"
   }
 
-  /// Names come from outside and end up in messages.
+  /// Names are untrusted input and appear in messages.
   static let nameBytesMax = 64
 
-  /// Fields of other releases that only name or repeat what the known fields say.
+  /// Fields of other releases that only repeat information from known fields.
   private static let redundant: [String: Set<String>] = [
     "structs.ACLToken": ["Type", "Name"],
     "structs.ACLAuthMethod": ["TokenNameFormat"],
@@ -26,10 +26,10 @@ public struct UnknownField: Sendable, Equatable, CustomStringConvertible {
 
   /// Whether the record means the same without this field.
   ///
-  /// - Parameter value: a reader that stands before the field's value.
+  /// - Parameter value: a reader positioned at the field's value.
   func isDispensable(_ value: MessagePackReader) -> Bool {
     if Self.redundant[record]?.contains(name) == true { return true }
-    // Consul Enterprise spells out the only namespace and partition that there is here.
+    // Consul Enterprise names the default namespace and partition explicitly.
     guard name == "Namespace" || name == "Partition" else { return false }
     var value = value
     return (try? value.string()) == "default"

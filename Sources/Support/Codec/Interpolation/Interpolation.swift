@@ -1,15 +1,15 @@
-/// A text with expressions in it, `web-${match(1)}`: parsed once, evaluated with the names of one lookup. `$${` stands for
-/// `${` itself.
+/// A string with embedded expressions, such as `web-${match(1)}`: parsed once and evaluated per lookup. `$${` is a
+/// literal `${`.
 ///
-/// Expressions are literals, variables, calls of functions, arithmetic, comparisons, logic and the choice `a ? b : c`. They
-/// are evaluated in time linear in their length: nothing in them repeats.
+/// Expressions are literals, variables, function calls, arithmetic, comparisons, logic and the conditional `a ? b : c`.
+/// There are no loops, so evaluation takes time linear in their length.
 public struct Interpolation: Sendable {
-  /// Why a text cannot be used, and where: line and column, both from 1.
+  /// An error with its line and column, both starting at 1.
   public struct Problem: Error, Equatable, CustomStringConvertible {
     public var line: Int
     public var column: Int
     public var reason: String
-    /// Whether the text could not even be read.
+    /// Whether this is a syntax error rather than an evaluation error.
     public var isSyntax: Bool
 
     public var description: String { "\(isSyntax ? "parse error at " : "")\(line):\(column): \(reason)" }
@@ -62,7 +62,7 @@ public struct Interpolation: Sendable {
 
   var parts: [Part]
 
-  /// - Throws: `Problem` for text that cannot be read.
+  /// - Throws: `Problem` for a syntax error.
   public init(_ text: String) throws(Problem) {
     var parser = InterpolationParser(text)
     self = try parser.interpolation()
@@ -70,14 +70,14 @@ public struct Interpolation: Sendable {
 
   init(parts: [Part]) { self.parts = parts }
 
-  /// Whether the text is the same whatever is looked up.
+  /// Whether the string contains no expressions.
   public var isPlain: Bool { parts.allSatisfy { if case .text = $0 { true } else { false } } }
 }
 
-/// What the names in expressions stand for.
+/// The variables and functions available to expressions.
 public struct InterpolationNames {
   var variables: [String: String]
-  /// Functions of one number.
+  /// Functions with one integer argument.
   var functions: [String: (Int) -> String]
 
   public init(variables: [String: String], functions: [String: (Int) -> String] = [:]) {
@@ -87,10 +87,10 @@ public struct InterpolationNames {
 }
 
 extension Interpolation {
-  /// Bytes of a text when all is put in. Any text that can be read fits as it is.
+  /// The maximum size of a result in bytes. Any string that parses fits before substitution.
   static let resultLimit = 4 * InterpolationParser.lengthLimit
 
-  /// - Throws: `Problem` for names that nothing stands for, operations that make no sense, and what becomes too long.
+  /// - Throws: `Problem` for unknown names, invalid operations, and results that are too long.
   public func text(_ names: InterpolationNames) throws(Problem) -> String {
     var result = ""
     for part in parts {
@@ -134,7 +134,7 @@ extension Interpolation.Value {
     }
   }
 
-  /// Text that reads as a number is one.
+  /// Numeric strings are converted.
   var number: Interpolation.Value? {
     switch self {
     case .int, .double: self
@@ -282,6 +282,6 @@ extension Interpolation.Place {
 }
 
 extension Int64 {
-  /// The whole part of a finite number, or the nearest bound.
+  /// Truncates a finite number and clamps it to the range.
   init(clamped number: Double) { self = Int64(exactly: number.rounded(.towardZero)) ?? (number < 0 ? .min : .max) }
 }

@@ -1,8 +1,9 @@
-/// Reads the syntax of `Interpolation`: recursive descent with one function per form and a table of precedence.
+/// Parses an `Interpolation` by recursive descent, with a precedence table for operators.
 struct InterpolationParser {
   static let lengthLimit = 64 << 10
   static let depthLimit = 64
-  /// Operators of one text. A row of them (`1 + 1 + 1`) is a tree that leans to the left, and whoever evaluates it goes as deep.
+  /// The maximum number of operators. A chain (`1 + 1 + 1`) becomes a left-leaning tree, so it bounds the depth of
+  /// evaluation.
   static let operatorLimit = 256
 
   typealias Expression = Interpolation.Expression

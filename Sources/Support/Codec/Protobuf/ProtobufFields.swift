@@ -1,4 +1,4 @@
-/// A message of which only some fields have a meaning here: all others stay as they are, also those of later releases.
+/// A partly understood message. All other fields are preserved, including those of later releases.
 public struct ProtobufFields: Sendable, Equatable {
   private struct Field: Sendable, Equatable {
     var number: UInt32
@@ -27,27 +27,27 @@ public struct ProtobufFields: Sendable, Equatable {
     self = try result.get()
   }
 
-  /// The message again.
+  /// The encoded message.
   public var bytes: [UInt8] { fields.flatMap(\.bytes) }
 
   // MARK: Reading
 
-  /// The text of a field; "" without one.
+  /// The value of a string field; "" if it is absent.
   public func text(_ number: UInt32) throws(ProtobufError) -> String {
     try read(number) { (reader) throws(ProtobufError) in try reader.string() } ?? ""
   }
 
-  /// The number that a field holds; 0 without one.
+  /// The value of an integer field; 0 if it is absent.
   public func number(_ number: UInt32) throws(ProtobufError) -> UInt64 {
     try read(number) { (reader) throws(ProtobufError) in try reader.varint() } ?? 0
   }
 
-  /// The message that a field holds; nil without one.
+  /// The value of a message field; nil if it is absent.
   public func message(_ number: UInt32) throws(ProtobufError) -> ProtobufFields? {
     try read(number) { (reader) throws(ProtobufError) in try ProtobufFields(try reader.slice()) }
   }
 
-  /// Where a field comes more than once, the last counts.
+  /// If a field occurs more than once, the last one wins.
   private func read<Value>(
     _ number: UInt32, _ take: (inout ProtobufReader) throws(ProtobufError) -> Value
   ) throws(ProtobufError) -> Value? {
@@ -75,7 +75,7 @@ public struct ProtobufFields: Sendable, Equatable {
     replace(number) { if let message { $0.encoded(number, message.bytes) } }
   }
 
-  /// Puts what `write` writes, if anything, in the place of a field; fields stand in the order of their numbers.
+  /// Replaces a field by the output of `write`, which may be empty. Fields stay sorted by number.
   private mutating func replace(_ number: UInt32, _ write: (inout ProtobufWriter) -> Void) {
     var writer = ProtobufWriter()
     write(&writer)

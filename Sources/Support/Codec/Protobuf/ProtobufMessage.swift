@@ -1,13 +1,13 @@
-/// A message of Protocol Buffers: a value whose fields are listed once, by number and stored property. Encoding and decoding
-/// are derived from that list, as JSON and MessagePack are from a record's `Schema`. A record can have one list for all: the
-/// numbers stand beside the names in its schema, and `layout` is `schema.message`.
+/// A Protocol Buffers message that lists its fields once, by number and stored property. Encoding and decoding are
+/// derived from that list, as JSON and MessagePack are from a record's `Schema`. A record can use one list for all
+/// formats: its schema then includes the field numbers, and `layout` is `schema.message`.
 public protocol ProtobufMessage: ProtobufValue, ProtobufElement {
   init()
   static var layout: ProtobufLayout<Self> { get }
 }
 
 extension ProtobufMessage {
-  /// The message as bytes.
+  /// The encoded message.
   public func protobuf() -> [UInt8] {
     var writer = ProtobufWriter()
     writeFields(&writer)
@@ -48,29 +48,29 @@ extension ProtobufMessage {
     writer.message(number) { writeFields(&$0) }
   }
 
-  /// A message that comes in pieces is the merger of them.
+  /// Several occurrences of a message are merged.
   public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
     var inner = try reader.message()
     try merge(&inner)
   }
 }
 
-/// What a field of a message can hold.
+/// A type that can be a field of a message.
 public protocol ProtobufValue {
-  /// Writes the value as a field, or nothing where it is what readers assume.
+  /// Writes the value as a field, unless it is the default.
   func write(_ number: UInt32, _ writer: inout ProtobufWriter)
-  /// Takes the value of the reader's current field in.
+  /// Merges the reader's current field into this value.
   mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError)
 }
 
-/// One field of a message: its number, its place in memory and the operations of its type.
+/// One field of a message: its number, its offset and the operations of its type.
 struct ProtobufField: Sendable {
   let number: UInt32
   let offset: Int
   let operations: ProtobufOperations
 }
 
-/// The operations of a field whose type is known only to the subclass, as `FieldOperations` has them.
+/// The operations of a field whose type is known only to the subclass, like `FieldOperations`.
 ///
 /// Sendable: it has no stored properties.
 class ProtobufOperations: @unchecked Sendable {
@@ -89,9 +89,9 @@ final class TypedProtobufOperations<Value: ProtobufValue>: ProtobufOperations, @
   }
 }
 
-/// Two numbers that a record holds side by side and a message as one of its own: fields 1 and 2.
+/// Two adjacent numbers of a record, encoded as fields 1 and 2 of a nested message.
 ///
-/// Sendable: what it stores never changes.
+/// Sendable: immutable.
 final class PairOperations: ProtobufOperations, @unchecked Sendable {
   private let offsets: (Int, Int)
 
@@ -116,7 +116,7 @@ final class PairOperations: ProtobufOperations, @unchecked Sendable {
   }
 }
 
-/// A message that is always there and says nothing to us. Sendable: as its superclass.
+/// A required message whose content is ignored. Sendable: as its superclass.
 final class EmptyMessageOperations: ProtobufOperations, @unchecked Sendable {
   override func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
     writer.message(number) { _ in }
@@ -146,7 +146,7 @@ public struct ProtobufLayout<Root>: Sendable {
     add(number, MemoryLayout.place(of: path), TypedProtobufOperations<Value>())
   }
 
-  /// Adds a message of two numbers that the record holds side by side.
+  /// Adds a nested message for two adjacent numbers of the record.
   public mutating func indexes(
     _ number: UInt32, _ created: WritableKeyPath<Root, UInt64>, _ modified: WritableKeyPath<Root, UInt64>
   ) {
@@ -161,7 +161,7 @@ public struct ProtobufLayout<Root>: Sendable {
   }
 
   func read(_ root: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
-    // Writers keep to the order of numbers: the field is nearly always one of the next.
+    // Writers emit fields in order, so the search usually ends within a few steps.
     var place = 0
     while try reader.next() {
       guard let field = find(reader.number, from: &place) else {

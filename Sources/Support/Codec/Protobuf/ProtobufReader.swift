@@ -1,19 +1,19 @@
-/// Why bytes are not the message that was expected.
+/// Why the input is not the expected message.
 public enum ProtobufError: Error, Equatable {
   /// The message ends within a value.
   case truncated(offset: Int)
   /// A number of more than 64 bits.
   case overlongNumber(offset: Int)
-  /// A field number of 0, or a wire type that does not exist or is not spoken any more.
+  /// A field number of 0, or an unknown or deprecated wire type.
   case badTag(offset: Int)
-  /// A field of the right number with a wire type that its type does not have.
+  /// A known field with the wrong wire type.
   case mismatch(number: UInt32, offset: Int)
-  /// Text that is not UTF-8.
+  /// A string that is not UTF-8.
   case badText(number: UInt32, offset: Int)
   case tooDeep(limit: Int)
 }
 
-/// Reads messages of Protocol Buffers from bytes that outlive it. Unknown fields are skipped.
+/// Reads Protocol Buffers messages from a buffer that must outlive it. Unknown fields are skipped.
 public struct ProtobufReader {
   private let bytes: UnsafeRawBufferPointer
   /// Where the next value or field begins.
@@ -35,7 +35,7 @@ public struct ProtobufReader {
     self.depth = depth
   }
 
-  /// Goes to the next field; false at the end of the message.
+  /// Advances to the next field; false at the end of the message.
   public mutating func next() throws(ProtobufError) -> Bool {
     guard offset < end else { return false }
     let start = offset
@@ -48,7 +48,7 @@ public struct ProtobufReader {
     return true
   }
 
-  /// Passes the value of the current field over.
+  /// Skips the value of the current field.
   public mutating func skip() throws(ProtobufError) {
     switch type {
     case .varint: _ = try rawVarint()
@@ -85,7 +85,7 @@ public struct ProtobufReader {
     return text
   }
 
-  /// The bytes of a field, valid as long as those that are read.
+  /// The bytes of a field, valid as long as the input buffer.
   public mutating func slice() throws(ProtobufError) -> UnsafeRawBufferPointer {
     try expect(.bytes)
     return UnsafeRawBufferPointer(rebasing: bytes[try range()])
@@ -99,7 +99,7 @@ public struct ProtobufReader {
     return ProtobufReader(bytes, from: range.lowerBound, to: range.upperBound, depth: depth + 1)
   }
 
-  /// A reader of the numbers that the current field holds one after the other, without tags; nil where it holds a single one.
+  /// A reader for the elements of a packed repeated field; nil if the field holds a single value.
   public mutating func packed(_ type: ProtobufWireType) throws(ProtobufError) -> ProtobufReader? {
     guard self.type == .bytes else { return nil }
     let range = try range()

@@ -1,5 +1,5 @@
-// What the types of records are as fields of messages. Scalars and lists that are zero or empty are not written (proto3);
-// messages are, unless they are optional.
+// The encodings of record field types in messages. Zero scalars and empty lists are omitted (proto3); messages are
+// written unless they are optional.
 
 extension String: ProtobufValue {
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
@@ -22,7 +22,7 @@ extension UInt64: ProtobufValue {
   public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) { self = try reader.varint() }
 }
 
-/// `int32`: negative numbers are written as 64 bits, and of what is read the low 32 count.
+/// `int32`: negative numbers are written as 64 bits, and reading keeps the low 32.
 extension Int: ProtobufValue {
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
     let value = Int32(truncatingIfNeeded: self)
@@ -33,7 +33,7 @@ extension Int: ProtobufValue {
   }
 }
 
-/// What can stand in a list, or be there or not: it is written whatever it holds.
+/// The element of a repeated or optional field, which is written even if it is zero.
 public protocol ProtobufElement {
   func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter)
   init(element reader: inout ProtobufReader) throws(ProtobufError)
@@ -104,14 +104,14 @@ extension GoDuration: ProtobufValue {
       default: try inner.skip()
       }
     }
-    // Beyond 292 years the sign is all that counts.
+    // Durations beyond 292 years are clamped.
     let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
     let (sum, overflow2) = whole.addingReportingOverflow(Int64(rest))
     nanoseconds = overflow || overflow2 ? (seconds < 0 ? .min : .max) : sum
   }
 }
 
-/// `map<string, string>`, in the order of the keys. Entries have both fields, also where they are empty.
+/// `map<string, string>`, sorted by key. Both fields of an entry are written, even if empty.
 extension StringMap: ProtobufValue {
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
     for entry in self {
@@ -146,7 +146,7 @@ extension ProtobufReader {
   }
 }
 
-/// What the values of a map with texts for keys can be.
+/// A type that can be the value of a map with string keys.
 public protocol ProtobufMapValue {
   init()
   /// Writes the value as field 2 of an entry.
@@ -171,7 +171,7 @@ extension Dictionary: ProtobufValue where Key == String, Value: ProtobufMapValue
   }
 }
 
-/// A list of texts is a message of its own as the value of a map (`HeaderValue`).
+/// As a map value, a list of strings is wrapped in a message (`HeaderValue`).
 extension [String]: ProtobufMapValue {
   public func writeValue(_ writer: inout ProtobufWriter) { writer.message(2) { write(1, &$0) } }
   public mutating func readValue(_ reader: inout ProtobufReader) throws(ProtobufError) {
@@ -182,7 +182,7 @@ extension [String]: ProtobufMapValue {
   }
 }
 
-/// `Struct`, the message of values without a fixed shape; an empty one is not written.
+/// `Struct`, the message for dynamic values; omitted if empty.
 extension DynamicMap: ProtobufValue {
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
     if !members.isEmpty { writer.message(number) { members.writeFields(&$0) } }

@@ -1,4 +1,4 @@
-/// How a field's value is delimited (Protocol Buffers, "Encoding": wire types). Groups are not spoken any more.
+/// How a field's value is delimited (Protocol Buffers, "Encoding": wire types). Groups are deprecated and not supported.
 public enum ProtobufWireType: UInt8, Sendable {
   case varint = 0
   case fixed64 = 1
@@ -6,7 +6,7 @@ public enum ProtobufWireType: UInt8, Sendable {
   case fixed32 = 5
 }
 
-/// Writes messages of Protocol Buffers.
+/// Writes Protocol Buffers messages.
 public struct ProtobufWriter {
   public private(set) var bytes: [UInt8] = []
 
@@ -25,7 +25,7 @@ public struct ProtobufWriter {
     bytes.append(UInt8(truncatingIfNeeded: rest))
   }
 
-  /// A number as a field, also where it is zero.
+  /// Writes a varint field, even if it is zero.
   public mutating func varint(_ number: UInt32, _ value: UInt64) {
     tag(number, .varint)
     varint(value)
@@ -36,26 +36,26 @@ public struct ProtobufWriter {
     fixed(value)
   }
 
-  /// A number with all of its bytes.
+  /// Writes a fixed-width number.
   public mutating func fixed(_ value: some FixedWidthInteger) {
     withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
   }
 
-  /// A text as a field, also where it is empty.
+  /// Writes a string field, even if it is empty.
   public mutating func string(_ number: UInt32, _ value: String) {
     tag(number, .bytes)
     varint(UInt64(value.utf8.count))
     bytes.append(contentsOf: value.utf8)
   }
 
-  /// A field whose bytes are there already.
+  /// Writes a field whose value is already encoded.
   public mutating func encoded(_ number: UInt32, _ value: some Collection<UInt8>) {
     tag(number, .bytes)
     varint(UInt64(value.count))
     bytes.append(contentsOf: value)
   }
 
-  /// A message as a field, also where it is empty.
+  /// Writes a message field, even if it is empty.
   public mutating func message(_ number: UInt32, _ body: (inout ProtobufWriter) -> Void) {
     let place = begin(number)
     body(&self)
@@ -67,7 +67,7 @@ public struct ProtobufWriter {
   /// - Returns: what `end` needs.
   public mutating func begin(_ number: UInt32) -> Int {
     tag(number, .bytes)
-    // Nearly all messages are shorter than 128 bytes, and so are their lengths one byte long.
+    // Nearly all messages are shorter than 128 bytes, so that their length takes one byte.
     bytes.append(0)
     return bytes.count - 1
   }
@@ -83,6 +83,6 @@ public struct ProtobufWriter {
     }
   }
 
-  /// Takes back what was written after the first `count` bytes.
+  /// Discards everything after the first `count` bytes.
   public mutating func cut(to count: Int) { bytes.removeLast(bytes.count - count) }
 }

@@ -1,7 +1,7 @@
-/// A record behind a reference, for fields that most instances leave empty: it costs one pointer, and all empty ones share
-/// nothing at all. Copies share the value; a change makes a new one.
+/// A copy-on-write record on the heap, for fields that are usually empty. It costs one pointer, and an empty one
+/// allocates nothing.
 public struct Boxed<Value: Record>: Sendable {
-  /// Nil for a record that nobody has set.
+  /// Nil while the record is unset.
   private var row: Row<Value>?
 
   public init() {}

@@ -4,11 +4,11 @@
 
 /// Why input did not fit a record.
 public enum DecodingError: Error, Equatable, CustomStringConvertible {
-  /// The value at `path` has the wrong type. `found` and `expected` are the words of the JSON and record worlds.
+  /// The value at `path` has the wrong type. `found` names a JSON type, `expected` the field's type.
   case mismatch(path: String, found: String, expected: String)
   /// The record has no field of that name.
   case unknownField(path: String, name: String)
-  /// The text at `path` is not a value of its type (a duration, base64, …).
+  /// The string at `path` does not parse as the field's type (a duration, base64, …).
   case invalid(path: String, reason: String)
 
   public var description: String {
@@ -21,22 +21,22 @@ public enum DecodingError: Error, Equatable, CustomStringConvertible {
   }
 }
 
-/// How input is read, and where in it we are.
+/// The decoding options and the current path.
 public struct DecodingContext: Sendable {
   public enum KeyStyle: Sendable {
-    /// The API: names match without regard to case.
+    /// The API: names are case-insensitive.
     case api
-    /// The agent's registration calls: underscores do not count either (`service_id`), but values have to have their types.
+    /// The agent's registration endpoints: underscores are ignored too (`service_id`), but types are strict.
     case registration
-    /// Configuration files: as `registration`, one value stands for a list of one, and numbers and booleans may be written
-    /// as text.
+    /// Configuration files: as `registration`, but a single value counts as a list of one, and numbers and booleans may
+    /// be strings.
     case configuration
   }
 
   public var style: KeyStyle
-  /// Whether names that the record does not have are an error; otherwise they are ignored.
+  /// Whether unknown fields are an error; otherwise they are ignored.
   public var refusesUnknown: Bool
-  /// Whether durations may be written as text; integers are nanoseconds.
+  /// The path of the current value, for error messages.
   public var path: String
 
   public init(_ style: KeyStyle = .api, refusesUnknown: Bool = false, path: String = "") {
@@ -64,7 +64,7 @@ public struct DecodingContext: Sendable {
 }
 
 extension Field {
-  /// Why `value` cannot be this field's; nil if it can.
+  /// Why `value` is invalid for this field; nil if it is valid.
   public func problem(with value: Dynamic, _ context: DecodingContext) -> DecodingError? {
     do throws(DecodingError) {
       _ = try type.init(from: value, context)
@@ -74,10 +74,10 @@ extension Field {
     }
   }
 
-  /// Whether the field holds configuration without a fixed shape.
+  /// Whether the field holds opaque configuration.
   public var isOpaque: Bool { type is DynamicMap.Type }
 
-  /// Whether `null` empties the field, as Go's decoder does with lists. To other fields it says nothing.
+  /// Whether `null` clears the field, as Go's decoder does for lists. Other fields ignore it.
   fileprivate var isEmptiedByNull: Bool {
     switch shape {
     case .strings, .records: true
@@ -96,18 +96,18 @@ extension Record {
     }
   }
 
-  /// Sets the fields that `members` names and leaves the others as they are. `null` is no value, except for a list.
+  /// Sets the fields named in `members` and leaves the others unchanged. `null` is ignored, except for lists.
   ///
-  /// - Throws: `DecodingError` at the first member that does not fit; the record may then be partly set.
+  /// - Throws: `DecodingError` for the first invalid member; the record may then be partly set.
   public mutating func assign(_ members: DynamicObject, _ context: DecodingContext) throws(DecodingError) {
     try withUnsafeMutablePointer(to: &self) { (record) throws(DecodingError) in
       try Self.schema.table.assign(members, to: record, context)
     }
   }
 
-  /// Decodes JSON text.
+  /// Decodes JSON.
   ///
-  /// - Throws: `JSONError` for text that is not JSON, `DecodingError` for JSON that does not fit.
+  /// - Throws: `JSONError` for a syntax error, `DecodingError` if the value does not match the record.
   public init(json: some Sequence<UInt8>, _ context: DecodingContext = DecodingContext()) throws {
     try self.init(from: Dynamic(json: Array(json)), context)
   }
@@ -159,7 +159,7 @@ extension FieldTable {
     try result.get()
   }
 
-  /// The place in `wireOrder` of the field with that name, looked for from `start` on and then from the beginning.
+  /// The position in `wireOrder` of the field with this name. The search begins at `start` and wraps around.
   private func place(of key: UnsafeRawBufferPointer, in fields: UnsafeBufferPointer<Field>, from start: Int) -> Int? {
     for step in 0..<wireOrder.count {
       let candidate = (start + step) % wireOrder.count
@@ -170,7 +170,7 @@ extension FieldTable {
 }
 
 extension Field {
-  /// Whether `key` is this field's name on the wire: `wireKey` ends with it, behind a header of at most three bytes.
+  /// Whether `key` is this field's name on the wire: `wireKey` ends with it, after a header of at most three bytes.
   func isNamed(_ key: UnsafeRawBufferPointer) -> Bool {
     wireKey.withUnsafeBytes { encoded in
       let header = encoded.count - key.count

@@ -1,7 +1,7 @@
 extension EncodingPlan {
   /// Writes the record at `record` as a JSON object.
   ///
-  /// - Parameter inherited: what holds for all fields, because it was said of the field that holds the record.
+  /// - Parameter inherited: options of the enclosing field that apply to all fields of the record.
   func encodeJSON(_ record: UnsafeRawPointer, _ writer: inout JSONWriter, inherited: FieldOptions = []) {
     writer.beginObject()
     encodeJSONMembers(record, &writer, inherited: inherited)
@@ -52,7 +52,7 @@ extension Record {
 
   public static var shape: Shape { .record(schema.fields) }
 
-  /// The members of this record as JSON, without braces: for answers that add members of their own.
+  /// Writes the record's JSON members without braces, for responses that add their own.
   public func encodeJSONMembers(_ writer: inout JSONWriter) {
     withUnsafePointer(to: self) { Self.schema.table.jsonPlan.encodeJSONMembers($0, &writer) }
   }
@@ -71,7 +71,7 @@ extension Record {
     return writer.bytes
   }
 
-  /// What a filter sees under `field`.
+  /// The value of `field` for filter expressions.
   func select(_ field: Field) -> Selected {
     withUnsafePointer(to: self) { field.select(UnsafeRawPointer($0)) }
   }

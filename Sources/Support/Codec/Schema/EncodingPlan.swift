@@ -1,9 +1,7 @@
-/// What encoders walk instead of fields: the place of each field, its name as the format writes it, and the operations of its
-/// type. A step holds nothing that could be retained, so that a walk over a record touches no reference count but those of
-/// the record's own parts.
+/// A flat form of a schema for encoders: each field's offset, encoded name and operations. Steps hold no references, so
+/// encoding touches no reference counts except those of the record's own values.
 struct EncodingPlan: @unchecked Sendable {
-  // Sendable: written once, before anybody can see it, and never freed: plans belong to schemas, which last as long as the
-  // process.
+  // Sendable: immutable after initialization, and never freed, since schemas live as long as the process.
   private let first: UnsafeMutablePointer<Step>
   let count: Int
   /// Whether any field may be left out of MessagePack.

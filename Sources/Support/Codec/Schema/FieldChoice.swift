@@ -1,4 +1,4 @@
-/// An enumeration as a field of a record, written as its text. The first case is the zero value.
+/// An enumeration as a field of a record, encoded as its raw string. The first case is the zero value.
 public protocol FieldChoice: FieldValue, RawRepresentable<String>, CaseIterable {}
 
 extension FieldChoice {

@@ -1,7 +1,7 @@
-/// The fields of a record with what encoders and decoders need of them. It does not know the type of the record, so that the
-/// compiler makes this code once and not anew for each.
+/// The fields of a record with the lookup tables of encoders and decoders. It is not generic, so its code is compiled
+/// once instead of once per record.
 struct FieldTable: Sendable {
-  /// That of the schema.
+  /// The schema's name.
   let name: String
   let fields: [Field]
   /// Indexes into `fields`: those that MessagePack carries, in ascending byte order of their names.
@@ -33,7 +33,7 @@ struct FieldTable: Sendable {
     byPlainName = plain
   }
 
-  /// The index of the field that input calls `key`, or nil.
+  /// The index of the field that `key` names in input, or nil.
   func index(of key: String, style: DecodingContext.KeyStyle) -> Int? {
     let folded = key.lowercased()
     if let found = byFoldedName[folded] { return found }

@@ -1,16 +1,16 @@
-/// A type that can be a field of a record: its text and byte forms, its zero value, and what a filter sees of it.
+/// A type that can be a field of a record: it has encodings, a zero value, and a form for filter expressions.
 public protocol FieldValue: Sendable, Equatable {
   /// Whether this is the zero value (`false`, 0, "", an empty list, map or record).
   var isEmptyValue: Bool { get }
   func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions)
   func encode(_ writer: inout MessagePackWriter)
-  /// Writes nothing at all as an empty list or map, for fields that are never nil.
+  /// Writes an empty list or map instead of nil, for `neverNil` fields.
   static func encodeEmpty(_ writer: inout MessagePackWriter)
   init(from reader: inout MessagePackReader) throws(MessagePackError)
   init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError)
   /// The form in which the filter language compares this value.
   var selected: Selected { get }
-  /// The shape that the filter language knows before any value is there.
+  /// The static type for the filter language.
   static var shape: Shape { get }
 }
 
@@ -27,13 +27,13 @@ public enum Selected: Sendable {
   case bool(Bool)
   case strings([String])
   case map(StringMap)
-  /// A map from names to lists, such as the groups that an identity provider vouches for.
+  /// A map from names to lists, such as the group claims of an identity provider.
   case lists([String: [String]])
   case record(any Record)
   case records([any Record])
   /// A map from names to records, such as tagged addresses.
   case recordMap([(key: String, value: any Record)])
-  /// Configuration without a fixed shape.
+  /// Opaque configuration.
   case dynamic(Dynamic)
   case absent
 }
@@ -112,7 +112,7 @@ extension IntegerFieldValue {
     guard let number else {
       switch value {
       case .int, .uint, .double:
-        // A number of the wrong kind or size: Go's decoder shows it.
+        // Like Go's decoder, the error quotes a number of the wrong kind or size.
         let found = "number " + (value.weakText ?? "")
         throw .mismatch(path: context.path, found: found, expected: Self.goName)
       default: throw context.mismatch(value, expected: Self.goName)
@@ -153,7 +153,7 @@ extension Double: FieldValue {
   public static var shape: Shape { .double }
 }
 
-/// Single precision on the wire, and no more digits in text than that takes.
+/// Single precision on the wire, and only the significant digits in JSON.
 extension Float: FieldValue {
   public var isEmptyValue: Bool { self == 0 }
   public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) {
@@ -200,7 +200,7 @@ extension Array: FieldValue where Element: FieldValue {
       reserveCapacity(values.count)
       for (index, value) in values.enumerated() { append(try Element(from: value, context.element(index))) }
     default:
-      // One value stands for a list of one in configuration files: `check { … }` once or several times.
+      // In configuration files a single value counts as a list of one: `check { … }` may occur once or several times.
       guard context.style == .configuration else { throw context.mismatch(value, expected: Self.typeName) }
       append(try Element(from: value, context))
     }

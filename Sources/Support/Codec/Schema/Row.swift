@@ -1,10 +1,10 @@
-/// A stored record: immutable, shared by reference between versions of the state and the readers of each.
+/// A stored record: immutable, shared by reference between versions of the state and their readers.
 public final class Row<Value: Record>: Sendable {
   public let value: Value
 
   public init(_ value: Value) { self.value = value }
 
-  /// Where the record lies, valid as long as the row is held: encoders walk it in place.
+  /// The record's address, valid while the row is retained. Encoders read it in place.
   ///
   /// A native class instance starts with a header of two words; its first stored property follows at its alignment, which
   /// no record exceeds (Swift ABI, "Type Layout").
@@ -29,7 +29,7 @@ extension Row: Equatable {
   public static func == (a: Row, b: Row) -> Bool { a === b || a.value == b.value }
 }
 
-/// A row is a field like the record it holds, so that lists of rows travel without being copied.
+/// A row encodes like its record, so that lists of rows are sent without being copied.
 extension Row: FieldValue {
   public var isEmptyValue: Bool { value.isEmptyValue }
   public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) {

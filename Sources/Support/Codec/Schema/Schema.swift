@@ -1,9 +1,10 @@
-/// # Model
+/// # Codec
 ///
-/// The records of the domain and the one description of each. `Record` types list their fields once, in a `Schema`;
-/// JSON (`Codec/JSON…`), MessagePack (`Codec/MessagePack…`), HCL and JSON input (`Record/Decoding`) and the selectors of the
-/// filter language are derived from that list. The room owns values and their text and byte forms. It must not know sockets,
-/// storage, requests, or who asks.
+/// Serialization, and the value types that records are built from (`Values/`). A `Record` lists its fields once, in a
+/// `Schema` (`Schema/`); JSON and MessagePack (`Formats/`), Protocol Buffers (`Protobuf/`), the decoding of
+/// configuration and the selectors of the filter language (`Filter/`) are derived from that list. `Interpolation/`
+/// evaluates `${…}` templates. The records themselves are in `Model`. This module knows no sockets, storage or
+/// requests.
 
 /// A value with a fixed list of named fields.
 ///
@@ -23,13 +24,13 @@ public struct FieldOptions: OptionSet, Sendable {
   public static let omitEmpty = FieldOptions(rawValue: 1 << 0)
   /// Never part of JSON output.
   public static let hiddenInJSON = FieldOptions(rawValue: 1 << 1)
-  /// Only part of MessagePack: JSON neither shows nor takes it.
+  /// Only in MessagePack: neither written to nor read from JSON.
   public static let onlyOnWire: FieldOptions = [.hiddenInJSON, .notSelectable, FieldOptions(rawValue: 1 << 10)]
   /// Not part of MessagePack.
   public static let notOnWire = FieldOptions(rawValue: 1 << 2)
   /// Left out of MessagePack when it holds its zero value.
   public static let omitEmptyOnWire = FieldOptions(rawValue: 1 << 3)
-  /// A duration that JSON shows as text (`"10s"`); the others are integer nanoseconds.
+  /// A duration that is a string in JSON (`"10s"`); others are integer nanoseconds.
   public static let durationText = FieldOptions(rawValue: 1 << 4)
   /// An empty list or map that JSON shows as `null` instead of `[]` or `{}`.
   public static let nullWhenEmpty = FieldOptions(rawValue: 1 << 5)
@@ -39,13 +40,14 @@ public struct FieldOptions: OptionSet, Sendable {
   public static let secret: FieldOptions = [.hiddenInJSON]
   /// The filter language does not know the field.
   public static let notSelectable = FieldOptions(rawValue: 1 << 7)
-  /// Empty lists in the record that the field holds are `null` in JSON, however deep they lie.
+  /// Empty lists at any depth inside this field are `null` in JSON.
   public static let nullLists = FieldOptions(rawValue: 1 << 8)
-  /// An empty list or map that is one in MessagePack, too, and not nil: Consul's agents show it as they get it.
+  /// An empty list or map is encoded as such in MessagePack, not as nil: Consul's agents pass the difference on to
+  /// JSON.
   public static let neverNil = FieldOptions(rawValue: 1 << 9)
 }
 
-/// One field of a record type: its names, its place in memory and the operations of its type.
+/// One field of a record type: its names, its offset and the operations of its type.
 public struct Field: Sendable {
   /// The API's name, in CamelCase.
   public let name: String
@@ -80,14 +82,15 @@ public struct Field: Sendable {
     wireKey = wire.bytes
   }
 
-  /// The same field in a record that holds its own record at `distance` bytes and puts `prefix` before its names.
+  /// The same field in an outer record that embeds this field's record at offset `distance` and adds `prefix` to its
+  /// names.
   func moved(by distance: Int, prefix: String) -> Field {
     Field(
       prefix + name, wireName: prefix + wireName, options, aliases: aliases.map { prefix + $0 },
       offset: offset + distance, type, operations)
   }
 
-  /// What the field holds, for readers that check input by the description instead of decoding it.
+  /// The field's shape, for validating input without decoding it.
   public var shape: Shape { type.shape }
 
   /// The value of this field in the record at `base`.
@@ -149,13 +152,13 @@ final class TypedOperations<Value: FieldValue>: FieldOperations {
 /// The fields of a record type, in the order in which the API shows them.
 public struct Schema<Root: Record>: Sendable {
   public let name: String
-  /// What messages of Protocol Buffers carry of the record.
+  /// The record's Protocol Buffers layout.
   public let message: ProtobufLayout<Root>
   let table: FieldTable
-  /// What a record writes that nobody has set.
+  /// The JSON of an unset record.
   let defaultJSON: [UInt8]
 
-  // A schema is built once: a copy of this code for each record would only cost time to compile.
+  // Not specialized: a schema is built once, and a copy per record would only add compile time.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   public init(_ name: String, _ build: (inout SchemaBuilder<Root>) -> Void) {
     var builder = SchemaBuilder<Root>()
@@ -175,7 +178,7 @@ public struct Schema<Root: Record>: Sendable {
 }
 
 extension Record {
-  /// Takes over what `other` holds in fields of the same name and type.
+  /// Copies the fields of `other` that have the same name and type.
   public mutating func take<Other: Record>(from other: Other) {
     withUnsafeMutablePointer(to: &self) { record in
       withUnsafePointer(to: other) { other in
@@ -192,13 +195,13 @@ extension Record {
 /// Collects the fields of one record type.
 public struct SchemaBuilder<Root: Record> {
   var fields: [Field] = []
-  /// The fields with numbers, and what messages have that is no field of the record.
+  /// The numbered fields, and message fields that the record does not store.
   public var message = ProtobufLayout<Root>()
 
-  /// Adds the fields of an inner record as if they were declared here, but for those in `except` and those that were added
-  /// before: a view of a record lists what it shows in its own way and takes the rest as it is.
+  /// Adds the fields of an embedded record as if they were declared here, except those in `except` and those already
+  /// added. A view of a record thus lists only the fields that it shows differently.
   ///
-  /// - Parameter prefix: what their names start with here.
+  /// - Parameter prefix: prepended to their names.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   public mutating func embed<Inner: Record>(
     _ path: WritableKeyPath<Root, Inner>, prefix: String = "", except: Set<String> = []
@@ -212,7 +215,7 @@ public struct SchemaBuilder<Root: Record> {
 
   /// Adds a field. `path` must name a stored property, here or in an inner record.
   ///
-  /// - Parameter wireName: the name in MessagePack, where it is not that of JSON.
+  /// - Parameter wireName: the name in MessagePack, if it differs from the one in JSON.
   public mutating func field<Value: FieldValue>(
     _ name: String, _ path: WritableKeyPath<Root, Value>, _ options: FieldOptions = [], aliases: [String] = [],
     wireName: String? = nil
@@ -230,7 +233,7 @@ public struct SchemaBuilder<Root: Record> {
     )
   }
 
-  /// Adds a field that messages of Protocol Buffers carry, too, under `number`.
+  /// Adds a field that is also encoded in Protocol Buffers, as `number`.
   public mutating func field<Value: FieldValue & ProtobufValue>(
     _ name: String, _ path: WritableKeyPath<Root, Value>, _ options: FieldOptions = [], number: UInt32
   ) {
@@ -240,7 +243,7 @@ public struct SchemaBuilder<Root: Record> {
 }
 
 extension MemoryLayout {
-  /// The offset of a stored property, which may lie in another one.
+  /// The offset of a stored property, which may be nested.
   static func place(of path: PartialKeyPath<T>) -> Int {
     guard let offset = offset(of: path) else { preconditionFailure("\(T.self) does not store \(path)") }
     return offset

@@ -1,5 +1,5 @@
-/// BLAKE2b without a key (RFC 7693): what the hashes of access control records are made with, here and in Consul, so
-/// that datacenters agree about which records differ.
+/// Unkeyed BLAKE2b (RFC 7693). ACL records are hashed with it, as in Consul, so that datacenters agree on which ones
+/// differ.
 public struct BLAKE2b: Sendable {
   private static let initial: [UInt64] = [
     0x6a09_e667_f3bc_c908, 0xbb67_ae85_84ca_a73b, 0x3c6e_f372_fe94_f82b, 0xa54f_f53a_5f1d_36f1,
@@ -22,7 +22,7 @@ public struct BLAKE2b: Sendable {
   private let length: Int
   private var state: [UInt64]
   private var block: [UInt8] = []
-  /// Bytes that went into `state`. Inputs beyond 2^64 bytes do not occur.
+  /// The number of bytes compressed into `state`. Inputs never reach 2^64 bytes.
   private var count: UInt64 = 0
 
   /// - Parameter length: bytes of the digest, 1 to 64.
@@ -35,7 +35,7 @@ public struct BLAKE2b: Sendable {
 
   public mutating func update(_ bytes: some Sequence<UInt8>) {
     for byte in bytes {
-      // The last block is treated in another way: a full one waits until it is known not to be the last.
+      // The last block is compressed differently, so a full block waits until more input arrives.
       if block.count == Self.blockLength { compress(isLast: false) }
       block.append(byte)
     }
@@ -51,7 +51,7 @@ public struct BLAKE2b: Sendable {
     return Array(bytes.prefix(length))
   }
 
-  /// The digest of one text.
+  /// The digest of a string.
   public static func digest(_ text: String, length: Int = 32) -> [UInt8] {
     var hash = BLAKE2b(length: length)
     hash.update(text)

@@ -1,4 +1,4 @@
-/// Bytes without meaning to us, base64 in JSON.
+/// Opaque bytes, base64 in JSON.
 public struct Bytes: Sendable, Hashable, FieldValue {
   public var bytes: [UInt8]
 
@@ -33,7 +33,7 @@ public struct Bytes: Sendable, Hashable, FieldValue {
 
 /// Base64 with the standard alphabet and padding (RFC 4648 section 4).
 public enum Base64 {
-  /// Where text stops being base64.
+  /// The position of invalid base64 input.
   public struct InvalidText: Error, Equatable, CustomStringConvertible {
     public let offset: Int
     public var description: String { "illegal base64 data at input byte \(offset)" }
@@ -47,7 +47,7 @@ public enum Base64 {
     return table
   }()
 
-  /// Writes the text of `bytes` to `out`, which has room for four bytes per three of input, and returns its length.
+  /// Encodes `bytes` into `out`, which must hold four bytes per three of input, and returns the length.
   static func encode(_ bytes: UnsafeRawBufferPointer, into out: UnsafeMutablePointer<UInt8>) -> Int {
     alphabet.withUnsafeBufferPointer { alphabet in
       var index = 0

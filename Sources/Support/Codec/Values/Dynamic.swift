@@ -1,9 +1,9 @@
-/// A value without a fixed shape: what JSON and HCL texts say, and the opaque `Config` of records.
+/// A dynamically typed value: a parsed JSON or HCL document, or the opaque `Config` of a record.
 public indirect enum Dynamic: Sendable {
   case null
   case bool(Bool)
   case int(Int64)
-  /// A whole number above `Int64.max`.
+  /// An integer above `Int64.max`.
   case uint(UInt64)
   case double(Double)
   case string(String)
@@ -25,7 +25,7 @@ public struct DynamicObject: Sendable, Sequence {
   /// Adds a member at the end, without looking for one of the same name.
   public mutating func append(_ key: String, _ value: Dynamic) { members.append((key, value)) }
 
-  /// The last value of that exact name: the one that wins where a text names it twice.
+  /// The value of exactly this key; the last one wins if there are duplicates.
   public subscript(key: String) -> Dynamic? {
     get { members.last { $0.key == key }?.value }
     set {
@@ -34,13 +34,14 @@ public struct DynamicObject: Sendable, Sequence {
     }
   }
 
-  /// The same object without members that a later one of the same name replaces: what is written once more has each name once.
+  /// The same object without duplicate keys; the last value of each wins.
   var lastOfEachName: DynamicObject {
     // Most objects are small, and comparing a few short names is faster than hashing them.
     if members.count <= 8, !repeatsName { return self }
     var texts = Set<String>(minimumCapacity: members.count)
     if members.allSatisfy({ texts.insert($0.key).inserted }) { return self }
-    // Texts that look the same are equal (é as one character or two), and yet different names.
+    // Compares bytes: Swift treats canonically equivalent strings (é as one scalar or two) as equal, but they are
+    // different keys.
     var names: Set<[UInt8]> = []
     let kept = members.reversed().filter { names.insert(Array($0.key.utf8)).inserted }
     return kept.count == members.count ? self : DynamicObject(kept.reversed())
@@ -52,7 +53,7 @@ public struct DynamicObject: Sendable, Sequence {
 }
 
 extension DynamicObject: Equatable {
-  /// Without regard to order. Takes no more than sorting does, however many members there are.
+  /// Ignores the order of members, in O(n log n).
   public static func == (a: DynamicObject, b: DynamicObject) -> Bool {
     guard a.count == b.count else { return false }
     if a.members.elementsEqual(b.members, by: { $0.key == $1.key }) {
@@ -113,7 +114,7 @@ extension Dynamic {
     self = try Self.parse(text, limits).get()
   }
 
-  /// Reads the first value of a request and ignores what follows it, as a decoder of streams does.
+  /// Parses the first value of a request and ignores the rest, like a streaming decoder.
   public init(firstJSON text: UnsafeRawBufferPointer) throws(JSONError) {
     var parser = JSONParser(text, .request)
     self = try parser.first()
@@ -169,7 +170,7 @@ extension Dynamic {
     }
   }
 
-  /// Scalars as text, as configuration files may write them; nil for lists and objects.
+  /// A scalar as a string, for weakly typed configuration; nil for lists and objects.
   var weakText: String? {
     switch self {
     case .string(let text): text

@@ -1,4 +1,4 @@
-/// A length of time in nanoseconds, with the text form of Go (`1h2m3.5s`), which all of Consul's files and answers use.
+/// A duration in nanoseconds, with Go's string format (`1h2m3.5s`), which Consul uses in files and responses.
 public struct GoDuration: Sendable, Hashable, Comparable {
   public var nanoseconds: Int64
 
@@ -19,7 +19,7 @@ public struct GoDuration: Sendable, Hashable, Comparable {
     ("m", 60_000_000_000), ("h", 3_600_000_000_000),
   ]
 
-  /// Reads text such as `300ms`, `-1.5h` or `2h45m`; nil for anything else, and for lengths beyond 292 years.
+  /// Parses strings such as `300ms`, `-1.5h` or `2h45m`; nil for invalid ones and for durations beyond 292 years.
   public init?(_ text: some StringProtocol) {
     var rest = Substring(text)
     let negative = rest.hasPrefix("-")
@@ -62,7 +62,7 @@ public struct GoDuration: Sendable, Hashable, Comparable {
 }
 
 extension GoDuration {
-  /// The same length, as far as 64 bits of nanoseconds reach.
+  /// Converts a duration, clamped to 64 bits of nanoseconds.
   public init(_ duration: Duration) {
     let (seconds, attoseconds) = duration.components
     let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
@@ -129,7 +129,7 @@ extension GoDuration: FieldValue {
   public var selected: Selected { .int(nanoseconds) }
   public static var shape: Shape { .int }
 
-  /// What Go's parser says of a text that is no duration.
+  /// Go's error message for an invalid duration.
   public static func reason(_ text: String) -> String {
     let digits = text.drop { $0 == "-" || $0 == "+" }
     let startsWithNumber = digits.first.map { ($0.isASCII && $0.isNumber) || $0 == "." } ?? false

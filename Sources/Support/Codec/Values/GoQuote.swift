@@ -1,5 +1,5 @@
 extension String {
-  /// The text in double quotes, as Go's `%q` prints it: what cannot be printed is escaped.
+  /// The string in double quotes with unprintable characters escaped, like Go's `%q`.
   public var goQuoted: String {
     var quoted = "\""
     for scalar in unicodeScalars {

@@ -1,6 +1,6 @@
 import Basics
 
-/// Identifiers in the form of RFC 4122 text, as sessions, nodes and queries carry them.
+/// UUIDs (RFC 4122), as used for sessions, nodes and queries.
 public enum Identifier {
   /// Sixteen random bytes as `8-4-4-4-12` hexadecimal digits.
   public static func random() -> String {
@@ -14,12 +14,12 @@ public enum Identifier {
     return text(digits: String(high, radix: 16).leftPadded(to: 16) + String(low, radix: 16).leftPadded(to: 16))
   }
 
-  /// The same identifier for the same text, on all servers.
+  /// A deterministic UUID for a string, equal on all servers.
   public static func derived(from text: String) -> String {
     self.text(digits: Hexadecimal.text(BLAKE2b.digest(text, length: 16)))
   }
 
-  /// 32 digits with hyphens in their places.
+  /// Inserts the hyphens into 32 digits.
   public static func text(digits: String) -> String {
     var text = ""
     for (index, digit) in digits.enumerated() {
@@ -29,7 +29,7 @@ public enum Identifier {
     return text
   }
 
-  /// Whether `text` has the form of an identifier: 36 characters, hexadecimal digits and hyphens in their places.
+  /// Whether `text` is formatted as a UUID: `8-4-4-4-12` hexadecimal digits.
   public static func isValid(_ text: String) -> Bool {
     let bytes = Array(text.utf8)
     guard bytes.count == 36 else { return false }

@@ -1,5 +1,5 @@
 extension String {
-  /// The form in which names are compared and stand in keys and index names.
+  /// The case-folded form, used in comparisons, keys and index names.
   public var folded: String {
     utf8.contains { $0 >= 0x80 || ($0 >= 0x41 && $0 <= 0x5A) } ? lowercased() : self
   }

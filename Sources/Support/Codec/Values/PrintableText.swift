@@ -1,13 +1,13 @@
-/// Text of users on its way to people: into logs and onto terminals. What would not show but do something there is escaped:
-/// ends of lines forge further ones, control characters move the cursor, marks of direction turn text around.
+/// Escapes user input for logs and terminals, where line breaks forge log lines, control characters move the cursor,
+/// and bidirectional marks reorder text.
 extension StringProtocol {
-  /// The text with such characters escaped as JSON does it, so that text inside JSON stays what it was.
+  /// Escapes such characters in JSON's syntax, so that JSON keeps its meaning.
   ///
   /// - Parameters:
-  ///   - lineBreaks: whether ends of lines are kept, for texts of several lines.
+  ///   - lineBreaks: whether line breaks are kept.
   ///   - tabs: whether tabs are kept.
   public func printable(lineBreaks: Bool = false, tabs: Bool = false) -> String {
-    // Nearly every text is like this.
+    // Fast path for printable ASCII.
     if utf8.allSatisfy({ (0x20...0x7E).contains($0) }) { return String(self) }
     var text = ""
     text.reserveCapacity(utf8.count)
@@ -21,19 +21,19 @@ extension StringProtocol {
     return text
   }
 
-  /// At most `bytes` of the text, followed by its real length if it was cut: for what callers can make as long as they like.
+  /// Truncates untrusted input to `bytes` and appends its original length if it was longer.
   public func shortened(to bytes: Int) -> String {
     let length = utf8.count
     guard length > bytes else { return String(self) }
     var kept = Array(utf8.prefix(bytes + 1))
-    // Not within a character: the bytes that continue one are 10xxxxxx.
+    // Cuts at a character boundary: continuation bytes are 10xxxxxx.
     while let last = kept.popLast(), last & 0xC0 == 0x80 {}
     return String(decoding: kept, as: UTF8.self) + "... (\(length) bytes)"
   }
 }
 
 extension Unicode.Scalar {
-  /// Whether the character has an effect instead of a shape. Joiners have one, too, but only on their neighbours, and many
+  /// Whether this is a control or formatting character. Joiners are exempt: they affect only their neighbors, and many
   /// languages need them.
   public var acts: Bool {
     if value < 0x7F { return value < 0x20 }
@@ -45,7 +45,7 @@ extension Unicode.Scalar {
     }
   }
 
-  /// `\n`, `\u001b`; two escapes for a character beyond the sixteen bits that one can name.
+  /// `\n`, `\u001b`; a surrogate pair for characters beyond 16 bits.
   public var jsonEscape: String {
     switch self {
     case "\n": return "\\n"

@@ -1,4 +1,4 @@
-/// Finds credentials in settings that are no secrets themselves, so that logs and reports can show the rest.
+/// Redacts credentials embedded in other settings, so that logs and reports can show the rest.
 public enum Redaction {
   private static let placeholder = "hidden"
 
@@ -10,7 +10,7 @@ public enum Redaction {
     return parts.contains { name.contains($0) } || endings.contains { name.hasSuffix($0) }
   }
 
-  /// A text without the passwords and secret parameters of the URLs in it.
+  /// Redacts the passwords and secret parameters of all URLs in a string.
   public static func hidden(inURLs text: String) -> String {
     guard text.contains("://") else { return text }
     var result = ""
@@ -61,7 +61,7 @@ public enum Redaction {
   /// - Parameter url: what follows the scheme.
   private static func hidingUser(_ url: Substring) -> String {
     let authority = url.prefix { !"/?#".contains($0) }
-    // What cannot be a port is the start of a password whose delimiters were not escaped.
+    // Anything but a port here is the start of a password with unescaped delimiters.
     let port = authority.drop { $0 != ":" }.dropFirst()
     let isCut = !authority.hasPrefix("[") && !port.allSatisfy(\.isNumber)
     guard let end = authority.lastIndex(of: "@") ?? (isCut ? url.lastIndex(of: "@") : nil) else { return String(url) }

@@ -1,17 +1,17 @@
-/// What must not be seen by accident: descriptions, debug output and string interpolation show that there is something, never
-/// what. Two secrets are compared in the same time wherever they differ.
+/// A string that must not leak: descriptions, debug output and string interpolation never show its content. Comparison
+/// takes constant time.
 ///
-/// The wire and JSON forms of a record carry the text, for those who may have it; whoever shows a record to others redacts it
-/// first (`Secret.hidden`).
+/// MessagePack and JSON do contain the value, so a record must be redacted (`Secret.hidden`) before it is returned to a
+/// caller without the permission to see it.
 public struct Secret: Sendable, FieldValue {
-  /// What readers without the right to it see instead.
+  /// The placeholder for readers without the permission.
   public static let hidden = Secret("<hidden>")
 
   private let text: String
 
   public init(_ text: String = "") { self.text = text }
 
-  /// The text itself. Only for sending it to its owner, storing it, or handing it on as the credential it is.
+  /// The secret itself. Only for returning it to its owner, storing it, or presenting it as a credential.
   public var revealed: String { text }
 
   public var isEmpty: Bool { text.isEmpty }

@@ -1,12 +1,12 @@
-/// A small map from text to text, sorted by the bytes of its keys: metadata, tagged addresses. A third of the memory of a
-/// dictionary at the sizes that occur, and in the order in which JSON shows it.
+/// A small string map sorted by the bytes of its keys, for metadata and tagged addresses. At typical sizes it takes a
+/// third of the memory of a dictionary, and it is already in JSON's order.
 public struct StringMap: Sendable, Hashable, Sequence {
   public struct Entry: Sendable, Hashable {
     public let key: String
     public let value: String
   }
 
-  /// Nil when the map was never given, which JSON shows as `null` and MessagePack as nil.
+  /// Nil if the map is unset, which is `null` in JSON and nil in MessagePack.
   private var storage: [Entry]?
 
   public private(set) var entries: [Entry] {
@@ -20,8 +20,7 @@ public struct StringMap: Sendable, Hashable, Sequence {
     self.init(unsorted: pairs.map { Entry(key: $0.key, value: $0.value) })
   }
 
-  /// Takes entries in any order; of several with one key the last counts. Putting many in one by one would move all others for
-  /// each.
+  /// Takes entries in any order; the last duplicate wins. Faster than inserting them one by one, which is quadratic.
   private init(unsorted entries: [Entry]) {
     if zip(entries, entries.dropFirst()).allSatisfy({ bytewiseLess($0.key, $1.key) }) {
       storage = entries
@@ -58,7 +57,8 @@ public struct StringMap: Sendable, Hashable, Sequence {
     }
   }
 
-  /// Whether the entry at `place(of: key)` is that key's. Strings that look the same are equal, and yet different keys.
+  /// Whether the entry at `place(of: key)` has this key. Compares bytes, because canonically equivalent strings are
+  /// different keys.
   private func isKey(_ key: String, at place: Int) -> Bool {
     place < entries.count && !bytewiseLess(key, entries[place].key)
   }
@@ -74,14 +74,14 @@ public struct StringMap: Sendable, Hashable, Sequence {
     return low
   }
 
-  /// A map that was never given equals one without entries.
+  /// An unset map equals an empty one.
   public static func == (a: StringMap, b: StringMap) -> Bool { a.entries == b.entries }
   public func hash(into hasher: inout Hasher) { hasher.combine(entries) }
 
-  /// Whether the map was never given.
+  /// Whether the map is unset.
   public var isNil: Bool { storage == nil }
 
-  /// The same map, empty instead of never given.
+  /// The same map, empty instead of unset.
   public var present: StringMap { isNil ? [:] : self }
 
   /// Whether every entry of `other` is here, too.

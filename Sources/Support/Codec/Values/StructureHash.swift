@@ -1,14 +1,14 @@
-/// The hashes of Consul's structures (github.com/mitchellh/hashstructure, format 1). Clients keep them and take them to
-/// other agents, so that equal things need equal ones everywhere.
+/// Consul's structure hashes (github.com/mitchellh/hashstructure, format 1). Clients present them to other agents, so
+/// equal values must hash equally everywhere.
 ///
-/// Every value has a hash of its own: the FNV-1 hash, in 64 bits, of its text or of its little-endian bytes. Members of
-/// structures and maps are joined without regard to their order, elements of lists in theirs.
+/// A scalar's hash is the 64-bit FNV-1 of its string or little-endian bytes. Members of structs and maps are combined
+/// regardless of order, list elements in order.
 public struct StructureHash: Equatable, Sendable {
   public let value: UInt64
 
-  /// Of a list without elements, and of a map without members.
+  /// The hash of an empty list or map.
   private static let nothing = StructureHash(value: 0)
-  /// Of a reference to nothing.
+  /// The hash of a nil pointer.
   public static let none = StructureHash(0)
 
   private init(value: UInt64) { self.value = value }
@@ -28,7 +28,7 @@ public struct StructureHash: Equatable, Sendable {
   public init(_ number: UInt64) { self.init(words: number) }
   public init(_ number: Double) { self.init(words: number.bitPattern) }
   public init(_ flag: Bool) { self.init(bytes: [flag ? 1 : 0]) }
-  /// Of a whole number, or the bits of one with a fraction.
+  /// The hash of a 32-bit integer, or of the bits of a float.
   private init(short number: UInt32) {
     self.init(bytes: (0..<4).lazy.map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) })
   }
@@ -39,7 +39,7 @@ public struct StructureHash: Equatable, Sendable {
 
   public init(map: some Sequence<(String, StructureHash)>) { self = Self.nothing.joined(with: map) }
 
-  /// - Parameter type: its name without that of its package; "" for one without a name.
+  /// - Parameter type: the struct's name without its package; "" for an anonymous one.
   public init(_ type: String, _ fields: KeyValuePairs<String, StructureHash>) {
     self = StructureHash(type).joined(with: fields.lazy.map { ($0.key, $0.value) })
   }
@@ -60,7 +60,7 @@ extension StructureHash {
 
   public init(_ map: DynamicMap) { self.init(Dynamic.object(map.members)) }
 
-  /// Numbers are those of JSON: without a type of their own.
+  /// Numbers are untyped, as in JSON.
   public init(_ value: Dynamic) {
     switch value {
     case .null: self = .none
@@ -77,7 +77,7 @@ extension StructureHash {
 
 /// Records whose schemas have the names of Consul's structures.
 extension StructureHash {
-  /// - Parameter except: fields that do not count.
+  /// - Parameter except: fields to ignore.
   public init<Value: Record>(_ record: Value, except: Set<String> = []) {
     let name = String(Value.schema.name.split(separator: ".").last ?? "")
     let fields = Value.schema.fields.filter { !except.contains($0.name) }
@@ -87,13 +87,13 @@ extension StructureHash {
     }
   }
 
-  /// Whether a structure holds another one for its namespace, which is empty without Consul Enterprise.
+  /// Whether a struct embeds one for its namespace, which is empty outside Consul Enterprise.
   private static func hasNamespace(_ name: String) -> Bool {
     name.hasSuffix("ConfigEntry")
       || ["UpstreamConfig", "SourceIntention", "IngressService", "LinkedService"].contains(name)
   }
 
-  /// Records that JSON leaves out when they are empty are references there, to nothing then.
+  /// Records that JSON omits when empty are pointers in Consul, and nil then.
   private init(_ field: Field, of record: UnsafeRawPointer) {
     let value = field.select(record)
     let place = record + field.offset

@@ -25,7 +25,7 @@ public struct Timestamp: Sendable, Hashable, Comparable {
   public var isUnset: Bool { seconds == 0 && nanoseconds == 0 }
   public var unixSeconds: Int64 { seconds &- Self.unixOffset }
 
-  /// The time since `other`, negative if that is later; as much as fits.
+  /// The time since `other`, negative if that is later; clamped on overflow.
   public func since(_ other: Timestamp) -> GoDuration {
     let (seconds, overflow) = self.seconds.subtractingReportingOverflow(other.seconds)
     let (whole, tooFar) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
@@ -40,7 +40,7 @@ public struct Timestamp: Sendable, Hashable, Comparable {
 }
 
 extension Timestamp: CustomStringConvertible {
-  /// RFC 3339 in UTC, with as many digits of the second as it has.
+  /// RFC 3339 in UTC, with as many fractional digits as needed.
   public var description: String {
     let (days, ofDay) = Self.floorDivide(unixSeconds, 86_400)
     let (year, month, day) = Self.civil(fromDays: days)
@@ -67,7 +67,7 @@ extension Timestamp: CustomStringConvertible {
     return "\(weekday), \(date) \(time) UTC"
   }
 
-  /// Rounds down, and so leaves a remainder from 0 to below `b`, for every `a`.
+  /// Floor division: the remainder is in `0..<b` for every `a`.
   private static func floorDivide(_ a: Int64, _ b: Int64) -> (quotient: Int64, remainder: Int64) {
     let (quotient, remainder) = a.quotientAndRemainder(dividingBy: b)
     return remainder < 0 ? (quotient - 1, remainder + b) : (quotient, remainder)
@@ -122,7 +122,7 @@ extension Timestamp: CustomStringConvertible {
     }
     let days = Self.days(fromCivil: year, month, day)
     let unixSeconds = days * 86_400 + hour * 3600 + minute * 60 + second - zone
-    // In UTC, the only form in which it is written again, the year must still have four digits.
+    // Timestamps are always written in UTC, where the year must still have four digits.
     guard (0...9999).contains(Self.civil(fromDays: Self.floorDivide(unixSeconds, 86_400).quotient).year) else {
       return nil
     }

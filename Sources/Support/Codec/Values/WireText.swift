@@ -2,18 +2,17 @@
   import Glibc
 #endif
 
-/// Text as the bytes that it is outside of this process.
+/// Lossless conversion between byte strings and `String`.
 ///
-/// To Consul and to those who write keys, names and tags a text is bytes: Latin-1 clients and old snapshots hold texts
-/// that are not UTF-8. A `String` repairs them, so that different keys would become one. Therefore each byte that is no part
-/// of UTF-8 stands in a `String` as a mark, one of the private characters U+10FF80 to U+10FFFF for the bytes 0x80 to 0xFF.
-/// The four bytes of such a character that came from outside are marked one by one, too: no two texts become the same
-/// `String`, and `wireBytes` gives back what came.
+/// To Consul, keys, names and tags are bytes: Latin-1 clients and old snapshots contain invalid UTF-8. `String` would
+/// repair it and so merge distinct keys. Instead, each invalid byte (0x80 to 0xFF) is represented by a marker, one of
+/// the private-use characters U+10FF80 to U+10FFFF. If such a character occurs in the input, its four bytes are marked
+/// too. Distinct inputs thus stay distinct, and `wireBytes` returns the original.
 ///
-/// Whatever looks at parts of a text (a prefix, a separator, an order) looks at `wireBytes`: a prefix may end within a character.
+/// Prefix tests, splitting and ordering must use `wireBytes`: a prefix may end within a character.
 @usableFromInline
 enum WireText {
-  /// Every mark starts with this byte, and so do no characters in use: where it is missing, text and bytes are the same.
+  /// The first byte of every marker, and of no assigned character. A string without it equals its wire bytes.
   static let lead: UInt8 = 0xF4
 
   @usableFromInline
@@ -22,7 +21,7 @@ enum WireText {
     return memchr(start, Int32(lead), utf8.count) != nil
   }
 
-  /// The byte for which the mark at `index` stands; nil if there is none.
+  /// The byte that the marker at `index` represents; nil if there is no marker.
   @inline(__always)
   static func markedByte(_ utf8: UnsafeRawBufferPointer, _ index: Int) -> UInt8? {
     // U+10FF80 to U+10FFFF are F4 8F BE 80 to F4 8F BF BF.
@@ -35,14 +34,14 @@ enum WireText {
     utf8 += [lead, 0x8F, 0xBE | byte >> 6 & 1, 0x80 | byte & 0x3F]
   }
 
-  /// The text of bytes that are UTF-8 and need no marks, as nearly all are; else nil.
+  /// Fast path for valid UTF-8 that needs no markers; nil otherwise.
   static func valid(_ bytes: UnsafeRawBufferPointer) -> String? {
     mayHoldMarks(bytes) ? nil : bytes.withMemoryRebound(to: UInt8.self) { String(validating: $0, as: UTF8.self) }
   }
 
-  /// UTF-8 with marks.
+  /// Converts bytes to UTF-8 with markers.
   ///
-  /// - Parameter keepsForeignBytes: otherwise each byte that is no part of UTF-8 becomes U+FFFD.
+  /// - Parameter keepsForeignBytes: otherwise each invalid byte becomes U+FFFD.
   static func marked(_ bytes: UnsafeRawBufferPointer, keepsForeignBytes: Bool) -> [UInt8] {
     var utf8: [UInt8] = []
     utf8.reserveCapacity(bytes.count &+ 16)
@@ -79,7 +78,7 @@ enum WireText {
     }
   }
 
-  /// Calls `body` with the bytes that a text of marks and UTF-8 is outside: its own, if it holds no marks.
+  /// Calls `body` with the wire bytes of a string, without copying if it has no markers.
   @inlinable
   static func withUnmarked<Result>(
     _ utf8: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer) -> Result
@@ -106,7 +105,7 @@ enum WireText {
 }
 
 extension String {
-  /// The text of bytes that came from outside; `wireBytes` gives back the same bytes.
+  /// Converts external bytes losslessly: `wireBytes` returns them.
   public init(wire bytes: UnsafeRawBufferPointer) {
     self = WireText.valid(bytes) ?? String(decoding: WireText.marked(bytes, keepsForeignBytes: true), as: UTF8.self)
   }
@@ -117,15 +116,15 @@ extension String {
       ?? Array(bytes).withUnsafeBytes { String(wire: $0) }
   }
 
-  /// The text of bytes in a format that is UTF-8, such as JSON: each byte that is no part of it becomes U+FFFD, as Go has it.
+  /// Converts bytes of a UTF-8 format such as JSON. As in Go, each invalid byte becomes U+FFFD.
   init(repairing bytes: UnsafeRawBufferPointer) {
     self = WireText.valid(bytes) ?? String(decoding: WireText.marked(bytes, keepsForeignBytes: false), as: UTF8.self)
   }
 
-  /// Calls `body` with the bytes that this text is outside.
+  /// Calls `body` with the string's wire bytes.
   @inlinable
   public func withWireBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
-    // Native strings lend their bytes; a copy to take them from would be retained.
+    // Borrows the bytes of a native string, which avoids retaining a copy.
     if let result = utf8.withContiguousStorageIfAvailable({ WireText.withUnmarked(UnsafeRawBufferPointer($0), body) }) {
       return result
     }
@@ -133,10 +132,10 @@ extension String {
     return text.withUTF8 { WireText.withUnmarked(UnsafeRawBufferPointer($0), body) }
   }
 
-  /// The bytes that this text is outside.
+  /// The string's bytes on the wire.
   public var wireBytes: [UInt8] { withWireBytes { Array($0) } }
 
-  /// Whether the text is UTF-8 outside; if not, it is shown with U+FFFD and cannot be told from others by that.
+  /// Whether the wire bytes are valid UTF-8. If not, the string is displayed with U+FFFD and may look like another.
   public var isUTF8Outside: Bool {
     let mayHoldMarks =
       utf8.withContiguousStorageIfAvailable { WireText.mayHoldMarks(UnsafeRawBufferPointer($0)) } ?? true
@@ -148,6 +147,6 @@ extension String {
 }
 
 extension Unicode.Scalar {
-  /// Whether this stands for a byte that is no part of UTF-8.
+  /// Whether this is the marker of an invalid byte.
   public var isForeignByte: Bool { (0x10FF80...0x10FFFF).contains(value) }
 }

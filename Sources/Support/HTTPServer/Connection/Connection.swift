@@ -1,26 +1,26 @@
 import NIOCore
 
-/// One client connection: takes requests out of the bytes that arrive, one at a time, hands each to the handler and sends the
-/// response. Later requests wait as bytes until the one before is answered, so responses keep the order of requests.
+/// One client connection: parses requests one at a time, passes each to the handler and sends its response. Pipelined
+/// requests stay buffered until the previous one is answered, so responses are in order.
 final class Connection: ChannelDuplexHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private enum State {
-    /// Before or inside the head of a request; so many of its bytes were already searched for its end.
+    /// Before or inside a request head; `scanned` bytes were already searched for its end.
     case head(scanned: Int)
     case body(IncomingBody)
     /// The handler has the request, and answers now or later.
     case answering
-    /// The rest of a body that is not read arrives.
+    /// Discarding the rest of an unread body.
     case discarding(DiscardedBody)
-    /// The last response was sent: the client reads it and closes.
+    /// The last response was sent; waiting for the client to close.
     case lingering
     case closed
   }
 
-  /// Bytes of pipelined requests that are buffered; beyond, nothing more is read.
+  /// The maximum bytes of pipelined requests to buffer; beyond it, reading pauses.
   private static let heldLimit = 64 * 1024
 
   private let shared: LoopConnections
@@ -34,19 +34,19 @@ final class Connection: ChannelDuplexHandler {
   private var needsFlush = false
   private var hasDelayedRead = false
   private var isDraining = false
-  /// The client's address, with which all requests come.
+  /// The client's address, shared by all requests.
   private lazy var client: IncomingRequest.Client = {
     let address = context?.channel.remoteAddress
     return IncomingRequest.Client(address: address?.ipAddress ?? "", port: address?.port)
   }()
-  /// Whether the client has closed its side. It may still read (`nc -N`, some probes) or be gone: both look the same until
-  /// something is written to it. So requests that are answered soon are answered, and long-lived ones are cancelled: a client that
-  /// waits for minutes keeps its side open, and nothing may be kept for clients that are gone.
+  /// Whether the client has half-closed. It may still be reading (`nc -N`, some probes) or be gone, and only a write
+  /// can tell. So short requests are answered and long-lived ones cancelled: a client that waits for minutes keeps its
+  /// side open, and disconnected clients must not hold resources.
   private var hasInputEnded = false
 
-  // The request under way:
+  // The current request:
 
-  /// Tells it apart from others of this connection, to which a response might come too late.
+  /// Distinguishes it from earlier requests on this connection, whose responses may arrive late.
   private var number: UInt64 = 0
   /// Whether it was made in HTTP/1.0.
   private var isHTTP10 = false
@@ -56,12 +56,12 @@ final class Connection: ChannelDuplexHandler {
   private var closesAfterResponse = false
   /// The body, until it was read.
   private var unreadBody = RequestHead.Body.none
-  /// How the client knows where a response in parts ends.
+  /// How the end of a streamed response is delimited.
   private var length = BodyLength.chunked
-  /// Who works on a deferred response.
+  /// The producer of a deferred response.
   private var owner: (any PendingResponse)?
 
-  /// The sweep by which the client has to have done what it is expected to.
+  /// The sweep at which the client times out.
   var deadline: UInt64 = 0
   /// Between a response and the next request, for which there is no deadline.
   private var isIdle = false
@@ -113,7 +113,7 @@ final class Connection: ChannelDuplexHandler {
     context.fireUserInboundEventTriggered(event)
   }
 
-  /// While a response is under way and enough of the next requests is here, the client has to wait.
+  /// Backpressure: stops reading while a response is pending and enough pipelined input is buffered.
   func read(context: ChannelHandlerContext) {
     switch state {
     case .answering where isFull: hasDelayedRead = true
@@ -172,7 +172,7 @@ final class Connection: ChannelDuplexHandler {
     guard let outcome = parsed else { return false }
     switch outcome {
     case .incomplete(let scanned):
-      // From its first byte, however steadily the others follow.
+      // The deadline runs from the first byte, so a trickle of bytes does not extend it.
       if isIdle, input?.readableBytes != 0 {
         isIdle = false
         shared.expectData(from: self, within: Deadline.head)
@@ -195,7 +195,7 @@ final class Connection: ChannelDuplexHandler {
     isHTTP10 = head.isHTTP10
     isHead = head.method == .head
     unreadBody = head.body
-    // A client that asked whether to send its body may or may not do so: only closing makes the two sides agree.
+    // After `Expect: 100-continue` the client may or may not send the body, so only closing keeps both sides in sync.
     closesAfterResponse = !head.keepAlive || head.expectsContinue
     state = .answering
     let request = IncomingRequest(head: head, bytes: bytes, client: client)
@@ -294,7 +294,7 @@ final class Connection: ChannelDuplexHandler {
     answered(closes: closes)
   }
 
-  // MARK: responses in parts
+  // MARK: streamed responses
 
   func begin(_ status: HTTPStatus, length: Int?, _ headers: (inout HeadWriter) -> Void) {
     self.length = length.map { .known($0) } ?? (isHTTP10 ? .untilClose : .chunked)
@@ -324,7 +324,7 @@ final class Connection: ChannelDuplexHandler {
     answered(closes: closesAfterParts)
   }
 
-  /// Goes on with the next request.
+  /// Continues with the next request.
   private func answered(closes: Bool) {
     owner = nil
     if closes {
@@ -355,7 +355,7 @@ final class Connection: ChannelDuplexHandler {
     shared.head.begin(status)
     headers(&shared.head)
     shared.head.end(length, closes ? .close : isHTTP10 ? .keepAlive : .implied, date: shared.dateText)
-    // One buffer for both is one write.
+    // A single buffer takes a single write.
     var buffer = context.channel.allocator.buffer(capacity: shared.head.count + (body?.count ?? 0))
     buffer.writeBytes(shared.head.bytes)
     if let body { buffer.writeBytes(body) }
@@ -374,9 +374,9 @@ final class Connection: ChannelDuplexHandler {
     context?.flush()
   }
 
-  // MARK: endings
+  // MARK: closing
 
-  /// Answers bytes that are no request, after which nothing on the connection can be understood.
+  /// Rejects a malformed request. The rest of the connection cannot be parsed.
   private func refuse(_ error: RequestError) { refuse(error.status, error.text) }
 
   private func turnAway(_ surplus: SurplusConnection) {
@@ -394,8 +394,8 @@ final class Connection: ChannelDuplexHandler {
     answered(closes: true)
   }
 
-  /// Says that nothing more will come, and waits until the client closes: closing while it still sends would make its
-  /// system throw our response away.
+  /// Half-closes and waits for the client to close. Closing while it still sends would reset the connection and discard
+  /// the response.
   private func linger() {
     state = .lingering
     surplus?.release()
@@ -403,29 +403,29 @@ final class Connection: ChannelDuplexHandler {
     guard let context else { return }
     flushIfNeeded()
     shared.expectNothing(from: self)
-    // Once the client's side has ended, ending ours closes the connection and drops what waits to be sent: that goes first.
+    // If the client has half-closed, closing our side drops pending writes, so they are flushed first.
     let sent =
       hasInputEnded ? context.writeAndFlush(wrapOutboundOut(ByteBuffer())) : context.close(mode: .output)
     sent.assumeIsolated().whenComplete { [weak self] result in
       guard let self, case .lingering = state else { return }
-      // However long the client takes to read a response, it then has to close in time.
+      // The timeout for closing starts only after the client has read the response.
       guard case .success = result, !hasInputEnded else { return abort() }
       shared.expectData(from: self, within: surplus == nil ? Deadline.progress : Deadline.surplus)
     }
   }
 
-  /// A request, or the rest of one, did not come in time.
+  /// A request, or the rest of one, did not arrive in time.
   func timedOut() {
     if let surplus, case .head = state { return turnAway(surplus) }
     switch state {
-    // A response that nobody asked for would be taken for that of the next request.
+    // An unsolicited response would be mistaken for that of the next request.
     case .head where input == nil: abort()
     case .body, .head: refuse(.timeout)
     case .discarding, .lingering, .answering, .closed: abort()
     }
   }
 
-  /// Closes as soon as no response is under way. One that depends on others is given up.
+  /// Closes once no response is in progress. Blocking requests are aborted.
   func drain() {
     isDraining = true
     guard case .answering = state, owner?.isWaiting != true else { return abort() }

@@ -1,10 +1,10 @@
 import NIOCore
 
-/// The body of a request as it comes in.
+/// The body of a request while it is being received.
 final class IncomingBody {
   enum Progress {
     case incomplete
-    /// Everything came; empty if it went to the sink.
+    /// The whole body; empty if it went to the sink.
     case complete(ByteBuffer)
     case failed(BodyError)
   }
@@ -12,13 +12,13 @@ final class IncomingBody {
   private let framing: RequestHead.Body
   private let limit: Int
   private let sink: (any BodySink)?
-  /// Sees to the response.
+  /// Must send the response.
   let finish: (Result<ByteBuffer, BodyError>) -> Void
   private var collected = ByteBuffer()
   private var decoder = ChunkedDecoder()
 
   /// - Parameters:
-  ///   - limit: bytes that may come.
+  ///   - limit: the maximum size in bytes.
   ///   - sink: nil keeps the body in memory.
   init(
     _ framing: RequestHead.Body, limit: Int, sink: (any BodySink)?,
@@ -33,7 +33,7 @@ final class IncomingBody {
   /// Whether the client has to wait for the sink.
   var isCongested: Bool { sink?.isCongested ?? false }
 
-  /// Whether bytes that came are still on their way into the sink.
+  /// Whether the sink is still storing received bytes.
   var isSettling: Bool { sink.map { !$0.isSettled } ?? false }
 
   func take(from input: inout ByteBuffer?) throws(RequestError) -> Progress {
@@ -87,7 +87,7 @@ final class IncomingBody {
   }
 }
 
-/// The rest of a body that nobody wants.
+/// The rest of a body that the handler does not read.
 final class DiscardedBody {
   private var left: Int
   private let isChunked: Bool

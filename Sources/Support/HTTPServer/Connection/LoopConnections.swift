@@ -1,6 +1,6 @@
 import NIOCore
 
-/// The seconds that clients have.
+/// Timeouts for clients, in seconds.
 enum Deadline {
   /// For a whole head: from connecting, or from its first byte on a connection that is used again.
   static let head: UInt64 = 10
@@ -16,14 +16,14 @@ final class LoopConnections: @unchecked Sendable {
 
   let loop: any EventLoop
   let handler: any RequestHandler
-  /// Memory to write response heads into.
+  /// A reusable buffer for response heads.
   var head = HeadWriter(capacity: 1024)
   private var date = HTTPDate()
   private var connections: [ObjectIdentifier: Connection] = [:]
   /// Connections whose client has to send something, or to close, in time.
   private var receiving: [ObjectIdentifier: Connection] = [:]
   private var sweeper: RepeatedTask?
-  /// One a second, while something is expected.
+  /// Counts sweeps: one per second while any deadline is pending.
   private var sweeps: UInt64 = 0
   private var drained: EventLoopPromise<Void>?
 
@@ -38,9 +38,13 @@ final class LoopConnections: @unchecked Sendable {
     return date.text
   }
 
-  func add(_ connection: Connection) { connections[ObjectIdentifier(connection)] = connection }
+  func add(_ connection: Connection) {
+    loop.assertInEventLoop()
+    connections[ObjectIdentifier(connection)] = connection
+  }
 
   func remove(_ connection: Connection) {
+    loop.assertInEventLoop()
     connections.removeValue(forKey: ObjectIdentifier(connection))
     expectNothing(from: connection)
     if connections.isEmpty {
@@ -72,6 +76,7 @@ final class LoopConnections: @unchecked Sendable {
 
   /// Closes all connections as soon as they have answered. The future completes when none is left.
   func drain() -> EventLoopFuture<Void> {
+    loop.assertInEventLoop()
     let promise = loop.makePromise(of: Void.self)
     if connections.isEmpty {
       promise.succeed()
@@ -84,6 +89,7 @@ final class LoopConnections: @unchecked Sendable {
 
   /// Closes what is still open.
   func abort() {
+    loop.assertInEventLoop()
     for connection in Array(connections.values) { connection.abort() }
   }
 }

@@ -1,12 +1,12 @@
 import NIOCore
 
-/// Where the response to one request goes: at once (`send`), or in parts (`begin`, `write`, `end`). To be used on `loop` only.
-/// What comes after the response has ended, or after the client has gone, is dropped.
+/// Sends the response to one request, whole (`send`) or streamed (`begin`, `write`, `end`). Must be used on `loop`.
+/// Output after the end of the response, or after the client has disconnected, is dropped.
 package struct ResponseWriter: @unchecked Sendable {
   // Sendable so that completions can carry it to the event loop.
 
   let connection: Connection
-  /// Of the request on its connection.
+  /// The number of the request on its connection.
   let number: UInt64
   package var observer: (any ResponseObserver)?
 
@@ -15,16 +15,16 @@ package struct ResponseWriter: @unchecked Sendable {
   /// Whether the client still waits for the response, or for more of it.
   package var isOpen: Bool { connection.isAnswering(number) }
 
-  /// Tells who works on a response that comes later: they learn when the client goes away.
+  /// Registers the producer of a deferred response, which is cancelled if the client disconnects.
   package func deferred(to owner: any PendingResponse) {
     if isOpen { connection.deferred(to: owner) } else { owner.cancel() }
   }
 
-  // MARK: at once
+  // MARK: whole responses
 
-  /// Answers with a body that is copied.
+  /// Sends a response, copying its body.
   ///
-  /// - Parameter headers: writes whole lines. Those about the connection and the length of the body are written here.
+  /// - Parameter headers: writes whole lines. The connection and length headers are added automatically.
   package func send(
     _ status: HTTPStatus, _ body: UnsafeRawBufferPointer, _ headers: (inout HeadWriter) -> Void = { _ in }
   ) {
@@ -37,23 +37,24 @@ package struct ResponseWriter: @unchecked Sendable {
     text.withUTF8 { send(status, UnsafeRawBufferPointer($0), headers) }
   }
 
-  /// Answers with a body that others may share.
+  /// Sends a response without copying its body.
   package func send(_ status: HTTPStatus, sharing body: ByteBuffer, _ headers: (inout HeadWriter) -> Void = { _ in }) {
     observer?.responding(status, nil)
     if isOpen { connection.send(status, sharing: body, headers) }
   }
 
-  // MARK: in parts
+  // MARK: streamed responses
 
-  /// Begins a response that goes out in parts.
+  /// Starts a streamed response.
   ///
-  /// - Parameter length: bytes of all parts; nil if nobody knows.
+  /// - Parameter length: the total size in bytes; nil if it is unknown.
   package func begin(_ status: HTTPStatus, length: Int? = nil, _ headers: (inout HeadWriter) -> Void = { _ in }) {
     observer?.responding(status, nil)
     if isOpen { connection.begin(status, length: length, headers) }
   }
 
-  /// Sends a part and tells when the system has taken it, which is when the next should follow, or that the client is gone.
+  /// Sends a part. The future succeeds when the socket has accepted it and the next may follow, and fails if the client
+  /// is gone.
   package func write(_ part: ByteBuffer) -> EventLoopFuture<Void> {
     isOpen && part.readableBytes > 0
       ? connection.write(part) : connection.loop.makeFailedFuture(ChannelError.ioOnClosedChannel)
@@ -62,18 +63,18 @@ package struct ResponseWriter: @unchecked Sendable {
   /// Whether the client keeps up with what is sent.
   package var isWritable: Bool { isOpen && connection.isWritable }
 
-  /// Ends the response as a whole.
+  /// Completes the response.
   package func end() {
     if isOpen { connection.end() }
   }
 
-  /// Closes the connection, which tells the client that something is missing.
+  /// Closes the connection, which tells the client that the response is incomplete.
   package func abort() {
     if isOpen { connection.abort() }
   }
 }
 
-/// Learns how a request is answered, on its event loop.
+/// Observes the response to a request, on its event loop.
 package protocol ResponseObserver: AnyObject {
   /// - Parameter body: nil if it is shared or sent in parts.
   func responding(_ status: HTTPStatus, _ body: UnsafeRawBufferPointer?)

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Counts the connections of each client address and says when one has too many.
+/// Counts and limits the connections of each client address.
 final class ClientConnections: Sendable {
   private let counts = Mutex<[String: Int]>([:])
 
-  /// Whether one more connection of that address may stay. If so, `release` has to follow.
+  /// Whether to accept another connection from this address. If so, call `release` when it closes.
   ///
-  /// - Parameter limit: connections per address; 0 means any number.
+  /// - Parameter limit: connections per address; 0 means no limit.
   func admit(_ address: String, limit: Int) -> Bool {
     counts.withLock { counts in
       let count = counts[address, default: 0]
@@ -24,8 +24,8 @@ final class ClientConnections: Sendable {
   }
 }
 
-/// A connection beyond the limit of its address. Programs on one machine share an address, so the limit must not cut off what
-/// keeps their locks or ends an incident: such a connection carries one request, if that is essential.
+/// A connection beyond its address's limit. Programs on one machine share an address, and the limit must not block
+/// session renewals or an operator's intervention. So such a connection may carry one request, if that is essential.
 final class SurplusConnection {
   static let refusal = "Your IP is issuing too many concurrent connections, please rate limit your calls\n"
 
@@ -39,6 +39,6 @@ final class SurplusConnection {
     self.counted = counted
   }
 
-  /// Makes room for the next one.
+  /// Frees the slot for another connection.
   func release() { counted.take()?.release(address) }
 }

@@ -5,16 +5,16 @@ import NIOSSL
 package enum HTTPListenAddress: Sendable, Equatable {
   /// `host` is an IP address.
   case tcp(host: String, port: Int)
-  /// Removed before and after use. `mode` is the file's permissions, nil for what the process's mask leaves.
+  /// Removed before and after use. `mode` is the file's permissions, nil for the umask's default.
   case unix(path: String, mode: UInt32?)
 }
 
-/// A place to listen with the way to secure it.
+/// A listen address and its TLS settings.
 package struct HTTPListener: Sendable {
   package var address: HTTPListenAddress
   /// Nil serves plain HTTP. Called per connection, so that renewed certificates take effect.
   package var tls: (@Sendable () -> NIOSSLContext?)?
-  /// How long a client may take to shake hands.
+  /// Timeout of the TLS handshake.
   package var handshakeTimeout = TimeAmount.seconds(5)
 
   /// Owner of a Unix socket; nil for those of the process.
@@ -34,13 +34,13 @@ package struct HTTPListenError: Error {
   package let cause: any Error
 }
 
-/// What one client may take.
+/// Per-client limits.
 package struct HTTPLimits: Sendable, Equatable {
-  /// Bytes of the head of a request, including the empty line behind it.
+  /// The maximum bytes of a request head, including the empty line after it.
   package var headSize: Int
-  /// Connections that one address may hold; 0 means any number.
+  /// The maximum connections per address; 0 for no limit.
   package var connectionsPerClient: Int
-  /// Further connections of that address that may wait at a time to show whether their request is essential.
+  /// The maximum connections per address beyond that limit that wait to show whether their request is essential.
   var surplusConnections = 256
 
   package init(headSize: Int = 1 << 20, connectionsPerClient: Int = 200) {

@@ -15,8 +15,8 @@ package final class HTTPServer: Sendable {
 
   /// - Parameters:
   ///   - group: the event loops that connections run on; it outlives the server.
-  ///   - limits: asked for each connection that comes, so that others take effect while the server runs.
-  ///   - handler: makes what answers the requests of one event loop.
+  ///   - limits: called for each new connection, so that reloaded limits take effect.
+  ///   - handler: creates the handler for one event loop.
   package init(
     group: any EventLoopGroup, limits: @escaping @Sendable () -> HTTPLimits = { HTTPLimits() },
     handler: (any EventLoop) -> any RequestHandler
@@ -36,10 +36,10 @@ package final class HTTPServer: Sendable {
     fileprivate let unixPaths: [String]
     fileprivate let server: HTTPServer
 
-    /// Where clients reach the server: with the ports that the system chose where 0 was asked for.
+    /// The bound addresses, with the actual ports where 0 was requested.
     package var addresses: [SocketAddress] { channels.compactMap(\.localAddress) }
 
-    /// Stops accepting, lets responses that are under way go out, gives up those that depend on others.
+    /// Stops accepting, completes responses in progress and aborts blocking requests.
     ///
     /// - Parameter grace: how long responses may take.
     package func stop(grace: TimeAmount = .seconds(2)) async {
@@ -56,7 +56,7 @@ package final class HTTPServer: Sendable {
       }
     }
 
-    /// Closes the sockets. Connections that exist go on.
+    /// Closes the listening sockets. Existing connections continue.
     package func stopAccepting() async {
       for channel in channels { try? await channel.close() }
       for path in unixPaths { unlink(path) }
@@ -65,7 +65,7 @@ package final class HTTPServer: Sendable {
 
   /// Opens all sockets, or none.
   ///
-  /// - Throws: `HTTPListenError` for the first that cannot be had.
+  /// - Throws: `HTTPListenError` for the first that fails.
   package func start(_ listeners: [HTTPListener]) async throws -> Listening {
     var channels: [any Channel] = []
     do {
@@ -90,7 +90,7 @@ package final class HTTPServer: Sendable {
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.maxMessagesPerRead, value: 4)
-      // Clients may say that they have nothing more to send before they read. Over TLS, that ends the connection.
+      // Clients may half-close before they read the response. Over TLS, that ends the connection.
       .childChannelOption(.allowRemoteHalfClosure, value: listener.tls == nil)
       // Requests are small: most fit into half a kilobyte, and every open connection keeps a buffer.
       .childChannelOption(
@@ -106,7 +106,7 @@ package final class HTTPServer: Sendable {
     case .unix(let path, let mode):
       let channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
       do {
-        // The owner first: changing it takes some of the permission bits away (chown(2)).
+        // The owner first: changing it clears some permission bits (chown(2)).
         if listener.user != nil || listener.group != nil {
           try Self.check(chown(path, listener.user ?? .max, listener.group ?? .max), "chown \(path)")
         }
@@ -151,7 +151,7 @@ package final class HTTPServer: Sendable {
   }
 
   private func refuse(_ channel: any Channel, _ listener: HTTPListener) throws {
-    // Before a handshake there are no words for it.
+    // No error response is possible before the TLS handshake.
     guard listener.tls == nil else { throw IOError(errnoCode: EMFILE, reason: "too many connections of one client") }
     let text = SurplusConnection.refusal
     let response =
@@ -161,7 +161,7 @@ package final class HTTPServer: Sendable {
   }
 }
 
-/// Says why a connection is not served, and closes it.
+/// Sends an error response on a rejected connection and closes it.
 private final class RefusedConnection: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer

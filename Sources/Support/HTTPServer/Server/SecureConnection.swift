@@ -2,13 +2,13 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Tells a client that speaks plain HTTP where TLS is expected, before the TLS library sees its bytes.
+/// Sends an error response to a client that uses plain HTTP on a TLS port, before the TLS library sees its bytes.
 final class PlainRequestGuard: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private static let response = "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
-  /// What the client has to read the response and to close.
+  /// The time that the client has to read the response and close.
   private static let patience = TimeAmount.milliseconds(500)
 
   private var isRefused = false

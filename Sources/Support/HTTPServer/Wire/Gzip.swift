@@ -31,9 +31,9 @@ package enum Gzip {
   }
 }
 
-/// Compresses a body that comes in parts.
+/// Compresses a streamed body.
 package final class GzipStream {
-  /// Stays where it is: the library's own memory points back to it.
+  /// Needs a stable address: zlib's state points back to it.
   private let stream: UnsafeMutablePointer<z_stream>
 
   private init(_ stream: UnsafeMutablePointer<z_stream>) { self.stream = stream }
@@ -52,7 +52,7 @@ package final class GzipStream {
     return nil
   }
 
-  /// Adds to `body` the compressed text as far as it is ready; the rest comes with later parts.
+  /// Appends the available compressed output to `body`; the rest follows with later parts.
   package func compress(_ part: UnsafeRawBufferPointer, isLast: Bool, to body: inout ByteBuffer) {
     stream.pointee.next_in = UnsafeMutablePointer(mutating: part.baseAddress?.assumingMemoryBound(to: UInt8.self))
     stream.pointee.avail_in = UInt32(clamping: part.count)

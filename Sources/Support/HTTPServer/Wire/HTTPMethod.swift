@@ -29,6 +29,6 @@ package enum HTTPMethod: Hashable, Sendable {
     }
   }
 
-  /// Whether the method only looks (RFC 9110 section 9.2.1).
+  /// Whether the method is read-only (RFC 9110 section 9.2.1).
   package var isSafe: Bool { self == .get || self == .head || self == .options }
 }

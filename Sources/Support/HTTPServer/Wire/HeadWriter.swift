@@ -1,10 +1,10 @@
 import Glibc
 import NIOCore
 
-/// Collects the lines of a response head in memory of its own, which it keeps from one response to the next.
+/// Builds response heads in a reusable buffer.
 ///
-/// Handlers write headers here without making texts of them. Small and used a dozen times per response, it has to be compiled
-/// into those who write.
+/// Handlers write headers here without creating strings. Its methods are small and called a dozen times per response,
+/// so they must be inlined.
 package struct HeadWriter: ~Copyable {
   @usableFromInline var base: UnsafeMutablePointer<UInt8>
   @usableFromInline var count = 0
@@ -33,7 +33,7 @@ package struct HeadWriter: ~Copyable {
     write("\r\n")
   }
 
-  /// Writes the lines about the connection and the body, and the empty line behind them.
+  /// Writes the connection and length headers, and the empty line after them.
   mutating func end(_ length: BodyLength, _ persistence: Persistence, date: [UInt8]) {
     switch persistence {
     case .implied: break
@@ -61,13 +61,13 @@ package struct HeadWriter: ~Copyable {
     count &+= 1
   }
 
-  /// Bytes that are known when the program is compiled: whole lines, with their ends.
+  /// Writes complete header lines from a literal, including their line ends.
   @inlinable @inline(__always)
   package mutating func write(_ text: StaticString) {
     write(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
   }
 
-  /// Text without line breaks, which would let it end its line.
+  /// Writes a string that must not contain line breaks.
   package mutating func write(text: String) {
     var text = text
     text.withUTF8 { write(UnsafeRawBufferPointer($0)) }
@@ -76,7 +76,7 @@ package struct HeadWriter: ~Copyable {
   /// Bytes of a header's value. Clients and proxies refuse responses with much longer heads.
   package static let valueBytesMax = 16 << 10
 
-  /// A whole line, whose value may come from outside: control characters become spaces, and it is cut at `valueBytesMax`.
+  /// Writes a header with an untrusted value: control characters become spaces, and it is truncated to `valueBytesMax`.
   package mutating func write(_ name: String, _ value: String) {
     write(text: name)
     write(": ")
@@ -133,19 +133,19 @@ package struct HeadWriter: ~Copyable {
   }
 }
 
-/// What a client is told of the time after a response.
+/// What the `Connection` header says.
 enum Persistence {
-  /// What its version of HTTP takes for granted.
+  /// The default of the client's HTTP version.
   case implied
   case close
   case keepAlive
 }
 
-/// How a client knows where a body ends.
+/// How the end of a body is delimited.
 enum BodyLength: Equatable {
   case known(Int)
-  /// It comes in chunks, the last of which says so (RFC 9112 section 7.1).
+  /// Chunked transfer coding (RFC 9112 section 7.1).
   case chunked
-  /// The connection ends with it: for clients that do not know chunks.
+  /// By closing the connection, for clients without chunked coding.
   case untilClose
 }

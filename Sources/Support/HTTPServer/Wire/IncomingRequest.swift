@@ -1,6 +1,6 @@
 import NIOCore
 
-/// The head of a request with the bytes that it was read from. Whoever keeps it keeps those, too.
+/// A request head, which retains the bytes that it was parsed from.
 package struct IncomingRequest: Sendable {
   package let head: RequestHead
   /// The request line and all headers.
@@ -24,7 +24,7 @@ package struct IncomingRequest: Sendable {
     self.client = client
   }
 
-  /// A request that nobody sent; nil if `text` is not the head of one.
+  /// Creates a request without a connection; nil if `text` is not a valid head.
   package init?(_ text: String) {
     let bytes = ByteBuffer(string: text)
     guard case .head(let head, _) = bytes.withUnsafeReadableBytes({ RequestParser.parse($0) }) else { return nil }

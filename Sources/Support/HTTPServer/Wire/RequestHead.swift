@@ -13,7 +13,7 @@ package struct Span: Equatable, Sendable {
   package func text(in head: UnsafeRawBufferPointer) -> String { String(decoding: bytes(in: head), as: UTF8.self) }
 }
 
-/// What the first lines of a request say (RFC 9112 sections 3 to 6).
+/// A parsed request line and its framing headers (RFC 9112 sections 3 to 6).
 package struct RequestHead: Equatable, Sendable {
   package enum Body: Equatable, Sendable {
     case none
@@ -29,7 +29,7 @@ package struct RequestHead: Equatable, Sendable {
   package internal(set) var query = Span()
   package internal(set) var hasQuery = false
   package internal(set) var body = Body.none
-  /// Whether the client speaks HTTP/1.0: it knows no chunks, and takes a connection for closed unless it is told otherwise.
+  /// Whether the client uses HTTP/1.0: no chunked coding, and no keep-alive by default.
   var isHTTP10 = false
   /// Whether the connection stays open after the response.
   var keepAlive = true
@@ -37,7 +37,7 @@ package struct RequestHead: Equatable, Sendable {
   var expectsContinue = false
   /// Where the line after the request line begins.
   var headersStart = 0
-  /// Bit n is set if the name of some header has n bytes: most headers that somebody asks for are not there.
+  /// Bit n is set if some header name has n bytes. It speeds up lookups, most of which find nothing.
   var nameLengths: UInt64 = 0
 
   static func lengthBit(_ count: Int) -> UInt64 { 1 << UInt64(min(count, 63)) }
@@ -51,7 +51,7 @@ package struct RequestHead: Equatable, Sendable {
     let length = name.utf8CodeUnitCount
     guard nameLengths & Self.lengthBit(length) != 0, let base = head.baseAddress else { return nil }
     var line = headersStart
-    // The parser let only lines pass that end with CR LF, have a colon, and no CR before their end.
+    // The parser accepts only lines that end with CR LF, have a colon, and contain no other CR.
     while line + length < head.count, let found = memchr(base + line, 0x0D, head.count - line) {
       let end = UnsafeRawPointer(found) - base
       // The empty line. What follows is the body.
@@ -82,15 +82,15 @@ extension Span {
   }
 }
 
-/// Why bytes are not a request that this server understands.
+/// Why a request could not be parsed.
 enum RequestError: Error, Equatable {
   case malformed(String)
-  /// The first lines are longer than the limit.
+  /// The head exceeds the size limit.
   case headTooLarge
   case unsupportedTransferEncoding
   case unsupportedExpectation
   case unsupportedVersion
-  /// The rest of the request did not come.
+  /// The rest of the request did not arrive in time.
   case timeout
 
   var status: HTTPStatus {

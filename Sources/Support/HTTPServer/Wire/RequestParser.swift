@@ -6,7 +6,7 @@ enum RequestParser {
   static let headerCountLimit = 200
 
   enum Outcome: Equatable {
-    /// The head is not complete; the search may go on at `scanned`.
+    /// The head is incomplete; the search can resume at `scanned`.
     case incomplete(scanned: Int)
     case failed(RequestError)
     /// The head fills the first `length` bytes.
@@ -39,7 +39,7 @@ enum RequestParser {
     return place
   }
 
-  /// The offset behind the first empty line at or after `start`.
+  /// The offset after the first empty line at or after `start`.
   private static func endOfHead(_ bytes: UnsafeRawBufferPointer, from start: Int) -> Int? {
     guard let base = bytes.baseAddress else { return nil }
     var place = max(start, 0)
@@ -151,7 +151,7 @@ private struct HeadScanner {
     return span.trimmed(in: bytes)
   }
 
-  /// Sees to the headers that are about the connection and the body; handlers look for the others (`RequestHead.header`).
+  /// Interprets the connection and framing headers; handlers look up the others (`RequestHead.header`).
   private mutating func meaning(of name: UnsafeRawBufferPointer, _ span: Span) throws(RequestError) {
     head.nameLengths |= RequestHead.lengthBit(name.count)
     switch name.count {
@@ -210,7 +210,7 @@ private struct HeadScanner {
 
   // MARK: bytes
 
-  /// A non-empty token (RFC 9110 section 5.6.2), and the byte behind it.
+  /// A non-empty token (RFC 9110 section 5.6.2), and the byte after it.
   private mutating func token(until end: UInt8) throws(RequestError) -> Span {
     var span = Span(start: place, count: 0)
     while place < bytes.count, isTokenByte(bytes[place]) { place &+= 1 }

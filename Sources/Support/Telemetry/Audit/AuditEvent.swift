@@ -1,7 +1,7 @@
 import Basics
 import ProconsulCodec
 
-/// Who asked for what, and what became of it. Lines have the layout of Consul Enterprise's, with more members.
+/// Who requested what, with the outcome. The format is that of Consul Enterprise, with additional members.
 package struct AuditEvent: Sendable {
   package enum Interface: String, Sendable {
     case http = "HTTPEvent"
@@ -10,16 +10,16 @@ package struct AuditEvent: Sendable {
 
   package enum Decision: String, Sendable {
     case allowed, denied
-    /// Invalid, refused because of load, or not carried out for another reason.
+    /// Invalid, rejected because of load, or not executed for another reason.
     case failed
-    /// The client left before the answer; a write may have taken effect.
+    /// The client disconnected before the response; a write may have taken effect.
     case unknown
   }
 
   let interface: Interface
   /// The HTTP or RPC method.
   let operation: String
-  /// The size of a body that was too long to look at.
+  /// The size of a body that was too large to inspect.
   private var omittedBytes: Int?
   let remoteAddress: String
   private let time = WallClock.nanoseconds
@@ -33,7 +33,7 @@ package struct AuditEvent: Sendable {
   package var status: Int?
   /// As it was received. Only what `AuditSubject` selects is written.
   package var body: [UInt8] = []
-  /// The response to a write, of which the same holds, or the reason for a denial.
+  /// The response to a write, reduced in the same way, or the reason for a denial.
   package var answer: [UInt8] = []
 
   package init(_ interface: Interface, _ operation: String, from remoteAddress: String) {
@@ -42,10 +42,10 @@ package struct AuditEvent: Sendable {
     self.remoteAddress = remoteAddress
   }
 
-  /// Whether it may have changed something. Anybody can cause the other events, so they get little room.
+  /// Whether it may have changed something. Anyone can trigger the other events, so their size limits are lower.
   private var mayHaveWritten: Bool { [.allowed, .unknown].contains(decision) && !["GET", "HEAD"].contains(operation) }
 
-  /// Without what would let one caller fill the queue of events, or rotate the history away.
+  /// Truncated, so that one caller can neither fill the event queue nor rotate the history away.
   var shortened: AuditEvent {
     var event = self
     event.endpoint = endpoint.shortened(to: 1024)
@@ -58,7 +58,7 @@ package struct AuditEvent: Sendable {
     return event
   }
 
-  /// About the bytes that it occupies.
+  /// The approximate size in memory, in bytes.
   var size: Int { 512 + body.count + answer.count + endpoint.utf8.count + query.utf8.count + userAgent.utf8.count }
 
   func line(withValues: Bool) -> String {
@@ -84,7 +84,7 @@ package struct AuditEvent: Sendable {
       // The body is the user's own value, even if it looks like JSON.
       if withValues, operation == "PUT" { request["value"] = .string(Base64.encode(body)) }
     } else if let document {
-      // Room for the keys of the longest transaction.
+      // Large enough for the keys of the longest transaction.
       var subject = AuditSubject(
         withValues: withValues, isAboutACLs: isAboutACLs, room: mayHaveWritten ? 64 << 10 : 2048)
       request["subject"] = subject.of(document)
@@ -134,9 +134,9 @@ struct AuditSubject {
   let withValues: Bool
   /// Older clients call the secret of a token `ID`.
   let isAboutACLs: Bool
-  /// Bytes of names that may still be kept. Values do not count: they were asked for, and have limits of their own.
+  /// The remaining budget for names, in bytes. Values do not count: they are opt-in and have their own limits.
   var room: Int
-  /// Whether members were left out for lack of room.
+  /// Whether members were omitted because the budget ran out.
   var isCut = false
 
   private static let nameBytesMax = 512

@@ -28,7 +28,8 @@ extension MetricsRegistry {
   func totals(_ settings: MetricsSettings, retention: Int64, now: Int64) -> [MetricTotal] {
     let (entries, help) = state.withLock { ($0.entries, $0.help) }
     return entries.compactMap { key, entry in
-      let (hasValue, isCurrent) = (entry.hasValue, entry.hasChanged || now - entry.lastChange <= retention)
+      let hasValue = entry.hasValue
+      let isCurrent = entry.hasChanged || now - entry.lastChange <= retention
       // The host name, if enabled, is added only to gauges that have a value.
       let name = settings.fullName(key.name, isGauge: key.kind == .gauge && hasValue)
       guard settings.allows(name), entry.isDeclared || (hasValue && isCurrent) else { return nil }

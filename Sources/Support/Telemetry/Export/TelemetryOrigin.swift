@@ -1,6 +1,6 @@
 import ProconsulCodec
 
-/// Whose spans or metrics these are: a resource, in OpenTelemetry's terms.
+/// The source of spans or metrics: a resource, in OpenTelemetry's terms.
 package struct TelemetryOrigin: Sendable {
   let service: String
   let attributes: [(key: String, value: String)]

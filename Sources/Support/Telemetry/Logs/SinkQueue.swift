@@ -2,8 +2,8 @@ import Basics
 import Dispatch
 import Synchronization
 
-/// Stands between the threads that log and a destination that can block: a pipe that nobody reads, a disk, syslog. What does not
-/// fit is dropped and counted, and the log says how much once it goes on.
+/// Decouples logging threads from a destination that can block: an unread pipe, a disk, syslog. Lines that do not fit
+/// are dropped and counted, and the count is logged once the destination recovers.
 final class SinkQueue: Sendable {
   private struct State {
     var waitingBytes = 0

@@ -16,15 +16,21 @@ package struct TraceContext: Sendable, Equatable {
     func parts(_ name: StaticString) -> [String]? {
       header(name)?.utf8.split(separator: UInt8(ascii: "-")).map { String(decoding: $0, as: UTF8.self) }
     }
-    (traceID, spanID) = (Self.id(random.next()) + Self.id(random.next()), Self.id(random.next()))
+    traceID = Self.id(random.next()) + Self.id(random.next())
+    spanID = Self.id(random.next())
     isSampled = Double.random(in: 0..<1, using: &random) < sampleRatio
     let w3c = parts("traceparent") ?? []
     if w3c.count >= 4, isID(w3c[1], 32), isID(w3c[2], 16), let flags = UInt8(w3c[3], radix: 16) {
-      (traceID, parentID, isSampled) = (w3c[1], w3c[2], flags & 1 == 1)
+      traceID = w3c[1]
+      parentID = w3c[2]
+      isSampled = flags & 1 == 1
       return
     }
     let b3 = parts("b3") ?? ["x-b3-traceid", "x-b3-spanid", "x-b3-sampled"].compactMap(header)
-    if b3.count >= 2, isID(b3[0], 16, 32), isID(b3[1], 16) { (traceID, parentID) = (b3[0], b3[1]) }
+    if b3.count >= 2, isID(b3[0], 16, 32), isID(b3[1], 16) {
+      traceID = b3[0]
+      parentID = b3[1]
+    }
     if let decision = b3.count == 1 ? b3.first : b3.dropFirst(2).first {
       isSampled = decision != "0" && decision != "false"
     }
@@ -35,7 +41,8 @@ package struct TraceContext: Sendable, Equatable {
   /// A new span below this one.
   func child() -> TraceContext {
     var child = self
-    (child.parentID, child.spanID) = (spanID, Self.id(.random(in: 0 ... .max)))
+    child.parentID = spanID
+    child.spanID = Self.id(.random(in: 0 ... .max))
     return child
   }
 

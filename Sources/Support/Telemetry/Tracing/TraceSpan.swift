@@ -19,7 +19,11 @@ package struct TraceSpan: Sendable {
   package var tags: [(key: String, value: String)] = []
 
   package init(_ name: String, _ kind: Kind, _ context: TraceContext, start: Int64 = WallClock.nanoseconds) {
-    (self.name, self.kind, self.context, self.start, end) = (name, kind, context, start, start)
+    self.name = name
+    self.kind = kind
+    self.context = context
+    self.start = start
+    end = start
   }
 }
 

@@ -1,7 +1,7 @@
 import Basics
 import Synchronization
 
-/// Collects the spans of this process until somebody exports them. While it is off, each place that might begin a span costs one
+/// Collects the spans of this process until they are exported. While it is off, each place that might begin a span costs one
 /// atomic load.
 package final class Tracer: Sendable {
   package static let shared = Tracer()
@@ -66,7 +66,9 @@ package final class OpenSpan: Sendable {
 
   package func end(_ tags: KeyValuePairs<String, String> = [:], error: String? = nil) {
     var span = span
-    (span.end, span.tags, span.hasFailed) = (WallClock.nanoseconds, Array(tags), error != nil)
+    span.end = WallClock.nanoseconds
+    span.tags = Array(tags)
+    span.hasFailed = error != nil
     if let error { span.tags.append(("error", String(error.prefix(256)))) }
     Tracer.shared.add(span)
   }

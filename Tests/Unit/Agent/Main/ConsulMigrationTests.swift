@@ -156,7 +156,7 @@ import Testing
     for number in 1...3 {
       _ = try await folder.until { () -> Bool? in
         let log = try String(contentsOfFile: "\(folder.path)/s\(number).log", encoding: .utf8)
-        return log.contains("disabling bootstrap mode") ? true : nil
+        return log.contains("already belongs to a cluster, waiting") ? true : nil
       }
     }
     let client = try AgentFolder.client("\(net).1")

@@ -194,7 +194,7 @@ import Testing
     }
   }
 
-  /// As containers do: all of them begin anew at other addresses, at each other's, or at those that others had.
+  /// As containers do: all of them restart at other addresses, at each other's, or at those that others had.
   @Test(arguments: [(30, [4, 5, 6]), (31, [2, 1, 3]), (32, [2, 3, 1]), (33, [3, 4, 1])])
   func serversGoOnWhereverTheyAre(net: Int, places: [Int]) async throws {
     let disks = Disks()

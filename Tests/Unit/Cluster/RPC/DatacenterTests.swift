@@ -132,7 +132,7 @@ import Testing
     await pair.stop()
   }
 
-  @Test func gossipAsksForRightsAtThePort() async throws {
+  @Test func gossipMethodsCheckPermissions() async throws {
     var settings = AccessControlSettings(nodeName: "s1")
     settings.initialManagement = Secret("11111111-2222-3333-4444-555555555555")
     let pair = try await Pair(7, accessControl: settings)
@@ -146,7 +146,7 @@ import Testing
     for (method, body) in requests {
       do {
         _ = try await pair.first.client.call(method, body, to: pair.first.address, on: pair.first.loop)
-        Issue.record("\(method) was carried out")
+        Issue.record("\(method) was executed")
       } catch {
         #expect("\(error)".contains("Permission denied"), "\(method): \(error)")
       }
@@ -219,7 +219,7 @@ import Testing
     #expect(answer.isOlder(than: .milliseconds(200)) == isOlder)
   }
 
-  @Test func whoeverGoesAwayCancelsTheReadThatTookThePlace() {
+  @Test func cancellingAlsoCancelsTheReplacementRead() {
     final class Pending: PendingQuery {
       let cancelled = Mutex(false)
       func cancel() { cancelled.withLock { $0 = true } }

@@ -10,7 +10,7 @@ import Testing
 
 /// Consul's agents ask whom else the proxies of a service trust before they configure one.
 @Suite struct PeeringServiceTests {
-  /// Gives one answer to whoever waits for it.
+  /// Delivers one response to the waiting test.
   private final class Receiver: GRPCResponses {
     private let messages = Mutex<[ByteBuffer]>([])
     private let done: CheckedContinuation<([ByteBuffer], GRPCStatus), Never>

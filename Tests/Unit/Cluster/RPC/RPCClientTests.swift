@@ -162,7 +162,7 @@ import Testing
     #expect(ServerError(error) == expected)
   }
 
-  @Test func onlyWhatCannotHaveBeenCarriedOutIsTriedAgain() {
+  @Test func onlyWhatCannotHaveBeenExecutedIsRetried() {
     let read = RouteRequirements("KVS.Get", QueryOptions())
     let write = RouteRequirements(write: "KVS.Apply", datacenter: "")
     let cases: [(RouteError, read: Bool, write: Bool)] = [

@@ -218,7 +218,7 @@ import Testing
       ([4, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9], "yamux: "), ([1, 0x63], "raft: unknown request type 99"),
       ([1, 0, 0xC1, 0xC1], "raft: "),
     ] as [([UInt8], String)])
-  func whoeverTalksNonsenseCostsItselfTheConnectionAndUsALine(_ bytes: [UInt8], _ reason: String) async throws {
+  func invalidInputClosesTheConnectionAndIsLogged(_ bytes: [UInt8], _ reason: String) async throws {
     let host = "127.85.42.\(bytes.count * 10 + Int(bytes[0] & 7))"
     let log = LogLines()
     let server = try await TestServer(1, of: [host], log: log)

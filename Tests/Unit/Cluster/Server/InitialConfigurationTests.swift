@@ -118,7 +118,7 @@ import TransportSecurity
     for server in servers { await server.stop() }
   }
 
-  @Test func whoeverIsNotIntroducedGetsNothing() async throws {
+  @Test func anAgentWithoutAValidIntroTokenGetsNothing() async throws {
     let files = try Self.files()
     let security = try files.security("server")
     let server = try await TestServer(

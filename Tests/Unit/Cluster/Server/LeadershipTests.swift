@@ -5,7 +5,7 @@ import Testing
 @testable import ProconsulServer
 @testable import ProconsulSubjects
 
-/// Whoever wants to know hears of every leadership, also of one that has begun already.
+/// Observers are notified of every leadership, including the current one.
 @Suite struct LeadershipTests {
   @Test func observersHearOfEveryBeginning() {
     let leadership = Leadership()

@@ -82,7 +82,7 @@ private enum Unusable {
     #expect(log.lines.count { $0.contains("log entry cannot be applied") } == refused)
     #expect(
       log.lines.first
-        == "error log entry cannot be applied and is passed over by all servers index=2 "
+        == "error log entry cannot be applied and is skipped by all servers index=2 "
         + "reason=command of type 0 does not decode: lists and maps nest deeper than 128 levels type=0")
     #expect(together.current.appliedIndex == last)
     // State as if they were not there, and other batches make no difference.

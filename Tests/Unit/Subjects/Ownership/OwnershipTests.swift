@@ -35,10 +35,10 @@ final class World {
     do throws(ServerError) {
       let write: PreparedWrite<Request.Reply>
       switch access {
-      case .management: write = try request.authorised(context)
+      case .management: write = try request.authorized(context)
       case .token(let authorizer):
         context.access = RequestAuthorization("token", OneToken(authorizer: authorizer))
-        write = try request.authorised(context)
+        write = try request.authorized(context)
       case .careless(let authorizer):
         context.access = RequestAuthorization("token", OneToken(authorizer: authorizer))
         write = try request.prepare(context)

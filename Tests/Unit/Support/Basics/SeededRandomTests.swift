@@ -2,7 +2,7 @@ import Basics
 import Testing
 
 @Suite struct SeededRandomTests {
-  /// Whoever replays a failed simulation needs the numbers that it had: they must never change.
+  /// Replaying a failed simulation needs the same numbers: they must never change.
   @Test(
     arguments: [
       (0, [0xE220_A839_7B1D_CDAF, 0x6E78_9E6A_A1B9_65F4, 0x06C4_5D18_8009_454F]),

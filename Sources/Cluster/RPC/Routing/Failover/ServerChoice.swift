@@ -1,19 +1,19 @@
 import Model
 import ProconsulKernel
 
-/// Decides when calls leave a server of one datacenter for another. A pure core.
+/// Decides when calls fail over to another server of the same datacenter. A pure core.
 ///
-/// Servers that are in use are probed regularly. If one is not current, the others are probed at once, and the first that is in a
-/// better condition takes over. So nothing moves during an election, when all are alike.
+/// Servers in use are probed regularly. If one is not current, the others are probed immediately, and the first in a
+/// better condition takes over. So nothing moves during an election, when all are equally affected.
 struct ServerChoice: Sendable {
   /// From worst to best.
   enum Condition: Sendable, Comparable {
     case silent
-    /// It answers, but its state is aging and it cannot forward anything.
+    /// It responds, but its state is going stale and it cannot forward requests.
     case withoutLeader
     case current
 
-    /// - Parameter lastContact: since the server last kept up with a leader; nil if it never did.
+    /// - Parameter lastContact: time since the server was last up to date with a leader; nil if it never was.
     init(lastContact: Duration?) {
       self = lastContact.map { $0 <= LeaderSilence.limit } == true ? .current : .withoutLeader
     }
@@ -29,7 +29,7 @@ struct ServerChoice: Sendable {
   static let probeTimeout = Duration.seconds(1)
 
   private var inUse: Set<String> = []
-  /// Servers whose probe is not answered yet.
+  /// Servers with a pending probe.
   private var probed: Set<String> = []
   /// Servers in use that are not current.
   private var suspects: [String: Condition] = [:]

@@ -102,7 +102,7 @@ final class ServerMonitor: Sendable {
     }
   }
 
-  /// - Parameter done: also gets the time since the server last kept up with a leader, if it tells that.
+  /// - Parameter done: also receives the time since the server was last up to date with a leader, if it reports that.
   func probe(
     _ address: String, isRemote: Bool = false, on loop: any EventLoop,
     _ done: @escaping @Sendable (ServerChoice.Condition, Duration?) -> Void
@@ -115,7 +115,7 @@ final class ServerMonitor: Sendable {
       case .success(let body):
         let lastContact = (try? RaftStats(decoding: body)).flatMap { GoDuration($0.lastContact)?.duration }
         done(ServerChoice.Condition(lastContact: lastContact), lastContact)
-      // It answers, and nothing is known against it.
+      // It responds, so assume that it is healthy.
       case .failure(.remote): done(.current, .zero)
       case .failure: done(.silent, nil)
       }

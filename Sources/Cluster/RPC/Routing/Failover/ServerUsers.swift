@@ -1,12 +1,12 @@
 import Synchronization
 
-/// A call or stream that waits at a server.
+/// A call or stream that is pending on a server.
 protocol ServerUser: AnyObject, Sendable {
-  /// That server is of no use any more, and there is a better one. Called on any thread.
+  /// The server is unusable and a better one exists. Called on any thread.
   func leave(server address: String)
 }
 
-/// The calls and streams that wait at each server.
+/// The pending calls and streams of each server.
 final class ServerUsers: Sendable {
   struct Server: Hashable, Sendable {
     var address: String

@@ -232,7 +232,10 @@ final class ViewWaiter: PendingQuery, Sendable {
 
   private func take() -> (@Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void)? {
     let (completion, deadline) = state.withLock { state in
-      defer { (state.completion, state.deadline) = (nil, nil) }
+      defer {
+        state.completion = nil
+        state.deadline = nil
+      }
       return (state.completion, state.deadline)
     }
     deadline?.cancel()

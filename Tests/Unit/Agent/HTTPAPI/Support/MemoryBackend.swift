@@ -110,7 +110,7 @@ final class MemoryBackend: Backend, Sendable {
     context.now = WallClock.now()
     context.logins = logins
     do throws(ServerError) {
-      switch try request.authorised(context) {
+      switch try request.authorized(context) {
       case .immediate(let reply): completion(.success(reply))
       case .command(let command, let meaning): completion(.success(try meaning(apply(command))))
       case .asynchronous: completion(.failure(.invalid("no identity provider can be asked here")))

@@ -32,7 +32,7 @@ import Testing
     return event
   }
 
-  private static var anew: StreamEvent {
+  private static var newSnapshot: StreamEvent {
     var event = StreamEvent()
     event.newSnapshotToFollow = true
     return event
@@ -65,7 +65,7 @@ import Testing
     end.isFiltered = true
     #expect(receive(end) && view.isFiltered)
     #expect(receive(Self.event(6, CatalogOp.register, "a")) && view.isFiltered)
-    #expect(!receive(Self.anew))
+    #expect(!receive(Self.newSnapshot))
     #expect(receive(Self.end(7)) && !view.isFiltered)
     var event = Self.event(8, CatalogOp.register, "a")
     event.isFiltered = true
@@ -107,7 +107,7 @@ import Testing
     _ = view.receive(Self.end(5))
     #expect(view.resumeIndex == 5)
     view.subscribed()
-    #expect(!receive(Self.anew))
+    #expect(!receive(Self.newSnapshot))
     #expect(!receive(Self.event(3, CatalogOp.register, "b")))
     #expect(shown == ["a/web@5"])
     // The state was restored: its index may be lower.

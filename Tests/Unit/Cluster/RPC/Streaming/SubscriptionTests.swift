@@ -25,11 +25,11 @@ final class Told: GRPCResponses {
   var events: [StreamEvent] { state.withLock { $0.events } }
   var status: GRPCStatus? { state.withLock { $0.status } }
 
-  /// In words: `+node/id@index`, `end@index`, `anew`.
+  /// In words: `+node/id@index`, `end@index`, `reset`.
   var words: [String] { events.flatMap { Self.words($0) } }
 
   private static func words(_ event: StreamEvent) -> [String] {
-    if event.newSnapshotToFollow { return ["anew"] }
+    if event.newSnapshotToFollow { return ["reset"] }
     if event.endOfSnapshot { return ["end"] }
     if let service = event.service { return ["\(service.op == 0 ? "+" : "-")\(service.name)"] }
     if let batch = event.batch { return batch.events.flatMap { words($0) } }
@@ -176,7 +176,7 @@ extension TestServer {
     #expect(second.words == ["+b/web pass"])
     let (tooOld, _) = try await server.subscribe("web") { $0.index = 1 }
     await tooOld.wait(3)
-    #expect(tooOld.words == ["anew", "+a/web pass", "+b/web pass", "end"])
+    #expect(tooOld.words == ["reset", "+a/web pass", "+b/web pass", "end"])
     await server.stop()
   }
 
@@ -251,7 +251,7 @@ extension TestServer {
     server.apply(.accessControl(.setTokens(request)))
   }
 
-  @Test func aTokenSeesWhatItMaySeeAndBeginsAnewWhenThatChanges() async throws {
+  @Test func aTokenSeesWhatItMaySeeAndResubscribesWhenThatChanges() async throws {
     var settings = AccessControlSettings(nodeName: "s1")
     settings.fallback = .deny
     let server = try await TestServer(1, of: ["127.88.8.1"], accessControl: settings)

@@ -74,7 +74,7 @@ private final class TokenServers: Backend {
   ) { nothing.restoreSnapshot(archive, datacenter: datacenter, token: token, on: loop, completion) }
 }
 
-/// Tokens become rights on an agent that has to ask the servers for them.
+/// Resolves tokens to permissions on an agent that has to ask the servers for them.
 @Suite struct RemoteTokenResolverTests {
   private final class Time: Sendable {
     let now = Mutex(NIODeadline.uptimeNanoseconds(1_000_000_000))
@@ -233,7 +233,7 @@ private final class TokenServers: Backend {
     #expect(calls == 2)
   }
 
-  @Test func whatIsRememberedIsFetchedAnewBehindTheReadersBack() {
+  @Test func cachedTokensAreRefreshedInTheBackground() {
     let resolver = resolver(.asyncCache)
     answer(.success(found("node_prefix \"\" { policy = \"read\" }")))
     #expect(allows(resolver, "t", .nodeRead("n")) == true)

@@ -9,7 +9,7 @@ import Testing
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// Tokens become rights, from the state of a server.
+/// Resolves tokens to permissions from the state of a server.
 @Suite final class TokenResolverTests {
   private final class Clock: Sendable {
     let time = Mutex(Timestamp(unixSeconds: 1_000_000))

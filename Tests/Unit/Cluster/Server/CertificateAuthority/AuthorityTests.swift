@@ -304,7 +304,8 @@ import TransportSecurity
     }
     #expect(try await failure(.agent(datacenter: "dc1", node: "n")) == "")
     #expect(
-      try await failure(.agent(datacenter: "dc1", node: "n"), datacenter: "dc2").contains("mismatched datacenter"))
+      try await failure(.agent(datacenter: "dc1", node: "n"), datacenter: "dc2").contains(
+        "the agent is in datacenter 'dc2'"))
     let service = SPIFFEIdentity.Kind.service(namespace: "default", datacenter: "dc1", name: "web")
     #expect(try await failure(service).contains("must be an agent ID"))
     await server.stop()

@@ -37,7 +37,7 @@ import Testing
     SPIFFEIdentity(trustDomain: domain, kind).uri
   }
 
-  @Test func anIdentityDecidesWhichRightIsNeeded() throws {
+  @Test func anIdentityDecidesWhichPermissionIsNeeded() throws {
     let table: [(SPIFFEIdentity.Kind, Permission)] = [
       (.service(namespace: "default", datacenter: "dc1", name: "a b"), .serviceWrite("a b")),
       (.agent(datacenter: "dc1", node: "n"), .nodeWrite("n")), (.meshGateway(datacenter: "dc1"), .meshWrite),

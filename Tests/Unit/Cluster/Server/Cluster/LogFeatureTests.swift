@@ -95,7 +95,7 @@ import Testing
     let commands: [Command] = [
       .kvs(KVSRequest()), .register(RegisterRequest()), .session(SessionRequest()), Self.transaction(.set, .get),
       .intention(former),
-      // Whoever does not know these passes them over.
+      // Servers that do not know these skip them.
       .coordinates([]), .leafIndex(CALeafRequest()),
     ]
     for command in commands { #expect(table.outdatedPeers(for: command) == nil) }

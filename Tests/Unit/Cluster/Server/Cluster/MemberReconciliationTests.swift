@@ -108,7 +108,7 @@ struct MemberReconciliationTests {
     #expect(catalog.node("c1")?.address == "10.0.1.9")
   }
 
-  @Test func whoeverLeavesOrIsForgottenGoes() {
+  @Test func membersThatLeaveOrAreReapedAreDeregistered() {
     let catalog = Catalog()
     for name in ["c1", "c2", "c3"] { catalog.learn(.client(name)) }
     #expect(catalog.learn(.client("c1", status: .left)))
@@ -165,7 +165,7 @@ struct MemberReconciliationTests {
   }
 
   @Test(arguments: ["", "id-other", "id-c1"])
-  func whoeverFailsIsCriticalWhateverIDTheCatalogShows(id: String) {
+  func aFailedMemberIsCriticalWhateverIDTheCatalogShows(id: String) {
     let catalog = Catalog()
     catalog.learn(.client("c1", id: "id-other"))
     // Anybody may write an id, or none.

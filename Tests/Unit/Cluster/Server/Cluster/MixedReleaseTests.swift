@@ -140,7 +140,7 @@ import Testing
     var newcomer = TestServer.member(2, hosts[1])
     newcomer.tags["build"] = "1.8.7:abcdef01"
     first.node.members.put(newcomer)
-    try await eventually { log.lines.contains { $0.contains("a server stays behind") } }
+    try await eventually { log.lines.contains { $0.contains("replication to an outdated server is paused") } }
     #expect(second.stored("a") == nil)
     newcomer.tags["build"] = Release.build
     first.node.members.put(newcomer)
@@ -183,7 +183,7 @@ import Testing
     return bytes
   }
 
-  @Test func onlyWhatLeadersMakeAnewIsLeftOut() throws {
+  @Test func onlyWhatLeadersRecreateIsLeftOut() throws {
     let state = try Self.state([ConfigEntry(ServiceDefaults(name: "db"))])
     let types = try Self.types(state)
     #expect(types.contains(32) && types.contains(33) && types.contains(22))

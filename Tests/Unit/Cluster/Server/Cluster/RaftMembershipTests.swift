@@ -38,7 +38,7 @@ struct RaftMembershipTests {
   }
 
   static let cases = [
-    Case("whoever is where it was changes nothing", [("s1", "1"), ("s2", "2"), ("s3", "3")], []),
+    Case("unchanged addresses change nothing", [("s1", "1"), ("s2", "2"), ("s3", "3")], []),
     Case(
       "a new server joins without a vote", [("s1", "1"), ("s2", "2"), ("s3", "3"), ("s4", "4")],
       [.addNonVoter(id: "id-s4", address: "10.0.0.4:8300")]),
@@ -68,7 +68,7 @@ struct RaftMembershipTests {
     Case(
       "gossip has not noticed yet who is gone", [("s1", "1"), ("s2", "2"), ("s3", "3"), ("s4", "3")], []),
     Case(
-      "whoever leaves is taken out", [("s1", "1"), ("s2", "x2"), ("s3", "3")], [.removeServer(id: "id-s2")]),
+      "a server that leaves is removed", [("s1", "1"), ("s2", "x2"), ("s3", "3")], [.removeServer(id: "id-s2")]),
     Case("the leader does not take itself out", [("s1", "x1"), ("s2", "2"), ("s3", "3")], []),
   ]
 
@@ -168,7 +168,7 @@ struct AutopilotDecisionTests {
     #expect(removals.count == expected)
   }
 
-  @Test func whoeverWantsDeadServersToStayKeepsThem() {
+  @Test func deadServersStayIfCleanupIsDisabled() {
     #expect(decisions { $0.cleanupDeadServers = false }.removals(state([("a", "+v"), ("b", "-v"), ("c", "+v")])) == [])
   }
 }

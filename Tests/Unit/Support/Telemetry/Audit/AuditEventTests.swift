@@ -28,7 +28,7 @@ struct AuditEventTests {
     }
   }
 
-  @Test func `A transaction that was carried out is logged with all its keys`() {
+  @Test func `A transaction that was executed is logged with all its keys`() {
     let operations = (0..<128).map { "{\"KV\": {\"Verb\": \"set\", \"Key\": \"\(Self.long.prefix(400))/\($0)\"}}" }
     let line = line("[" + operations.joined(separator: ",") + "]", .allowed)
     #expect(line.contains("/127\"") && !line.contains("truncated"))

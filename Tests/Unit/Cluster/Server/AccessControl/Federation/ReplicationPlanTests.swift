@@ -30,7 +30,7 @@ import Testing
     #expect(ReplicationPlan(local: [old], primary: [new]).upserts == ["a"])
   }
 
-  @Test func whoeverStandsInTheWayOfANameIsDeletedFirst() {
+  @Test func aRecordWithAConflictingNameIsDeletedFirst() {
     // Two policies exchange their names, whose case does not count.
     let here = [Self.outline("1", "x"), Self.outline("2", "y")]
     let plan = ReplicationPlan(local: here, primary: [Self.outline("1", "Y"), Self.outline("2", "X")])

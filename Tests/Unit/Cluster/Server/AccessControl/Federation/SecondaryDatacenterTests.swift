@@ -106,7 +106,7 @@ import Testing
     await pair.stop()
   }
 
-  @Test func aStateThatWasRestoredFollowsAnew() async throws {
+  @Test func replicationRestartsAfterARestore() async throws {
     let pair = try await Federation(4)
     try await eventually { pair.isEqual }
     let archive = try await pair.second.archive(token: Federation.management)

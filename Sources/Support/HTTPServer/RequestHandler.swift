@@ -1,9 +1,9 @@
 import NIOCore
 
-/// # HTTPEngine
+/// # HTTPServer
 ///
-/// HTTP/1 for servers: sockets, TLS, connections, requests and the bytes of responses. It knows nothing of what is served:
-/// whoever serves something writes a `RequestHandler`.
+/// An HTTP/1 server: sockets, TLS, connections, requests and the bytes of responses. It knows nothing of what is served:
+/// applications implement a `RequestHandler`.
 ///
 ///     socket ── Connection ── RequestParser ──▸ RequestHandler.receive(request, response)
 ///                   └──────── HeadWriter ◂───── ResponseWriter ◂──────┘
@@ -26,12 +26,12 @@ import NIOCore
 ///       }
 ///     }
 package protocol RequestHandler: Sendable {
-  /// Gets the requests of the connections of one event loop, on that loop, as soon as their heads are there. Each has to be
-  /// answered once through `response`, now or later.
+  /// Called on the connection's event loop as soon as a request's head has arrived. Each request must be answered
+  /// exactly once through `response`, now or later.
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep
-  /// Whether a request is served although its client has more connections than it may.
+  /// Whether a request is served even if its client exceeds the connection limit.
   func isEssential(_ request: IncomingRequest) -> Bool
-  /// A client was turned away because it has `limit` connections.
+  /// A connection was rejected because its client already has `limit` of them.
   func refusedConnection(from address: String, limit: Int)
 }
 
@@ -42,45 +42,44 @@ extension RequestHandler {
 
 /// What a connection does with a request after its head.
 package enum NextStep {
-  /// Nothing: the handler answers, or has answered, without the body. One that arrives all the same is discarded.
+  /// Nothing: the handler responds without the body, which is discarded.
   case respond
-  /// Waits for the body, at most `limit` bytes, and hands it to `finish`, which has to see to the response. With `sink`, the
-  /// body goes there while it comes in, and `finish` gets an empty one.
+  /// Reads a body of at most `limit` bytes and passes it to `finish`, which must respond. With `sink`, the body is
+  /// streamed there and `finish` receives an empty one.
   case readBody(
     limit: Int, into: (any BodySink)? = nil, finish: (_ body: Result<ByteBuffer, BodyError>) -> Void)
-  /// Answers that the request is malformed, and closes: the client cannot be trusted to be understood.
+  /// Rejects the request as malformed and closes the connection.
   case reject
 }
 
-/// Why a body did not come in. The connection closes after the response if the client may still be sending.
+/// Why a body could not be received. The connection closes after the response if the client may still be sending.
 package enum BodyError: Error, Equatable {
-  /// So many bytes came or were announced.
+  /// `size` bytes were received or announced.
   case tooLarge(size: Int)
-  /// The sink could not take it.
+  /// The sink failed.
   case notStored(String)
 }
 
-/// Takes bodies that are too large for memory, on the event loop of their connection.
+/// Stores bodies that are too large for memory. Used on the event loop of their connection.
 package protocol BodySink: AnyObject {
   func write(_ bytes: ByteBuffer)
-  /// Bytes that came so far.
+  /// The number of bytes received so far.
   var size: Int { get }
   /// Whether the client has to wait.
   var isCongested: Bool { get }
-  /// Whether everything that came is in its place.
+  /// Whether all received bytes are stored.
   var isSettled: Bool { get }
   /// What went wrong, if anything did.
   var failure: String? { get }
-  /// To be called on the event loop whenever one of these has changed by itself.
+  /// The sink calls this on the event loop when one of these properties changes asynchronously.
   var onProgress: (() -> Void)? { get set }
 }
 
-/// Somebody who works on a response while the client waits.
+/// The producer of a deferred response.
 package protocol PendingResponse: AnyObject {
-  /// Whether the response may take as long as the client has patience for. Then a client that sends nothing more is taken for
-  /// gone.
+  /// Whether the response may take indefinitely long. A client that half-closes is then considered gone.
   var isLongLived: Bool { get }
-  /// Whether it depends on others when there will be a response. A server that stops does not wait for it.
+  /// Whether the response waits for an external event. Shutdown does not wait for it.
   var isWaiting: Bool { get }
   /// The client is gone.
   func cancel()

@@ -10,8 +10,8 @@ import Testing
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// Whoever asks another server, or a client agent, is told what the leader tells.
-@Suite struct ForwardedRightsTests {
+/// Followers and client agents enforce ACLs as the leader does.
+@Suite struct ForwardedPermissionTests {
   private static let hosts = (1...3).map { "127.87.10.\($0)" }
 
   /// All that a face sees of an answer.

@@ -9,8 +9,8 @@ import Testing
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// Whoever reaches the server port gets no more than over HTTP.
-@Suite struct PortRightsTests {
+/// The server port enforces the same ACLs as the HTTP API.
+@Suite struct PortPermissionTests {
   private static let secret = "11111111-2222-3333-4444-555555555555"
   private static let host = "127.87.9.1"
 

@@ -12,10 +12,10 @@ import Testing
 
 /// Every method of the server port without a token, with one that may do everything but what the method needs, and with one
 /// that may do just that. The table has to know every method: one that is missing fails the suite.
-@Suite struct MethodRightsTests {
+@Suite struct MethodPermissionTests {
   private enum Refusal {
     case denied
-    /// The answer leaves out what the token may not see, and says so to whoever has a token.
+    /// The response omits what the token may not see, and says so unless the caller is anonymous.
     case hidden
     /// The same without a word.
     case silent
@@ -104,10 +104,10 @@ import Testing
     return request
   }
 
-  /// Needs no right, or asks for none of its own.
+  /// Needs no permission, or checks none of its own.
   private static func open(_ method: String) -> (String, Case?) { (method, nil) }
 
-  /// Whoever may see one end of an intention sees what is between the two.
+  /// A token that may see one end of an intention sees what is between the two.
   private static let ends: [Permission] = [.intentionRead("secret"), .intentionRead("any")]
   private static let instance: [Permission] = [.nodeRead("secret"), .serviceRead("secret")]
 
@@ -211,7 +211,7 @@ import Testing
     read([.aclRead], .denied) { _ in PolicyList() },
     read([.aclRead], .denied) { RoleRead(id: $0.role) },
     read([.aclRead], .denied) { _ in RoleList(policy: "") },
-    // Whoever can prove who they are, or has the token that is to end.
+    // Authorized by proof of identity, or by the token that is being deleted.
     open("ACL.Login"), open("ACL.Logout"), open("ACL.OIDCAuthURL"), open("ACL.OIDCCallback"),
     write([.aclWrite], mayFail: true) { _ in AuthMethodSet(ACLAuthMethod()) },
     write([.aclWrite], mayFail: true) { _ in AuthMethodDelete(name: "none") },
@@ -369,7 +369,7 @@ import Testing
     }
   }
 
-  @Test func noTokenButTheRightOneGetsThrough() async throws {
+  @Test func onlyATokenWithThePermissionGetsThrough() async throws {
     let server = try await TestServer(
       1, of: ["127.87.9.2"], accessControl: RightsWorld.settings,
       coordinatePeriod: GoDuration(nanoseconds: 20_000_000), authority: AuthoritySettings())
@@ -385,7 +385,7 @@ import Testing
       }
       for token in tokens {
         let answer = await answer(server, method, item.body(world, token))
-        let what: Comment = "\(method) with \(token.isEmpty ? "no token" : "all but the right"): \(answer)"
+        let what: Comment = "\(method) with \(token.isEmpty ? "no token" : "all other permissions"): \(answer)"
         switch item.refusal {
         case .denied: #expect(answer.error.contains("Permission denied"), what)
         case .told: #expect(answer.text.contains("Permission denied"), what)
@@ -399,7 +399,7 @@ import Testing
       #expect(unknown.error.contains("ACL not found"), "\(method): \(unknown)")
       let exact = try await world.token(RightsWorld.only(item.needs))
       let found = await answer(server, method, item.body(world, exact))
-      let what: Comment = "\(method) with the right: \(found)"
+      let what: Comment = "\(method) with the permission: \(found)"
       if item.mayFail {
         #expect(!found.error.contains("Permission denied") && !found.error.contains("ACL not found"), what)
       } else {

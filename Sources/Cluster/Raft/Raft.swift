@@ -1,4 +1,4 @@
-// Consensus: one replicated, durable log (Raft) and the machine that applies it.
+// Raft: one replicated, durable log and the state machine that applies it.
 //
 //   propose ──► RaftNode ──► Replica ──► RaftCore          who leads, what is committed (pure value, no I/O)
 //                 │             │
@@ -13,7 +13,7 @@
 //
 // Where to start reading: `RaftCore` is the algorithm (`step(event, now) -> [effect]`), one file per duty in `Core/`.
 // `Replica` connects one core to storage and can be driven step by step, so that the simulation in the tests runs the
-// very code of production. `RaftNode` adds the threads. `Storage/` is the write-ahead log and its neighbours.
+// production code. `RaftNode` adds the threads. `Storage/` is the write-ahead log and its neighbours.
 //
 // "The paper" in comments is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended
 // version); "the dissertation" is Ongaro, "Consensus: Bridging Theory and Practice".
