@@ -66,7 +66,7 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
   /// - Returns: the number of the request.
   private func begin(_ new: Exchange, _ request: HTTPRequestHead, _ bytes: [UInt8], _ timeout: TimeAmount?) -> Int {
     exchange = new
-    requestCount = requestCount + 1
+    requestCount += 1
     if let failure {
       fail(failure)
       return requestCount

@@ -137,7 +137,7 @@ extension SwimCore {
     if succeeded { changeHealth(by: -1) }
     if let stream = probe?.streamPing, streams.removeValue(forKey: stream) != nil { effects.append(.close(stream)) }
     if let probe {
-      tally.probes = tally.probes + 1
+      tally.probes += 1
       tally.lastProbe = now - probe.sentAt
     }
     probe = nil

@@ -91,7 +91,7 @@ package struct ForeignState: Sendable {
     _ dataDirectory: String, _ disk: any Disk
   ) throws(StorageError) -> (last: String?, free: String) {
     let name = Places(dataDirectory).aside
-    var last = String?.none
+    var last: String?
     var free = name
     var number = 1
     while try onDisk({ () throws(DiskError) in try disk.exists(free) }) {
