@@ -41,47 +41,47 @@ package enum StateError: Error, Equatable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .missingNode: "Missing node registration"
-    case .missingCheck(let id): "Missing check '\(id)' registration"
-    case .criticalCheck(let id): "Check '\(id)' is in critical state"
-    case .missingSessionID: "Missing Session ID"
-    case .unknownService(let id, let check): "Unknown service ID '\(id)' for check ID '\(check)'"
+    case .missingNode: MatchedPhrase.Recorded.missingNode
+    case .missingCheck(let id): "check '\(id)' is not registered on the node: register it, or omit it from the session"
+    case .criticalCheck(let id): "check '\(id)' is critical: wait until it recovers, or omit it from the session"
+    case .missingSessionID: "the session has no ID"
+    case .unknownService(let id, let check):
+      "\(MatchedPhrase.unknownServiceID) '\(id)': register the service before its check '\(check)'"
     case .checkOfOtherNode(let check, let node, let request):
-      "Node '\(node)' for check '\(check)' doesn't match register request node '\(request)'"
+      "check '\(check)' names node '\(node)': omit its Node, or use '\(request)'"
     case .checkWithoutID(let node):
-      "failed inserting check on node \"\(node)\": failed health check lookup: index error: "
-        + "object is missing a value for this index"
-    case .incompleteNode: "failed inserting node: Must provide node"
+      "a check on node \"\(node)\" has no ID: set CheckID or Name"
+    case .incompleteNode: "\(MatchedPhrase.nodeRejected): \(MatchedPhrase.Recorded.nodeRequired)"
     case .incompleteService(let node):
-      "failed inserting service on node \"\(node)\": Must provide service name (Service.Service)"
+      "a service on node \"\(node)\" has no name: set Service.Service"
     case .nodeNameTaken(let id, let address, let name, let other, let renaming):
-      "failed inserting node: Error while renaming Node ID: \"\(id)\"\(renaming ? " (\(address))" : ""): "
-        + "Node name \(name) is reserved by node \(other.id) with name \(other.node) (\(other.address))"
-    case .lockWithoutSession: "missing session"
-    case .invalidSession(let id): "invalid session \"\(id)\""
-    case .queryNameTaken(let name): "name '\(name)' aliases an existing query name"
-    case .queryNameIsID(let name): "name '\(name)' aliases an existing query ID"
-    case .secondEmptyTemplate: "a query template with an empty name already exists"
-    case .bootstrapDone(let index): "ACL bootstrap no longer allowed (reset index: \(index))"
+      "\(MatchedPhrase.nodeRejected): node \"\(id)\"\(renaming ? " (\(address))" : "") cannot take the name \(name), "
+        + "which is reserved by node \(other.id) (\(other.address)): choose another name, or deregister \(other.node)"
+    case .lockWithoutSession: MatchedPhrase.Recorded.missingSession
+    case .invalidSession(let id): "\(MatchedPhrase.invalidSession) \"\(id)\""
+    case .queryNameTaken(let name): "another query is named '\(name)': choose a different name"
+    case .queryNameIsID(let name): "'\(name)' is the ID of another query: choose a different name"
+    case .secondEmptyTemplate: "another template already matches all names: give this one a Name"
+    case .bootstrapDone(let index): MatchedPhrase.bootstrapDone(resetIndex: index)
     case .wrongResetIndex(let given, let expected):
-      "Invalid bootstrap reset index (specified \(given), reset index: \(expected))"
-    case .missingPolicy(let id): "No such ACL policy with ID \"\(id)\""
-    case .missingRole(let id): "No such ACL role with ID \"\(id)\""
-    case .missingAuthMethod(let name): "No such ACL auth method with Name \"\(name)\""
-    case .nameTaken(let kind, let name): "A \(kind) with name \(name.goQuoted) already exists"
-    case .secretTaken: "Invalid Token: SecretID is already in use"
-    case .missingDatacenter: "Missing datacenter of the federation state"
-    case .missingMetadataKey: "Missing key of the system metadata"
-    case .template(let reason): "failed compiling template: \(reason)"
+      "acl-bootstrap-reset contains \(given): write the reset index \(expected) to it"
+    case .missingPolicy(let id): "policy \"\(id)\" does not exist"
+    case .missingRole(let id): "role \"\(id)\" does not exist"
+    case .missingAuthMethod(let name): "auth method \"\(name)\" does not exist"
+    case .nameTaken(let kind, let name): "another \(kind) is named \(name.goQuoted): choose a different name"
+    case .secretTaken: "the SecretID is already in use: omit it to have one generated"
+    case .missingDatacenter: "the federation state has no datacenter"
+    case .missingMetadataKey: "the system metadata entry has no key"
+    case .template(let reason): "invalid template: \(reason)"
     case .configEntry(let error): error.description
-    case .unknownOperation(let kind, let operation): "Invalid \(kind) operation '\(operation)'"
+    case .unknownOperation(let kind, let operation): "unknown \(kind) operation '\(operation)'"
     case .importedRow(let peer): "rows imported from peer \"\(peer)\" cannot be registered"
     }
   }
 
   /// The description without the prefix of registrations.
   var reason: String {
-    let prefix = "failed inserting node: "
+    let prefix = "\(MatchedPhrase.nodeRejected): "
     return description.hasPrefix(prefix) ? String(description.dropFirst(prefix.count)) : description
   }
 }

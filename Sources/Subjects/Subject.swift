@@ -3,13 +3,13 @@ import ProconsulRoutes
 
 /// # Subjects
 ///
-/// What a datacenter stores and answers, one folder for each subject. A folder holds the subject's tables, log commands, snapshot
-/// records, queries, writes, HTTP routes and leader tasks, and one type that lists them.
+/// What a datacenter stores and serves, one folder for each subject. A folder holds the subject's tables, log commands,
+/// snapshot records, queries, writes, HTTP routes and leader tasks, and one type that lists them.
 /// docs/internals/how-to-add.md walks through a new one.
 
 /// Lists what one subject contributes to a server and to the HTTP API.
 package protocol Subject: SendableMetatype {
-  /// What it writes to the log.
+  /// Its log commands.
   static var commands: [any LogCommand.Type] { get }
   /// How its tables are written to snapshots, and restored.
   static var snapshotSections: [SnapshotSection] { get }

@@ -1,3 +1,5 @@
+import Model
+
 /// Why the agent rejected a request. `description` is the text of the API's response.
 package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertible {
   /// The category of an error, which HTTP maps to a status code.
@@ -66,9 +68,9 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
         + "set connect.proxy.allow_managed_api_registration"
     case .serviceIDMissing: "Missing service ID"
     case .unknownService(let id):
-      "Unknown service ID \"\(id)\". GET /v1/agent/services lists this agent's IDs, which may differ from the names."
+      "\(MatchedPhrase.unknownServiceID) \"\(id)\". GET /v1/agent/services lists this agent's IDs, which may differ from the names."
     case .unknownCheck(let id):
-      "Unknown check ID \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
+      "\(MatchedPhrase.unknownCheckID) \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     case .noSuchService(let id): "ServiceID \"\(id)\" does not exist"
     case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
     case .scriptsDisabled(let text), .checkUnsupported(let text): text

@@ -1,3 +1,5 @@
+import Model
+
 /// The permissions of one token. Immutable: a changed token gets a new authorizer.
 package protocol Authorizer: Sendable {
   /// The accessor ID of the token, for error messages; "" if there is none.
@@ -33,7 +35,7 @@ package final class DenyAll: Authorizer {
   package func allows(_ permission: Permission) -> Bool { false }
 }
 
-/// Resolves the token of a request to its permissions. Called for each request on its event loop: answers from memory.
+/// Resolves the token of a request to its permissions. Called for each request on its event loop: uses only memory.
 package protocol AuthorizerResolver: Sendable {
   /// - Parameter token: the secret ID; "" for the anonymous token.
   /// - Throws: `AccessControlError.notFound` or `.notBootstrapped` if no valid token has this secret.
@@ -42,7 +44,7 @@ package protocol AuthorizerResolver: Sendable {
   /// Whether `authorizer` has the token in memory. If not, call `find` first.
   func knows(_ token: String) -> Bool
 
-  /// Fetches the token; `done` runs on any thread once `authorizer` can answer.
+  /// Fetches the token; `done` runs on any thread once `authorizer` has it.
   func find(_ token: String, _ done: @escaping @Sendable () -> Void)
 
   /// The remaining lifetime of the token in nanoseconds; nil if it never expires.
@@ -65,13 +67,13 @@ package struct OpenResolver: AuthorizerResolver {
 package enum AccessControlError: Error, Equatable {
   /// No token has this secret.
   case notFound
-  /// The same before the ACL system was bootstrapped: there are no tokens at all.
+  /// The ACL system has not been bootstrapped: there are no tokens at all.
   case notBootstrapped
   case denied(Permission)
 
   /// The error for a request with a token before the ACL system was bootstrapped.
   package static let notBootstrappedText =
-    "ACL system must be bootstrapped before making any requests that require authorization: ACL not found"
+    MatchedPhrase.aclNotBootstrapped
 }
 
 /// A missing permission: the token, the access level and the resource.
@@ -90,20 +92,21 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
 
   /// The description without "Permission denied: ".
   package var reason: String {
-    let right = permission.words
+    let words = permission.words
     let lack =
-      "lacks permission '\(right.access)'" + (right.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
+      "lacks permission '\(words.access)'" + (words.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
     if isAnonymous {
-      return "anonymous token \(lack). The anonymous token is used implicitly when a request does not specify a token."
+      return "anonymous token \(lack). The request has no token: send one, or grant this to the anonymous token."
     }
     return accessor.isEmpty ? "token \(lack)" : "token with AccessorID '\(accessor)' \(lack)"
   }
 
-  package var description: String { "Permission denied: " + reason }
+  package var description: String { "\(MatchedPhrase.permissionDenied): " + reason }
 
-  /// Parses a description; nil for other texts. Servers exchange errors as text.
+  /// Parses a description; nil for other strings. Servers exchange errors as strings, so the wording up to the resource's
+  /// name is the same as Consul's.
   package init?(described text: String) {
-    guard let start = text.firstRange(of: "Permission denied: ") else { return nil }
+    guard let start = text.firstRange(of: "\(MatchedPhrase.permissionDenied): ") else { return nil }
     var rest = text[start.upperBound...]
     func skip(_ words: String) -> Bool {
       guard rest.hasPrefix(words) else { return false }
@@ -131,10 +134,10 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     self.permission = permission
   }
 
-  /// The same in machine-readable form: accessor, access level, resource.
+  /// The denial in machine-readable form: accessor, access level, resource.
   package var header: String {
-    let right = permission.words
-    let missing = right.access + (right.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
+    let words = permission.words
+    let missing = words.access + (words.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
     let who = isAnonymous ? "anonymous" : accessor
     return who.isEmpty ? missing : "\(who) \(missing)"
   }

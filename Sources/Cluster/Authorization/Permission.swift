@@ -1,9 +1,10 @@
-/// # AccessControl
+import Model
+
+/// # Authorization
 ///
 /// ACL rules and decisions. `Permission` is what a request needs; `Rules` parses the rule language of policies; `Decisions`
-/// compiles the rules of a token into an immutable value that answers without allocating; `Policies` has the built-in policies
-/// and templates. This room owns the meaning of rules. It does not know how tokens are stored, requests, or the format of
-/// responses.
+/// compiles a token's rules into an immutable value that decides without allocating; `Policies` has the built-in policies and
+/// templates. This module defines what rules mean. It knows nothing about token storage, requests or responses.
 ///
 ///     text ──RuleParser──▶ PolicyRules ──┐
 ///     text ──RuleParser──▶ PolicyRules ──┼──RuleMerge──▶ CompiledRules ──▶ Authorizer ◂── Permission
@@ -100,7 +101,7 @@ extension Permission {
     }
   }
 
-  /// The same for a resource without a name; nil if there is no such permission.
+  /// The inverse of `words`; nil if there is no such permission.
   init?(resource: Substring, access: Substring, named name: String?) {
     switch (resource, access, name) {
     case ("node", "read", nil): self = .nodeReadAll
@@ -116,7 +117,7 @@ extension Permission {
 
   /// The permission for a resource, an access level and a name.
   ///
-  /// - Throws: `PermissionError` with Consul's texts if there is no such permission.
+  /// - Throws: `PermissionError` if there is no such permission.
   package init(resource: String, access: String, name: String) throws(PermissionError) {
     guard let kind = RuleResource(rawValue: resource) else { throw .unknownResource(resource) }
     guard let level = AccessLevel(rawValue: access), level != .deny, level != .list || kind == .key else {
@@ -149,8 +150,8 @@ package enum PermissionError: Error, Equatable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .unknownResource(let name): "Invalid ACL resource requested: \"\(name)\""
-    case .unknownAccess(let resource, let access): "Invalid access level for \(resource) resource: \(access)"
+    case .unknownResource(let name): MatchedPhrase.Recorded.unknownResource(name)
+    case .unknownAccess(let resource, let access): MatchedPhrase.Recorded.unknownAccess(access, resource: resource)
     }
   }
 }

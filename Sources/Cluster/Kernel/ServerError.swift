@@ -40,25 +40,26 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
 
   package var description: String {
     switch self {
-    case .noLeader: "No cluster leader"
+    case .noLeader: MatchedPhrase.noLeader
     case .noServers: "No known Consul servers"
-    case .noPathToDatacenter: "No path to datacenter"
+    case .noPathToDatacenter: MatchedPhrase.noPathToDatacenter
     case .datacenterUnreachable: "Remote DC has no server currently reachable"
-    case .permissionDenied(let what): what.isEmpty ? "Permission denied" : "Permission denied: \(what)"
+    case .permissionDenied(let what):
+      what.isEmpty ? MatchedPhrase.permissionDenied : "\(MatchedPhrase.permissionDenied): \(what)"
     case .denied(let refusal): refusal.description
-    case .tokenNotFound: "ACL not found"
+    case .tokenNotFound: MatchedPhrase.aclNotFound
     case .notBootstrapped: AccessControlError.notBootstrappedText
-    case .accessObjectNotFound(let what): "ACL not found: \(what)"
+    case .accessObjectNotFound(let what): "\(MatchedPhrase.aclNotFound): \(what)"
     case .invalid(let text), .rejected(let text), .storage(let text): text
     case .shuttingDown: "server is shutting down"
-    case .rateLimited(true): "rate limit exceeded, try again later or against a different server"
+    case .rateLimited(true): MatchedPhrase.serverRateLimit
     // Includes the phrase that makes Consul's agents retry.
-    case .overloaded(let elsewhere): "agent is overloaded: \(Self.rateLimited(elsewhere: elsewhere))"
-    case .signingLimit: "Rate limit reached, try again later"
-    case .meshDisabled: "Connect must be enabled in order to use this endpoint"
+    case .overloaded(let elsewhere): "\(MatchedPhrase.overloaded): \(Self.rateLimited(elsewhere: elsewhere))"
+    case .signingLimit: MatchedPhrase.signingRateLimit
+    case .meshDisabled: MatchedPhrase.meshDisabled
     case .rateLimited(false):
-      "rate limit exceeded for operation that can only be performed by the leader, try again later"
-    case .tooManyCalls: "RPC rate limit exceeded"
+      MatchedPhrase.leaderRateLimit
+    case .tooManyCalls: MatchedPhrase.agentRateLimit
     }
   }
 }

@@ -66,7 +66,7 @@ package final class ACLLeaderTasks: LeaderTask {
     if settings != nil, !batch.commands(AccessControlCommand.self).isEmpty { schedule() }
   }
 
-  /// How far this datacenter has replicated the primary. Only the leader knows it.
+  /// The replication status of this datacenter. Known only to the leader.
   package var replicationStatus: ACLReplicationStatus { replicator?.status ?? ACLReplicationStatus() }
 
   /// Creates what is missing: the built-in policies, the initial management token and the anonymous token.
@@ -81,7 +81,7 @@ package final class ACLLeaderTasks: LeaderTask {
       var token = ACLToken()
       token.accessorID = ACLIdentifiers.unused { state.aclToken(accessor: $0).value != nil }
       token.secretID = settings.initialManagement
-      token.description = "Initial Management Token"
+      token.description = MatchedPhrase.Stored.initialManagementToken
       token.policies = [ACLLink(id: ACLPolicy.managementID, name: BuiltinPolicies.management.name)]
       token.createTime = now
       commands.append(command(token, isBootstrap: state.aclBootstrapIndex == 0))
@@ -90,7 +90,7 @@ package final class ACLLeaderTasks: LeaderTask {
       var token = ACLToken()
       token.accessorID = ACLToken.anonymousAccessor
       token.secretID = ACLToken.anonymousSecret
-      token.description = "Anonymous Token"
+      token.description = MatchedPhrase.Stored.anonymousToken
       token.createTime = now
       commands.append(command(token, isBootstrap: false))
     }
@@ -110,7 +110,7 @@ package final class ACLLeaderTasks: LeaderTask {
     return Command(AccessControlCommand.setTokens(request))
   }
 
-  // MARK: tokens whose time is over
+  // MARK: Expired tokens
 
   private func schedule() {
     let next = store.current.nextTokenExpiration

@@ -2,35 +2,35 @@ import Model
 import ProconsulAuthorization
 import ProconsulKernel
 
-/// What the configuration says of access control on a server.
+/// A server's ACL configuration.
 package struct AccessControlSettings: Sendable {
   package var nodeName: String
-  /// What a token without a matching rule may do.
+  /// The default policy, which applies when no rule matches.
   package var fallback = CompiledRules.Fallback.deny
-  /// As the configuration has it; answers about tokens repeat it.
+  /// As configured; reported in responses about tokens.
   package var downPolicy = "extend-cache"
-  /// The secret of a token that may do everything, to be made in a new cluster; empty for none.
+  /// The secret of the management token to create in a new cluster; empty for none.
   package var initialManagement = Secret()
-  /// Where an operator may put the file that allows another bootstrap; nil for nowhere.
+  /// The directory of the bootstrap reset file; nil if there is none.
   package var dataDirectory: String?
-  /// The shortest time for which a token may be made.
+  /// The minimum TTL of a token.
   package var minimumTokenTTL = GoDuration.minutes(1)
 
-  /// Where policies, roles and global tokens come from; nil in the primary datacenter itself.
+  /// The source of policies, roles and global tokens; nil in the primary datacenter itself.
   package var primary: PrimaryDatacenter?
 
-  /// Whether lists of keys need a right of their own.
+  /// Whether listing keys requires the `list` access level.
   package var listsKeysByPolicy = false
-  /// Whether refusals are only noted.
+  /// Whether denials are only logged, not enforced.
   package var isDryRun = false
 
   package init(nodeName: String) { self.nodeName = nodeName }
 }
 
 extension WriteContext {
-  /// The shortest TTL that a token may have.
+  /// The minimum TTL of a token.
   var minimumTokenTTL: GoDuration { components[AccessControlSettings.self]?.minimumTokenTTL ?? .minutes(1) }
-  /// Where an operator may have put the file that allows another bootstrap.
+  /// The location of the bootstrap reset file.
   var dataDirectory: String? { components[AccessControlSettings.self]?.dataDirectory }
 
   /// Talks to identity providers; nil on servers without ACLs.

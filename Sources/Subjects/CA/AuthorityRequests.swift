@@ -3,7 +3,7 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// The roots that certificates of the mesh are trusted by.
+/// The CA roots that the mesh trusts.
 package struct ConnectCARoots: CacheableQuery, PlainQuery {
   package static let method = "ConnectCA.Roots"
   package static var needsMesh: Bool { true }
@@ -28,7 +28,7 @@ package struct ConnectCARoots: CacheableQuery, PlainQuery {
   package typealias Response = IndexedCARoots
 }
 
-/// What everybody may know of the certificate authority.
+/// The public information about the CA.
 package struct CARoots: ProtobufMessage, Record {
   package var activeID = ""
   package var trustDomain = ""
@@ -61,7 +61,7 @@ package enum CARootsContent: IndexedContent {
   }
 }
 
-/// What operators want of the certificate authority.
+/// Reads the CA configuration.
 package struct ConnectCAConfigurationGet: PlainQuery, SinglePermissionQuery {
   package static let method = "ConnectCA.ConfigurationGet"
   package static var needsMesh: Bool { true }
@@ -77,7 +77,7 @@ package struct ConnectCAConfigurationGet: PlainQuery, SinglePermissionQuery {
   package var requiredPermission: Permission { .operatorWrite }
 }
 
-/// Changes that; another root takes the place of the active one where that needs it.
+/// Changes the CA configuration, rotating the root if the change requires it.
 package struct ConnectCAConfigurationSet: WriteRequest {
   package static let method = "ConnectCA.ConfigurationSet"
   package var configuration: CAConfiguration
@@ -87,7 +87,7 @@ package struct ConnectCAConfigurationSet: WriteRequest {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
     let authority = try context.requireAuthority()
     try context.require(.operatorWrite)
-    guard authority.isPrimary else { throw .invalid("not the primary datacenter") }
+    guard authority.isPrimary else { throw .invalid(MatchedPhrase.notPrimaryDatacenter) }
     return .work { [configuration] completion in authority.configure(configuration, completion) }
   }
 
@@ -98,14 +98,14 @@ package struct ConnectCAConfigurationSet: WriteRequest {
   }
 
   package init(request: CARequest) throws(ServerError) {
-    guard let configuration = request.config else { throw .invalid("Missing CA configuration") }
+    guard let configuration = request.config else { throw .invalid("the request has no CA configuration") }
     self.init(configuration)
   }
 }
 
 extension CARequest: RPCWriteRequest {}
 
-/// Has a certificate signed.
+/// Signs a leaf certificate.
 package struct ConnectCASign: WriteRequest {
   package static let method = "ConnectCA.Sign"
   /// PEM.
@@ -125,7 +125,7 @@ package struct ConnectCASign: WriteRequest {
   package init(request: CASignRequest) { self.init(signingRequest: request.csr) }
 }
 
-/// Has the authority of another datacenter certified.
+/// Signs the intermediate CA of another datacenter.
 package struct ConnectCASignIntermediate: WriteRequest {
   package static let method = "ConnectCA.SignIntermediate"
   /// PEM.
@@ -137,7 +137,7 @@ package struct ConnectCASignIntermediate: WriteRequest {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
     let authority = try context.requireAuthority()
     try context.require(.operatorWrite)
-    guard authority.isPrimary else { throw .invalid("not the primary datacenter") }
+    guard authority.isPrimary else { throw .invalid(MatchedPhrase.notPrimaryDatacenter) }
     let request = try IntermediateSigningRequest(pem: signingRequest)
     return .work { completion in authority.certify(request, completion) }
   }
@@ -146,7 +146,7 @@ package struct ConnectCASignIntermediate: WriteRequest {
   package init(request: CASignRequest) { self.init(signingRequest: request.csr) }
 }
 
-/// Asks for a signature.
+/// The arguments of a signing request.
 package struct CASignRequest: RPCWriteRequest {
   package var datacenter = ""
   /// PEM.
@@ -163,21 +163,21 @@ package struct CASignRequest: RPCWriteRequest {
   }
 }
 
-/// The cluster's certificate authority, as far as requests need it.
+/// The interface of the cluster's CA that requests use.
 package protocol CertificateSigner: Sendable {
-  /// Whether the roots of all datacenters are made here.
+  /// Whether this is the primary datacenter, which creates the roots.
   var isPrimary: Bool { get }
   func configure(
     _ new: CAConfiguration, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void)
   func sign(
     _ request: LeafSigningRequest, _ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void)
-  /// Certifies the authority of another datacenter. The answer is PEM.
+  /// Signs the intermediate CA of another datacenter. The result is PEM.
   func certify(
     _ request: IntermediateSigningRequest, _ completion: @escaping @Sendable (Result<String, ServerError>) -> Void)
 }
 
 extension WriteContext {
-  /// - Throws: what Consul says where there is no service mesh.
+  /// - Throws: `ServerError.meshDisabled` if the service mesh is disabled.
   func requireAuthority() throws(ServerError) -> any CertificateSigner {
     guard let authority else { throw .meshDisabled }
     return authority

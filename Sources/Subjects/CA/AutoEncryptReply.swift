@@ -1,14 +1,14 @@
 import Model
 
-/// What an agent gets that asked for its first certificate (wire/rpc.md, section 2.4).
+/// The response to an agent's request for its first certificate (wire/rpc.md, section 2.4).
 package struct AutoEncryptReply: Record {
   package var connectCARoots = IndexedCARoots()
-  /// PEM; the authorities that the servers' own certificates are from.
+  /// The CAs of the servers' own certificates, in PEM.
   package var manualCARoots: [String] = []
   package var issuedCert = IssuedCertificate()
-  /// Always empty here: the key of gossip has to be known for joining.
+  /// Always empty: an agent needs the gossip key before it can join.
   package var gossipKey = ""
-  /// Whether certificates of servers have to name one.
+  /// Whether server certificates must contain a server's name.
   package var verifyServerHostname = false
 
   package init() {}

@@ -17,7 +17,7 @@ extension StateTransaction {
       if result == .bool(true), let new = request.config { store(new) }
       return result
     case .setProviderState:
-      guard var state = request.providerState else { return .failed("Missing provider state") }
+      guard var state = request.providerState else { return .failed("the command has no provider state") }
       let old = tables.caProviderStates[state.id]?.value
       state.createIndex = old?.createIndex ?? index
       state.modifyIndex = index
@@ -25,7 +25,7 @@ extension StateTransaction {
       bumpIndex(IndexName.caProvider)
       return .bool(true)
     case .deleteProviderState:
-      guard let id = request.providerState?.id else { return .failed("Missing provider state") }
+      guard let id = request.providerState?.id else { return .failed("the command has no provider state") }
       if tables.caProviderStates.removeValue(forKey: id) != nil { bumpIndex(IndexName.caProvider) }
       return .bool(true)
     case .incrementSerial:
@@ -34,7 +34,7 @@ extension StateTransaction {
       let next = (last > 0 ? last : tables.index(of: IndexName.caProvider)) &+ 1
       setIndex(IndexName.caSerial, next)
       return .number(next)
-    case nil: return .failed("Invalid CA operation '\(request.op)'")
+    case nil: return .failed("unknown CA operation '\(request.op)'")
     }
   }
 
@@ -44,7 +44,7 @@ extension StateTransaction {
   }
 
   private mutating func setConfiguration(_ request: CARequest) -> CommandResult {
-    guard let new = request.config else { return .failed("Missing CA configuration") }
+    guard let new = request.config else { return .failed("the request has no CA configuration") }
     guard isExpected(new) else { return .bool(false) }
     store(new)
     return .bool(true)
@@ -62,9 +62,9 @@ extension StateTransaction {
   private mutating func setRoots(_ request: CARequest) -> CommandResult {
     guard request.index == tables.index(of: IndexName.caRoots) else { return .bool(false) }
     guard request.roots.count(where: { $0.value.active }) == 1 else {
-      return .failed("there must be exactly one active CA root")
+      return .failed("the command must mark exactly one CA root as active")
     }
-    guard request.roots.allSatisfy({ !$0.value.id.isEmpty }) else { return .failed("missing CA root ID") }
+    guard request.roots.allSatisfy({ !$0.value.id.isEmpty }) else { return .failed("a CA root has no ID") }
     let old = Dictionary(tables.caRoots.map { ($0.value.id, $0.value) }, uniquingKeysWith: { first, _ in first })
     tables.caRoots = sortedByID(
       request.roots.map { row in

@@ -2,11 +2,11 @@ import Model
 import ProconsulCertificates
 import ProconsulKernel
 
-/// What the authority of another datacenter wants to have certified, so that everybody trusts what it signs there. Pure.
+/// A validated CSR for the intermediate CA of another datacenter. Pure.
 package struct IntermediateSigningRequest: Sendable {
   private let request: SigningRequest
 
-  /// - Throws: `ServerError.invalid` for what is no request for the identity of an authority.
+  /// - Throws: `ServerError.invalid` unless the CSR is for a CA of this trust domain.
   init(pem: String) throws(ServerError) {
     do throws(CertificatesError) {
       request = try SigningRequest(pem: pem)
@@ -21,11 +21,12 @@ package struct IntermediateSigningRequest: Sendable {
       let identity = SPIFFEIdentity(uri: names.uris[0]), identity.kind == .authority
     else { throw .invalid("CSR of an intermediate authority must name one trust domain, and nothing else") }
     guard identity.trustDomain == trustDomain.lowercased() else {
-      throw .invalid("CSR is for a different trust domain: \(identity.trustDomain), we are \(trustDomain)")
+      throw .invalid(
+        "the CSR is for a \(MatchedPhrase.differentTrustDomain), \(identity.trustDomain): use \(trustDomain)")
     }
   }
 
-  /// The certificate of an authority that may certify services and agents, but no further authorities.
+  /// A CA certificate that may sign for services and agents, but not for further CAs.
   package func sign(
     _ authority: CertificateAuthority, trustDomain: String, lifetime: GoDuration, serial: UInt64, now: Int64
   ) throws(CertificatesError) -> SignedCertificate {

@@ -4,15 +4,15 @@ import ProconsulCertificates
 import ProconsulKernel
 import ProconsulMeshRules
 
-/// What somebody wants the authority to certify, read and checked against the rules. Pure.
+/// A parsed and validated CSR for a leaf certificate. Pure.
 package struct LeafSigningRequest: Sendable {
-  /// Clocks differ: what is signed now counts from so many seconds ago.
+  /// Certificates are backdated by this many seconds to allow for clock skew.
   package static let clockSkew: Int64 = 60
 
   package let identity: SPIFFEIdentity
   private let request: SigningRequest
 
-  /// - Throws: `ServerError.invalid` for what is no request for one identity of the mesh.
+  /// - Throws: `ServerError.invalid` unless the CSR has exactly one mesh identity.
   package init(pem: String) throws(ServerError) {
     do throws(CertificatesError) {
       request = try SigningRequest(pem: pem)
@@ -20,17 +20,17 @@ package struct LeafSigningRequest: Sendable {
       throw .invalid("\(error)")
     }
     guard request.names.uris.count == 1 else {
-      throw .invalid("CSR SAN contains an invalid number of URIs: \(request.names.uris.count)")
+      throw .invalid("the CSR has \(request.names.uris.count) URI SANs: include exactly one, the SPIFFE ID")
     }
     guard let identity = SPIFFEIdentity(uri: request.names.uris[0]) else {
-      throw .invalid("SPIFFE ID is not in the expected format: \(request.names.uris[0])")
+      throw .invalid("the CSR's URI is not the SPIFFE ID of a service, gateway or agent: \(request.names.uris[0])")
     }
     self.identity = identity
   }
 
-  /// For a server's own certificate. Whoever asks from outside gets none with the name of a server: see `check`.
+  /// For a server's own certificate. External callers never get one with a server's name: see `check`.
   ///
-  /// - Parameter domain: of the cluster's DNS names, without a dot at its end.
+  /// - Parameter domain: the cluster's DNS domain, without a trailing dot.
   package init(
     serverIn datacenter: String, trustDomain: String, domain: String, key: PrivateKey
   ) throws(CertificatesError) {
@@ -40,7 +40,7 @@ package struct LeafSigningRequest: Sendable {
       subject: SubjectName([]), names: AlternativeNames(dnsNames: names, uris: [identity.uri]), key: key)
   }
 
-  /// What the one who asks has to be allowed.
+  /// The permission that the caller needs.
   var permission: Permission {
     get throws(ServerError) {
       switch identity.kind {
@@ -48,15 +48,15 @@ package struct LeafSigningRequest: Sendable {
       case .agent(_, let node): .nodeWrite(node)
       case .meshGateway: .meshWrite
       case .server: .aclWrite
-      case .authority: throw .invalid("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID")
+      case .authority: throw .invalid("the CSR names a CA: request a certificate for a service, mesh gateway or agent")
       }
     }
   }
 
   /// - Parameters:
-  ///   - trustDomain: of the cluster. Agents may name any, such as `unknown`: a new one cannot know it yet. What they get
-  ///     has the right one.
-  ///   - domain: of the cluster's DNS names.
+  ///   - trustDomain: the cluster's. A new agent cannot know it yet, so agents may name any, such as `unknown`; their
+  ///     certificates get the real one.
+  ///   - domain: the cluster's DNS domain.
   package func check(trustDomain: String, datacenter: String, domain: String = "consul.") throws(ServerError) {
     var mayNameAnyDomain = false
     let wanted: String
@@ -65,13 +65,14 @@ package struct LeafSigningRequest: Sendable {
     case .agent(let place, _):
       wanted = place
       mayNameAnyDomain = true
-    case .authority: throw .invalid("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID")
+    case .authority: throw .invalid("the CSR names a CA: request a certificate for a service, mesh gateway or agent")
     }
     guard identity.trustDomain == trustDomain || mayNameAnyDomain else {
-      throw .invalid("SPIFFE ID in CSR from a different trust domain: \(identity.trustDomain), we are \(trustDomain)")
+      throw .invalid(
+        "the CSR is for a \(MatchedPhrase.differentTrustDomain), \(identity.trustDomain): use \(trustDomain)")
     }
     guard wanted == datacenter else {
-      throw .invalid("SPIFFE ID in CSR from a different datacenter: \(wanted), we are \(datacenter)")
+      throw .invalid("the CSR is for a different datacenter, \(wanted): send it there, or use \(datacenter)")
     }
     if case .service(let namespace, _, let name) = identity.kind { try Self.check(service: name, namespace: namespace) }
     let servers = ServerNames(domain: domain)
@@ -80,16 +81,16 @@ package struct LeafSigningRequest: Sendable {
     }
   }
 
-  /// The right to a service is one to its name alone. Namespaces do not exist here: an identity in another one than the
-  /// default would mean something else to whoever knows them.
+  /// Service permissions cover only the name. There are no namespaces here, and an identity in a non-default one would mean a
+  /// different service to peers that have them.
   private static func check(service: String, namespace: String) throws(ServerError) {
     guard namespace == "default" else {
-      throw .invalid("SPIFFE ID in CSR from a different namespace: \(namespace), we are default")
+      throw .invalid("the CSR is for a different namespace, \(namespace): use default")
     }
-    if service == "*" { throw .invalid("SPIFFE ID in CSR must name one service: \(service)") }
+    if service == "*" { throw .invalid("the CSR is for the wildcard \(service): name one service") }
   }
 
-  /// Servers show other clusters a certificate for this name.
+  /// Servers present a certificate with this name to peered clusters.
   private static func peeringName(_ datacenter: String, _ trustDomain: String) -> String {
     MeshNames(trustDomain: trustDomain).peeringServerName(datacenter: datacenter)
   }
@@ -99,9 +100,9 @@ package struct LeafSigningRequest: Sendable {
     return name.lowercased() == Self.peeringName(datacenter, trustDomain).lowercased()
   }
 
-  /// The certificate, in the name of the cluster's trust domain.
+  /// Signs the certificate for the cluster's trust domain.
   ///
-  /// - Parameter hosts: the DNS names that the certificate of a service may have, if asked for.
+  /// - Parameter hosts: the DNS names that a service's certificate may have, if the CSR requests them.
   package func sign(
     _ authority: CertificateAuthority, hosts: [String] = [], trustDomain: String, lifetime: GoDuration, serial: UInt64,
     now: Int64
@@ -123,17 +124,25 @@ package struct LeafSigningRequest: Sendable {
     return try authority.sign(template, for: request.publicKey)
   }
 
-  /// What the one who asked is told, without what the log adds.
-  package func answer(_ certificate: SignedCertificate, chain: [String], trustDomain: String) -> IssuedCertificate {
+  /// The response to the caller, without the Raft indexes.
+  package func issuedCertificate(_ certificate: SignedCertificate, chain: [String], trustDomain: String)
+    -> IssuedCertificate
+  {
     var issued = IssuedCertificate()
     issued.serialNumber = certificate.serial?.hexadecimalPairs ?? ""
     issued.certPEM = certificate.pem + chain.joined()
     let uri = SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri
     switch identity.kind {
-    case .service(_, _, let name): (issued.service, issued.serviceURI) = (name, uri)
-    case .agent(_, let node): (issued.agent, issued.agentURI) = (node, uri)
+    case .service(_, _, let name):
+      issued.service = name
+      issued.serviceURI = uri
+    case .agent(_, let node):
+      issued.agent = node
+      issued.agentURI = uri
     case .server: issued.serverURI = uri
-    case .meshGateway: (issued.kind, issued.kindURI) = (ServiceKind.meshGateway, uri)
+    case .meshGateway:
+      issued.kind = ServiceKind.meshGateway
+      issued.kindURI = uri
     case .authority: break
     }
     issued.validAfter = Timestamp(unixSeconds: certificate.notBefore)

@@ -1,16 +1,16 @@
-/// The names by which agents know servers: `server.DATACENTER.DOMAIN` (`verify_server_hostname`) and, where datacenters are
-/// joined through mesh gateways, `NODE.server.DATACENTER.DOMAIN`. Whoever has a certificate for one can pass for a server, in
-/// every datacenter that trusts the cluster's roots.
+/// The names by which agents verify servers: `server.DATACENTER.DOMAIN` (`verify_server_hostname`) and, with federation
+/// through mesh gateways, `NODE.server.DATACENTER.DOMAIN`. A certificate for one of them can impersonate a server in every
+/// datacenter that trusts the cluster's roots.
 package struct ServerNames: Sendable {
   private let domain: [Substring]
 
-  /// - Parameter domain: that of the cluster's DNS names, such as `consul.`
+  /// - Parameter domain: the cluster's DNS domain, such as `consul.`
   package init(domain: String) { self.domain = Self.labels(domain.lowercased()[...]) }
 
   private static func labels(_ name: Substring) -> [Substring] { name.split(separator: ".") }
 
-  /// Whether a certificate with this DNS name would be taken for that of a server, as its `*` is read by anybody: RFC 6125 lets
-  /// it stand for a part of the first label, too.
+  /// Whether any verifier could accept a certificate with this DNS name as a server's. RFC 6125 lets `*` match part of the
+  /// first label, too.
   package func areCovered(by name: String) -> Bool {
     let name = name.lowercased()
     let labels = Self.labels(name[...])
@@ -20,7 +20,8 @@ package struct ServerNames: Sendable {
     guard let star = first.firstIndex(of: "*"), labels.count == domain.count + 2,
       labels.suffix(domain.count) == domain[...]
     else { return false }
-    let (start, end) = (first[..<star], first[first.index(after: star)...])
+    let start = first[..<star]
+    let end = first[first.index(after: star)...]
     return end.contains("*") || ("server".hasPrefix(start) && "server".hasSuffix(end))
   }
 

@@ -21,7 +21,7 @@ package struct CoordinateBatching: Sendable, Equatable {
   }
 }
 
-/// Received coordinates that are not logged yet: the latest of each node.
+/// Received coordinates that are not committed yet: the latest of each node.
 final class CoordinateUpdates: LeaderTask {
   private struct State {
     var pending: [Key: NodeCoordinate] = [:]

@@ -1,11 +1,10 @@
 import Model
 import ProconsulKernel
 
-/// Tells where a node lies in the network. The leader gathers such news and logs them together, so that a large cluster does
-/// not fill the log with them.
+/// Updates a node's network coordinate. The leader batches updates, so that a large cluster does not fill the log with them.
 package struct CoordinateUpdate: WriteRequest {
   package static let method = "Coordinate.Update"
-  /// The dimensions that all coordinates of a cluster have.
+  /// The dimensionality of all coordinates in a cluster.
   static let dimensions = 8
 
   package var coordinate: NodeCoordinate
@@ -14,8 +13,10 @@ package struct CoordinateUpdate: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
     let position = coordinate.coord ?? Coordinate()
-    if !position.isFinite { throw .invalid("invalid coordinate") }
-    if position.vec.count != Self.dimensions { throw .invalid("incompatible coordinate") }
+    if !position.isFinite { throw .invalid("the coordinate has a value that is not finite") }
+    if position.vec.count != Self.dimensions {
+      throw .invalid("the coordinate must have \(Self.dimensions) dimensions")
+    }
     try context.require(.nodeWrite(coordinate.node))
     context.components[CoordinateUpdates.self]?.add(coordinate)
     return .immediate(())

@@ -1,9 +1,9 @@
 import NIOCore
 import ProconsulRoutes
 
-/// What the servers know of datacenters from gossip.
+/// The datacenters known from WAN gossip.
 package protocol DatacenterDirectory: Sendable {
-  /// The servers' coordinates between datacenters.
+  /// The WAN coordinates of the servers.
   func datacenterMaps(on loop: any EventLoop) -> EventLoopFuture<[DatacenterMap]>
   /// All known datacenters, nearest first.
   func datacenters(on loop: any EventLoop) -> EventLoopFuture<[String]>

@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// What a datacenter tells the others.
+/// The federation state of one datacenter.
 package struct FederationStateGet: DescribedQuery, SinglePermissionQuery {
   package static let method = "FederationState.Get"
   package static let duration = RequestMetrics.duration("federation_state.get")
@@ -18,7 +18,7 @@ package struct FederationStateGet: DescribedQuery, SinglePermissionQuery {
   }
 
   package var requiredPermission: Permission { .operatorRead }
-  /// All of them are written in the primary datacenter, and are up to date only there.
+  /// Federation states are written in the primary datacenter, and are current only there.
   package func forPrimary(_ here: ForwardingContext) -> Self? { self }
 
   package static let arguments = describe("structs.FederationStateQuery") {
@@ -27,7 +27,7 @@ package struct FederationStateGet: DescribedQuery, SinglePermissionQuery {
   package typealias Response = IndexedReply<FederationStateContent>
 }
 
-/// The same of all datacenters.
+/// The federation states of all datacenters.
 package struct FederationStateList: PlainQuery, SinglePermissionQuery {
   package static let method = "FederationState.List"
   package static let duration = RequestMetrics.duration("federation_state.list")
@@ -58,7 +58,7 @@ package struct FederationGateways: CacheableQuery, PlainQuery {
     }
   }
 
-  /// Gateways are shown as the catalog of their own datacenter would show them.
+  /// Gateways are filtered with the same permissions as in their own datacenter's catalog.
   package func limit(_ reply: inout [String: [CheckServiceNode]], to reader: Reader) -> Bool {
     var isFiltered = false
     for (datacenter, gateways) in reply {

@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// Notes down what a datacenter tells the others, or forgets it. The leaders of all datacenters do so, about their own.
+/// Stores or deletes a federation state. Each datacenter's leader publishes its own.
 package struct FederationStateApply: WriteRequest {
   package static let method = "FederationState.Apply"
   package static let duration = RequestMetrics.duration("federation_state.apply")
@@ -18,7 +18,7 @@ package struct FederationStateApply: WriteRequest {
     if state.datacenter.isEmpty { throw .invalid(StateError.missingDatacenter.description) }
     var request = self.request
     request.datacenter = context.datacenter
-    // The index of this change will be that of the primary datacenter, where it is carried out.
+    // The change is applied in the primary datacenter, which assigns its index.
     request.state?.primaryModifyIndex = 0
     if operation == .upsert, state.updatedAt.isUnset { request.state?.updatedAt = context.now }
     return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
@@ -30,9 +30,9 @@ package struct FederationStateApply: WriteRequest {
 
   package init(request: FederationStateRequest) throws(ServerError) {
     guard let operation = FederationStateRequest.Operation(rawValue: request.op) else {
-      throw .invalid("Invalid federation state operation \"\(request.op)\"")
+      throw .invalid("unknown federation state operation \"\(request.op)\"")
     }
-    guard let state = request.state else { throw .invalid("Must provide a federation state") }
+    guard let state = request.state else { throw .invalid("the request has no federation state") }
     self.init(operation, state)
   }
 

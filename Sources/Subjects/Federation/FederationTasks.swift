@@ -6,10 +6,10 @@ import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
-/// Tells the other datacenters which mesh gateways lead to this one, and takes over what they tell, while this server leads.
+/// Publishes this datacenter's mesh gateways and replicates those of the others, while this server leads.
 ///
-/// Everything is written in the primary datacenter. The others keep copies, which they need where the primary itself is reached
-/// through gateways.
+/// All federation states are written in the primary datacenter. The others keep replicas, which they need when the primary
+/// itself is reached through gateways.
 final class FederationTasks: LeaderTask {
   private let datacenter: String
   /// Nil in the primary datacenter.
@@ -50,7 +50,7 @@ final class FederationTasks: LeaderTask {
     }
   }
 
-  // MARK: the own state
+  // MARK: Publishing
 
   private func publish() async {
     let pace = secondary?.primary.pace ?? ReplicationPace()
@@ -62,7 +62,8 @@ final class FederationTasks: LeaderTask {
       do throws(ServerError) {
         let nodes = gateways.value.map { CheckServiceNode($0) }
         if known != nodes { try await publish(nodes) }
-        (known, failures) = (nodes, 0)
+        known = nodes
+        failures = 0
         try await change(of: gateways.watch, since: current)
       } catch {
         if Task.isCancelled { return }
@@ -98,7 +99,7 @@ final class FederationTasks: LeaderTask {
     }
   }
 
-  // MARK: the others'
+  // MARK: Replicating
 
   /// Waits for a change in the primary and applies it here.
   private func copy(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
@@ -137,10 +138,11 @@ private struct PendingWatch: PendingQuery {
 }
 
 extension FederationState {
-  /// Without the indexes of one datacenter.
+  /// The state without its Raft indexes, which differ between datacenters.
   fileprivate var withoutIndexes: FederationState {
     var state = self
-    (state.createIndex, state.modifyIndex) = (0, 0)
+    state.createIndex = 0
+    state.modifyIndex = 0
     return state
   }
 }

@@ -10,11 +10,11 @@ extension StateSnapshot {
 
   /// All keys that start with `prefix`, with their values, in byte order.
   ///
-  /// - Parameter sight: hides keys that the token may not read.
-  package func kvEntries(prefix: String, sight: KeySight? = nil) -> QueryResult<Listing<Row<KVEntry>>> {
+  /// - Parameter visibility: hides keys that the token may not read.
+  package func kvEntries(prefix: String, visibility: KeyVisibility? = nil) -> QueryResult<Listing<Row<KVEntry>>> {
     let rows = tables.kv.rows
     let entries = Listing {
-      var cursor = VisibleKeyCursor(rows, prefix: .exact(prefix), sight: sight)
+      var cursor = VisibleKeyCursor(rows, prefix: .exact(prefix), visibility: visibility)
       return { cursor.next() }
     }
     return QueryResult(index: kvListIndex(prefix), value: entries, watch: [.keyPrefix(prefix)])
@@ -23,22 +23,24 @@ extension StateSnapshot {
   /// The names of all keys that start with `prefix`, in byte order. Names are truncated after the first `separator` behind the
   /// prefix and listed once; the keys below them are skipped. An empty separator truncates nothing.
   ///
-  /// - Parameter sight: hides keys that the token may not read.
-  package func kvKeys(prefix: String, separator: String, sight: KeySight? = nil) -> QueryResult<Listing<String>> {
+  /// - Parameter visibility: hides keys that the token may not read.
+  package func kvKeys(prefix: String, separator: String, visibility: KeyVisibility? = nil) -> QueryResult<
+    Listing<String>
+  > {
     let rows = tables.kv.rows
     let names = Listing {
-      var cursor = KeyNameCursor(rows, prefix: .exact(prefix), separator: .exact(separator), sight: sight)
+      var cursor = KeyNameCursor(rows, prefix: .exact(prefix), separator: .exact(separator), visibility: visibility)
       return { cursor.next() }
     }
     return QueryResult(index: kvListIndex(prefix), value: names, watch: [.keyPrefix(prefix)])
   }
 
   /// Whether any key that starts with `prefix` is hidden.
-  package func hidesKeys(prefix: String, from sight: KeySight) -> Bool {
-    if let allowsAll = sight.allowsAll(prefix) {
+  package func hidesKeys(prefix: String, from visibility: KeyVisibility) -> Bool {
+    if let allowsAll = visibility.allowsAll(prefix) {
       return !allowsAll && tables.kv.rows.identity(prefix: .exact(prefix)) != nil
     }
-    return VisibleKeyCursor.hidesSome(of: tables.kv.rows, prefix: .exact(prefix), from: sight)
+    return VisibleKeyCursor.hidesSome(of: tables.kv.rows, prefix: .exact(prefix), from: visibility)
   }
 
   private var kvTableIndex: UInt64 {

@@ -34,8 +34,8 @@ package struct KVList: DescribedQuery {
   }
 
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Listing<Row<KVEntry>>> {
-    guard let sight = reader.sight(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
-    return LimitedResult(state.kvEntries(prefix: prefix, sight: sight), isFiltered: !reader.isAnonymous)
+    guard let visibility = reader.visibility(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
+    return LimitedResult(state.kvEntries(prefix: prefix, visibility: visibility), isFiltered: !reader.isAnonymous)
   }
 
   package func permission(_ reader: Reader) -> Permission? { reader.listsKeysByPolicy ? .keyList(prefix) : nil }
@@ -46,11 +46,11 @@ package struct KVList: DescribedQuery {
   package static func reply(_ response: IndexedEntries) -> Listing<Row<KVEntry>> { Listing(response.value) }
 }
 
-/// The names under a prefix, cut behind the first separator that follows it.
+/// The key names under a prefix, truncated after the first separator that follows it.
 package struct KVKeys: DescribedQuery {
   package static let method = "KVS.ListKeys"
   package var prefix = ""
-  /// "" does not cut.
+  /// "" for no truncation.
   package var separator = ""
 
   package init() {}
@@ -64,9 +64,9 @@ package struct KVKeys: DescribedQuery {
   }
 
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Listing<String>> {
-    guard let sight = reader.sight(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
+    guard let visibility = reader.visibility(of: prefix, in: state) else { return LimitedResult(evaluate(state)) }
     return LimitedResult(
-      state.kvKeys(prefix: prefix, separator: separator, sight: sight), isFiltered: !reader.isAnonymous)
+      state.kvKeys(prefix: prefix, separator: separator, visibility: visibility), isFiltered: !reader.isAnonymous)
   }
 
   package func permission(_ reader: Reader) -> Permission? { reader.listsKeysByPolicy ? .keyList(prefix) : nil }
@@ -93,11 +93,11 @@ package enum KeysContent: IndexedContent {
 }
 
 extension Reader {
-  /// Which of the keys that begin with `prefix` may be read; nil if all that there are.
-  fileprivate func sight(of prefix: String, in state: StateSnapshot) -> KeySight? {
+  /// Which keys under `prefix` the token may read; nil if it may read all of them.
+  fileprivate func visibility(of prefix: String, in state: StateSnapshot) -> KeyVisibility? {
     if isUnlimited { return nil }
-    let sight = KeySight(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
-    return state.hidesKeys(prefix: prefix, from: sight) ? sight : nil
+    let visibility = KeyVisibility(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
+    return state.hidesKeys(prefix: prefix, from: visibility) ? visibility : nil
   }
 }
 

@@ -14,11 +14,11 @@ package struct KVApply: WriteRequest {
     self.entry = entry
   }
 
-  /// Whether the state machine tells if it did what was asked.
-  var answersWithBool: Bool { [.cas, .deleteCAS, .lock, .unlock].contains(op) }
+  /// Whether the command's result is a boolean for success.
+  var returnsBool: Bool { [.cas, .deleteCAS, .lock, .unlock].contains(op) }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    if entry.key.isEmpty, op != .deleteTree { throw .invalid("Must provide key") }
+    if entry.key.isEmpty, op != .deleteTree { throw .invalid(MatchedPhrase.Recorded.keyRequired) }
     // The delay runs on the leader's clock only: the log must not depend on clocks (wire/raft.md part C, notes).
     if op == .lock, context.isLockDelayed(entry.key) {
       try context.require(.keyWrite(entry.key))
@@ -26,21 +26,21 @@ package struct KVApply: WriteRequest {
     }
     var request = KVSRequest(op: op, entry: entry)
     request.datacenter = context.datacenter
-    let answersWithBool = answersWithBool
+    let returnsBool = returnsBool
     return .command(Command(request)) { (result) throws(ServerError) in
       if case .bool(let success) = result { return success }
-      return try result.success(prefix: "raft apply failed: ") && !answersWithBool
+      return try result.success(prefix: "") && !returnsBool
     }
   }
 
   package var request: KVSRequest { KVSRequest(op: op, entry: entry) }
 
   package init(request: KVSRequest) throws(ServerError) {
-    guard let op = KVOp(rawValue: request.op) else { throw .invalid("Invalid KVS operation \"\(request.op)\"") }
+    guard let op = KVOp(rawValue: request.op) else { throw .invalid("unknown KV operation \"\(request.op)\"") }
     self.init(op, request.dirEnt)
   }
 
-  /// Only operations that can be refused tell whether they were (wire/rpc.md, section 9.1).
-  package func response(_ reply: Bool) -> Bool { answersWithBool && reply }
-  package func reply(_ response: Bool) -> Bool { answersWithBool ? response : true }
+  /// Only conditional operations report whether they succeeded (wire/rpc.md, section 9.1).
+  package func response(_ reply: Bool) -> Bool { returnsBool && reply }
+  package func reply(_ response: Bool) -> Bool { returnsBool ? response : true }
 }

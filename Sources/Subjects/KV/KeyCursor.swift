@@ -2,7 +2,7 @@ import Model
 import ProconsulStore
 
 /// Which keys a token may read.
-package struct KeySight: Sendable {
+package struct KeyVisibility: Sendable {
   let allows: @Sendable (_ key: String) -> Bool
   let allowsAll: @Sendable (_ prefix: String) -> Bool?
 
@@ -49,23 +49,23 @@ struct KeyCursor {
 struct VisibleKeyCursor {
   private var keys: KeyCursor
   private let start: Int
-  private let sight: KeySight?
+  private let visibility: KeyVisibility?
   /// The last folder in which the keys have to be checked one by one.
   private var mixedFolder: Key?
 
-  /// - Parameter sight: nil shows everything.
-  init(_ rows: RadixTree<Row<KVEntry>>, prefix: Key, sight: KeySight?) {
+  /// - Parameter visibility: nil shows everything.
+  init(_ rows: RadixTree<Row<KVEntry>>, prefix: Key, visibility: KeyVisibility?) {
     keys = KeyCursor(rows, prefix: prefix)
     start = prefix.count
-    self.sight = sight
+    self.visibility = visibility
   }
 
   mutating func next() -> Row<KVEntry>? {
     while let row = keys.next() {
-      guard let sight, !sight.allows(row.value.key) else { return row }
+      guard let visibility, !visibility.allows(row.value.key) else { return row }
       // Most rules apply to folders.
       guard let folder = row.value.key.folder(.slash, behind: start), folder != mixedFolder else { continue }
-      if sight.allowsAll(String(wire: folder)) == false { keys.skip(folder) } else { mixedFolder = folder }
+      if visibility.allowsAll(String(wire: folder)) == false { keys.skip(folder) } else { mixedFolder = folder }
     }
     return nil
   }
@@ -73,13 +73,13 @@ struct VisibleKeyCursor {
   mutating func skip(_ folder: Key) { keys.skip(folder) }
 
   /// Whether any key that starts with `prefix` is hidden. Visible folders are skipped as a whole.
-  static func hidesSome(of rows: RadixTree<Row<KVEntry>>, prefix: Key, from sight: KeySight) -> Bool {
+  static func hidesSome(of rows: RadixTree<Row<KVEntry>>, prefix: Key, from visibility: KeyVisibility) -> Bool {
     var keys = KeyCursor(rows, prefix: prefix)
     var mixedFolder: Key?
     while let row = keys.next() {
-      guard sight.allows(row.value.key) else { return true }
+      guard visibility.allows(row.value.key) else { return true }
       guard let folder = row.value.key.folder(.slash, behind: prefix.count), folder != mixedFolder else { continue }
-      if sight.allowsAll(String(wire: folder)) == true { keys.skip(folder) } else { mixedFolder = folder }
+      if visibility.allowsAll(String(wire: folder)) == true { keys.skip(folder) } else { mixedFolder = folder }
     }
     return false
   }
@@ -92,8 +92,8 @@ struct KeyNameCursor {
   private let start: Int
   private let separator: Key
 
-  init(_ rows: RadixTree<Row<KVEntry>>, prefix: Key, separator: Key, sight: KeySight?) {
-    keys = VisibleKeyCursor(rows, prefix: prefix, sight: sight)
+  init(_ rows: RadixTree<Row<KVEntry>>, prefix: Key, separator: Key, visibility: KeyVisibility?) {
+    keys = VisibleKeyCursor(rows, prefix: prefix, visibility: visibility)
     start = prefix.count
     self.separator = separator
   }

@@ -1,6 +1,6 @@
 import Model
 
-// How the leader tells what autopilot knows of the servers, in two forms.
+// The two formats in which the leader reports autopilot's view of the servers.
 
 /// The health of all servers (`Operator.ServerHealth`).
 package struct AutopilotHealthReply: Record {
@@ -24,7 +24,7 @@ package struct AutopilotHealthReply: Record {
 }
 
 extension AutopilotState {
-  /// As the leader told it.
+  /// Converts the leader's response.
   package init(_ reply: AutopilotHealthReply) {
     let servers = reply.servers.map(\.known)
     self.init(leader: servers.first(where: \.isLeader)?.observation.id ?? "", servers: servers)
@@ -32,7 +32,7 @@ extension AutopilotState {
 }
 
 private struct AutopilotServerHealth: Record {
-  /// What gossip knows of a server, in the order of its numbers.
+  /// The gossip member statuses, indexed by their wire values.
   private static let statuses = ["none", "alive", "leaving", "left", "failed"]
 
   private var server = AutopilotState.Server()
@@ -170,6 +170,6 @@ extension AutopilotState.Server {
 }
 
 extension ServerObservation {
-  /// Since the leader heard of it; below zero when it never did.
+  /// The time since the leader's last contact; negative if there was none.
   fileprivate var contact: GoDuration { lastContact ?? GoDuration(nanoseconds: -1) }
 }

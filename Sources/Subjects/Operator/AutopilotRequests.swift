@@ -7,7 +7,7 @@ import ProconsulStore
 package struct AutopilotSetConfiguration: WriteRequest {
   package static let method = "Operator.AutopilotSetConfiguration"
   package var configuration: AutopilotConfiguration
-  /// The index that the present one must have; nil for any.
+  /// The modify index for a check-and-set; nil for an unconditional write.
   package var expectedIndex: UInt64?
 
   package init(_ configuration: AutopilotConfiguration, expectedIndex: UInt64? = nil) {
@@ -17,7 +17,7 @@ package struct AutopilotSetConfiguration: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     .command(command(in: context.datacenter)) { (result) throws(ServerError) in
-      try result.success(prefix: "raft apply failed: ")
+      try result.success(prefix: "")
     }
   }
 

@@ -1,18 +1,18 @@
 import Model
 import ProconsulRaft
 
-/// What is known of a server that consensus counts on.
+/// The leader's observations of a server in the Raft configuration.
 package struct ServerObservation: Sendable, Equatable {
   package var id: String
   package var name = ""
   /// `ip:port`
   package var address: String
-  /// As gossip knows it.
+  /// From gossip.
   package var nodeStatus = "none"
   package var version = ""
   package var meta = StringMap()
   package var isVoter = true
-  /// Since the leader heard of it; nil when it never did.
+  /// The time since the leader's last contact; nil if there was none.
   package var lastContact: GoDuration?
   package var lastTerm: UInt64 = 0
   package var lastIndex: UInt64 = 0
@@ -29,7 +29,7 @@ package struct AutopilotState: Sendable, Equatable {
     package var observation: ServerObservation
     package var isLeader = false
     package var isHealthy = false
-    /// Since when `isHealthy` is what it is.
+    /// When `isHealthy` last changed.
     package var stableSince: Timestamp
 
     package init(
@@ -42,7 +42,7 @@ package struct AutopilotState: Sendable, Equatable {
     }
   }
 
-  /// In the order of the consensus configuration.
+  /// In the order of the Raft configuration.
   package private(set) var servers: [Server] = []
   package private(set) var leader = ""
 
@@ -53,7 +53,7 @@ package struct AutopilotState: Sendable, Equatable {
     self.servers = servers
   }
 
-  /// The next state. What does not change keeps its time.
+  /// The next state. A server whose health is unchanged keeps its `stableSince`.
   ///
   /// - Parameter leader: The id of the leader.
   package func next(
@@ -84,12 +84,12 @@ package struct AutopilotState: Sendable, Equatable {
       && leader.lastIndex <= server.lastIndex &+ configuration.maxTrailingLogs
   }
 
-  /// Whether every server is healthy. Without servers nobody can say so.
+  /// Whether every server is healthy; false if there are none.
   package var isHealthy: Bool { !servers.isEmpty && servers.allSatisfy(\.isHealthy) }
 
   package var voters: [String] { servers.filter(\.observation.isVoter).map(\.observation.id) }
 
-  /// Voters that may fail while the others are still a majority.
+  /// How many voters can fail without losing quorum.
   package var failureTolerance: Int {
     let voters = servers.filter(\.observation.isVoter)
     return max(voters.filter(\.isHealthy).count - (voters.count / 2 + 1), 0)
@@ -97,6 +97,6 @@ package struct AutopilotState: Sendable, Equatable {
 }
 
 extension AutopilotState.Server {
-  /// What the server is for consensus.
+  /// The server's role in Raft.
   package var status: String { isLeader ? "leader" : observation.isVoter ? "voter" : "non-voter" }
 }

@@ -1,6 +1,6 @@
 import Model
 
-/// Where the servers of a datacenter are in the network's latency space.
+/// The WAN coordinates of a datacenter's servers.
 package struct DatacenterMap: Record {
   package var datacenter = ""
   package var areaID = "wan"

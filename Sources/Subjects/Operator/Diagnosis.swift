@@ -17,7 +17,10 @@ package struct Diagnosis: Record {
     package init() {}
 
     package init(_ check: String, _ status: Status, _ text: String, remedy: String = "") {
-      (self.check, self.status, self.text, self.remedy) = (check, status.rawValue, text, remedy)
+      self.check = check
+      self.status = status.rawValue
+      self.text = text
+      self.remedy = remedy
     }
 
     package static let schema = Schema<Finding>("Finding") {
@@ -28,7 +31,7 @@ package struct Diagnosis: Record {
     }
   }
 
-  /// That of the worst finding.
+  /// The status of the worst finding.
   package var status = ""
   /// The worst first.
   package var findings: [Finding] = []
@@ -46,34 +49,34 @@ package struct Diagnosis: Record {
   }
 }
 
-/// What only an agent itself can tell about its health. Counts and times are those of the last minute.
-package struct Vitals: Record {
+/// The health data that only an agent itself can report. Counts and times cover the last minute.
+package struct ServerStats: Record {
   package static let method = "Operator.Vitals"
 
   package var time = Timestamp()
-  /// The server port of the leader that this server follows, or its own; "" if there is none.
+  /// The RPC address of this server's leader, which may be itself; "" if there is none.
   package var leader = ""
-  /// The server ports of the voters.
+  /// The RPC addresses of the voters.
   package var voters: [String] = []
   package var lastIndex: UInt64 = 0
   /// It has lost entries that it had acknowledged, and does not vote.
   package var isIncomplete = false
-  /// Seconds since it last kept up with a leader.
+  /// Seconds since it was last caught up with a leader.
   package var lastContact = 0.0
-  /// What Raft has begun and not finished for a long time (`RaftStall.Work`), and for how many seconds; "" if nothing.
+  /// The Raft operation that is stalled (`RaftStall.Work`), and for how many seconds; "" if none is.
   package var stalledWork = ""
   package var stalledFor = 0.0
-  /// The service mesh is enabled, and has no root certificate.
+  /// The service mesh is enabled, but has no root certificate.
   package var lacksMeshRoot = false
   /// Milliseconds per synced write of the log; 0 without writes.
   package var diskWriteMean = 0.0
   package var diskWriteMax = 0.0
-  /// Of the data directory's file system; 0 without one.
+  /// The size of the data directory's file system; 0 without a data directory.
   package var diskBytes: UInt64 = 0
   package var diskBytesFree: UInt64 = 0
   package var descriptors = 0
   package var descriptorLimit = 0
-  /// Unset where there is no such certificate.
+  /// Unset if there is no such certificate.
   package var certificateExpiry = Timestamp()
   package var rootExpiry = Timestamp()
   package var signingExpiry = Timestamp()
@@ -84,7 +87,7 @@ package struct Vitals: Record {
 
   package init() {}
 
-  package static let schema = Schema<Vitals>("Vitals") {
+  package static let schema = Schema<ServerStats>("Vitals") {
     $0.field("Time", \.time)
     $0.field("Leader", \.leader)
     $0.field("Voters", \.voters)

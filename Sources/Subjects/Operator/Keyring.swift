@@ -1,16 +1,16 @@
 import Model
 import ProconsulKernel
 
-/// What is to be done with the keys of gossip. Keys are in base64.
+/// An operation on the gossip keyring. Keys are in base64.
 package enum KeyringOperation: Sendable, Equatable {
   case list
-  /// Lets members decrypt with the key.
+  /// Adds a key that members accept for decryption.
   case install(String)
-  /// Encrypts with the key from now on.
+  /// Makes the key the primary one, used for encryption.
   case use(String)
   case remove(String)
 
-  /// - Returns: nil for a name that means no operation.
+  /// - Returns: nil for an unknown operation.
   package init?(name: String, key: String) {
     switch name {
     case "list": self = .list
@@ -44,9 +44,9 @@ package struct KeyringRequest: RPCReadRequest {
   package var operation = ""
   package var key = ""
   package var datacenter = ""
-  /// Whether another server has sent it to all datacenters already.
+  /// Whether another server has already forwarded it to all datacenters.
   package var forwarded = false
-  /// Whether only the pool of the datacenter is asked.
+  /// Whether to query only the LAN pool.
   package var localOnly = false
   package var relayFactor: UInt8 = 0
   package var options = RPCQueryOptions()
@@ -70,19 +70,19 @@ package struct KeyringRequest: RPCReadRequest {
   }
 }
 
-/// What the members of one pool answered.
+/// The responses of the members of one gossip pool.
 package struct KeyringResponse: Record {
-  /// Whether the pool is that of all datacenters' servers.
+  /// Whether this is the WAN pool.
   package var isWAN = false
   package var datacenter = ""
   package var segment = ""
   package var partition = ""
-  /// What members remarked, by name.
+  /// Messages from members, by node name.
   package var messages = StringMap()
   /// How many members have each key.
   package var keys: [String: Int] = [:]
   package var primaryKeys: [String: Int] = [:]
-  /// Members that were asked.
+  /// The number of members queried.
   package var nodeCount = 0
   package var error = ""
 
@@ -101,7 +101,7 @@ package struct KeyringResponse: Record {
   }
 }
 
-/// What all pools answered.
+/// The responses of all pools.
 package typealias KeyringResponses = IndexedReply<KeyringResponsesContent>
 package enum KeyringResponsesContent: IndexedContent {
   package typealias Value = [KeyringResponse]

@@ -3,8 +3,8 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// The configuration of autopilot. What operators ask about servers and gossip is no replicated state: this folder has only the
-/// messages, and the agent the routes.
+/// The autopilot configuration. Operator queries about Raft and gossip do not use replicated state: this folder has only
+/// their messages, and the agent has the routes.
 enum OperatorSubject: Subject {
   static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self]
   static let queries: [any ReadQuery.Type] = [AutopilotGetConfiguration.self]

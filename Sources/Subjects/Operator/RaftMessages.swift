@@ -1,7 +1,7 @@
 import Model
 import ProconsulKernel
 
-/// Takes a server out of consensus.
+/// Removes a server from the Raft configuration.
 package struct RaftRemovePeerRequest: RPCWriteRequest {
   package var datacenter = ""
   package var id = ""
@@ -18,7 +18,7 @@ package struct RaftRemovePeerRequest: RPCWriteRequest {
   }
 }
 
-/// A server as consensus knows it.
+/// A server in the Raft configuration.
 package struct RaftServerEntry: Record {
   package var id = ""
   package var node = ""
@@ -26,7 +26,7 @@ package struct RaftServerEntry: Record {
   package var isLeader = false
   package var protocolVersion = ""
   package var isVoter = false
-  /// The last entry that it is known to have; 0 where nothing is known of it.
+  /// The index of its last known log entry; 0 if unknown.
   package var lastIndex: UInt64 = 0
 
   package init() {}
@@ -42,7 +42,7 @@ package struct RaftServerEntry: Record {
   }
 }
 
-/// The servers of consensus.
+/// The Raft configuration.
 package struct RaftConfigurationResponse: Record {
   package var servers: [RaftServerEntry] = []
   package var index: UInt64 = 0
@@ -55,7 +55,7 @@ package struct RaftConfigurationResponse: Record {
   }
 }
 
-/// How far a server's log is.
+/// A server's replication progress.
 package struct RaftStats: Record {
   /// "0" on the leader, "never", or a duration.
   package var lastContact = ""

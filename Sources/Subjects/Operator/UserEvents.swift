@@ -4,9 +4,9 @@ import ProconsulKernel
 /// Fires a user event.
 package struct EventFireRequest: RPCReadRequest {
   package var datacenter = ""
-  /// As users know it.
+  /// The name as users see it.
   package var name = ""
-  /// The event as it travels in gossip.
+  /// The encoded event for gossip.
   package var payload = Bytes()
   package var options = RPCQueryOptions()
 

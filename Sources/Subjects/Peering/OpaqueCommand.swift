@@ -6,7 +6,7 @@ import ProconsulStore
 /// affected records are updated and included in snapshots.
 package struct OpaqueCommand: LogCommand {
   package let type: UInt8
-  /// The logged protobuf message (wire/protobuf.md, `peering` and `storage.raft`).
+  /// The protobuf message in the log entry (wire/protobuf.md, `peering` and `storage.raft`).
   let body: [UInt8]
   let change: OpaqueChange
 

@@ -2,15 +2,15 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Why a query was not carried out.
+/// Why a prepared query was not executed.
 package enum PreparedQueryError: Error, Equatable, CustomStringConvertible {
   case notFound
-  /// A template makes no query of this name.
+  /// The template cannot be rendered for this name.
   case template(String)
 
   package var description: String {
     switch self {
-    case .notFound: "Query not found"
+    case .notFound: MatchedPhrase.queryNotFound
     case .template(let reason): reason
     }
   }
@@ -26,14 +26,14 @@ package enum PreparedQueryError: Error, Equatable, CustomStringConvertible {
     }
   }
 
-  /// The error that another server told of; nil for others.
+  /// Recognizes the error in another server's response; nil for other errors.
   init?(remote text: String) {
     guard text.hasSuffix(PreparedQueryError.notFound.description) else { return nil }
     self = .notFound
   }
 }
 
-/// Why there is no answer travels as an error.
+/// Over RPC, a failed lookup is sent as an error.
 extension ReadQuery where Response: SingleValueReply, Reply == Result<Response.Value, PreparedQueryError> {
   package static func response(_ reply: Reply) throws(ServerError) -> Response {
     switch reply {

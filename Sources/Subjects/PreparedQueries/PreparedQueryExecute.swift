@@ -4,39 +4,39 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// What a prepared query found.
+/// The result of a prepared query.
 package struct PreparedQueryResult: Sendable {
-  /// The query with the name put in where it is a template.
+  /// The query, rendered for the name if it is a template.
   package var query: PreparedQuery
-  /// In the order of their nearness or, without a wish for one, in none.
+  /// Sorted by distance if that was requested; otherwise in no particular order.
   package var instances: [ServiceInstance] = []
-  /// Where they are; "" where they are a peer's.
+  /// The instances' datacenter; "" if they come from a peer.
   package var datacenter = ""
   package var peer = ""
-  /// How many other places were asked.
+  /// The number of failover targets that were tried.
   package var failovers = 0
-  /// Whether some were left out because the token may not see them.
+  /// Whether ACLs filtered out any instances.
   package var isFiltered = false
-  /// Where to go on if nothing was found.
+  /// The failover settings, for an empty result.
   var failover = QueryFailoverOptions()
 }
 
-/// Carries a prepared query out in one datacenter.
+/// Executes a prepared query in one datacenter.
 package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
   package static let method = "PreparedQuery.Execute"
   package static let duration = RequestMetrics.duration("prepared-query.execute")
   package static var cacheMode: CacheMode { .fetched }
 
   package var idOrName = ""
-  /// At most so many instances; 0 means all.
+  /// The maximum number of instances; 0 for no limit.
   package var limit = 0
-  /// Whether to ask for what speaks for the service in the mesh, whatever the query says.
+  /// Whether to return the service's mesh instances, regardless of the query's own setting.
   package var connect = false
-  /// The agent that the request came to.
+  /// The agent that received the request.
   package var agent = QuerySource()
   /// The client.
   package var source = QuerySource()
-  /// Where the query is carried out.
+  /// The datacenter that executes the query.
   package var datacenter = ""
 
   package init() {}
@@ -52,7 +52,7 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
     evaluate(state, visibleTo: nil)
   }
 
-  /// What is found may be seen with the query's own token; without one, with that of the request.
+  /// Results are filtered with the query's own token, or else with the request's.
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Reply> {
     let result = evaluate(state, visibleTo: reader)
     let isFiltered = (try? result.value.get())?.isFiltered ?? false
@@ -61,7 +61,7 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
 
   package func limit(_ reply: inout Reply, to reader: Reader) -> Bool { false }
 
-  /// - Parameter reader: who asks; nil shows all.
+  /// - Parameter reader: the caller; nil disables filtering.
   func evaluate(
     _ state: StateSnapshot, visibleTo reader: Reader?
   ) -> QueryResult<Result<PreparedQueryResult, PreparedQueryError>> {
@@ -77,8 +77,8 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
       })
   }
 
-  /// The node whose neighbours come first: what the client wants goes before what the query says. Distances are only known
-  /// within a datacenter.
+  /// The node to sort by distance from; the client's choice overrides the query's. Distances are known only within a
+  /// datacenter.
   private func near(_ query: PreparedQuery, in state: StateSnapshot) -> String {
     let origin = source.datacenter.isEmpty ? agent.datacenter : source.datacenter
     guard origin.isEmpty || origin == datacenter else { return "" }
@@ -101,7 +101,7 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
   package typealias Response = PreparedQueryExecuteResponse
 }
 
-/// Carries a query out that another place resolved, on its failover.
+/// Executes a query that another datacenter resolved and is failing over.
 package struct PreparedQueryExecuteRemote: DescribedQuery {
   package static let method = "PreparedQuery.ExecuteRemote"
   package static let duration = RequestMetrics.duration("prepared-query.execute_remote")
@@ -135,7 +135,7 @@ package struct PreparedQueryExecuteRemote: DescribedQuery {
 
   package func limit(_ reply: inout PreparedQueryResult, to reader: Reader) -> Bool { false }
 
-  /// - Parameter reader: who asks; nil shows all.
+  /// - Parameter reader: the caller; nil disables filtering.
   func evaluate(_ state: StateSnapshot, visibleTo reader: Reader?) -> QueryResult<PreparedQueryResult> {
     var result = ServiceSearch(query, connect: connect, datacenter: datacenter, reader).find(in: state)
     if limit > 0 { result.instances = Array(result.instances.prefix(limit)) }
@@ -150,7 +150,7 @@ package struct PreparedQueryExecuteRemote: DescribedQuery {
   package typealias Response = PreparedQueryExecuteResponse
 }
 
-/// What a prepared query found. Of the query only the parts that a reader is shown travel.
+/// The result of a prepared query on the wire. It includes only the parts of the query that callers see.
 package struct PreparedQueryExecuteResponse: SingleValueReply {
   private var service = ""
   package private(set) var nodes: [CheckServiceNode] = []
@@ -195,10 +195,10 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
 }
 
 extension PreparedQueryResult {
-  /// How far a node is looked for: coordinates put it near the beginning, if they are worth anything.
+  /// How many results are searched for the source node: with usable coordinates it is near the front.
   private static let searchDepth = 10
 
-  /// Puts a node that was asked to be near first: nothing is nearer to it than itself.
+  /// Moves the source node to the front, since no node is nearer to it than itself.
   fileprivate mutating func bringForward(_ node: String) {
     let place = instances.prefix(Self.searchDepth).firstIndex {
       $0.node.value.peerName.isEmpty && $0.node.value.node.lowercased() == node.lowercased()
@@ -207,14 +207,14 @@ extension PreparedQueryResult {
   }
 }
 
-/// Finds and filters the instances that a query wants.
+/// Finds and filters the instances that match a query.
 private struct ServiceSearch {
   private let query: PreparedQuery
   private let connect: Bool
   private let datacenter: String
-  /// Who looks at the results. Nil where all are shown.
+  /// The caller; nil disables filtering.
   private let reader: Reader?
-  /// Whether the query names a token that does not exist: nobody may see anything with it.
+  /// Whether the query's token does not exist, in which case nothing is visible.
   private let isBlind: Bool
   private let wanted: [String]
   private let unwanted: [String]

@@ -5,19 +5,19 @@ import ProconsulKernel
 extension Backend {
   package typealias PreparedQueryOutcome = Result<PreparedQueryResult, PreparedQueryError>
 
-  /// Carries a prepared query out and, where it finds nothing healthy, asks the other places that it names, one after the
-  /// other, until one has something.
+  /// Executes a prepared query. If it finds no healthy instance, tries the failover targets in order until one has some.
   package func execute(
     _ query: PreparedQueryExecute, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<PreparedQueryOutcome>, ServerError>) -> Void
   ) {
     self.query(query, options, on: loop) { result in
-      guard case .success(let answer) = result, case .success(let found) = answer.value, found.instances.isEmpty else {
+      guard case .success(let response) = result, case .success(let found) = response.value, found.instances.isEmpty
+      else {
         return completion(result)
       }
       let targets = FailoverTargets(found.failover, datacenters: self.datacenters, own: query.datacenter).list
       let search = FailoverSearch(
-        answer: answer, found: found, targets: targets[...], options: options, limit: query.limit,
+        response: response, found: found, targets: targets[...], options: options, limit: query.limit,
         connect: query.connect)
       self.resume(search, on: loop, completion)
     }
@@ -29,7 +29,7 @@ extension Backend {
   ) {
     var search = search
     guard search.found.instances.isEmpty, let target = search.targets.popFirst() else {
-      return completion(.success(search.answer))
+      return completion(.success(search.response))
     }
     search.found.failovers += 1
     var options = search.options
@@ -37,8 +37,8 @@ extension Backend {
     let next = search
     query(search.query(for: target), options, on: loop) { result in
       var search = next
-      // A place that cannot be asked has nothing to offer.
-      if case .success(let answer) = result { search.take(answer) }
+      // An unreachable target counts as empty.
+      if case .success(let response) = result { search.take(response) }
       self.resume(search, on: loop, completion)
     }
   }
@@ -57,13 +57,13 @@ extension PreparedQueryExecute {
   }
 }
 
-/// The places that a query may fail over to.
+/// The failover targets of a query.
 struct FailoverTargets {
   let list: [QueryFailoverTarget]
 
   /// - Parameters:
   ///   - datacenters: all that are known, nearest first.
-  ///   - own: the one where nothing was found.
+  ///   - own: the datacenter that had no results.
   init(_ failover: QueryFailoverOptions, datacenters: [String], own: String) {
     let known = Set(datacenters)
     if !failover.targets.isEmpty {
@@ -81,10 +81,10 @@ struct FailoverTargets {
   }
 }
 
-/// A failover under way.
+/// A failover in progress.
 private struct FailoverSearch: Sendable {
-  var answer: Answer<Result<PreparedQueryResult, PreparedQueryError>>
-  var found: PreparedQueryResult { didSet { answer.value = .success(found) } }
+  var response: Answer<Result<PreparedQueryResult, PreparedQueryError>>
+  var found: PreparedQueryResult { didSet { response.value = .success(found) } }
   var targets: ArraySlice<QueryFailoverTarget>
   let options: QueryOptions
   let limit: Int
@@ -100,6 +100,6 @@ private struct FailoverSearch: Sendable {
     found.instances = other.value.instances
     found.datacenter = other.value.datacenter
     found.peer = other.value.peer
-    answer.isFiltered = answer.isFiltered || other.isFiltered
+    response.isFiltered = response.isFiltered || other.isFiltered
   }
 }

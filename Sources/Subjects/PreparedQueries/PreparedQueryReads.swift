@@ -15,7 +15,7 @@ package struct PreparedQueryList: PlainQuery {
   package func limit(_ reply: inout [Row<PreparedQuery>], to reader: Reader) -> Bool {
     let all = reply.count
     reply = reply.compactMap { query in
-      // Those without a name are only found by those who may see everything, or know the id.
+      // Unnamed queries are listed only for management tokens; others need to know the id.
       let permission: Permission = query.value.hasName ? .queryRead(query.value.name) : .aclWrite
       return reader.allows(permission) ? query.redacted(for: reader) : nil
     }
@@ -25,7 +25,7 @@ package struct PreparedQueryList: PlainQuery {
   package typealias Response = IndexedPreparedQueries
 }
 
-/// One prepared query, by its id. That there is none is an answer at once: nobody waits for it to appear.
+/// One prepared query, by id. A missing query is reported immediately, even to a blocking request.
 package struct PreparedQueryGet: DescribedQuery {
   package static let method = "PreparedQuery.Get"
   package var id = ""
@@ -69,7 +69,7 @@ package enum PreparedQueriesContent: IndexedContent {
   package static let schema = describe("structs.IndexedPreparedQueries", "Queries", .neverNil)
 }
 
-/// What a name comes to, without carrying it out.
+/// Resolves a name to a query without executing it.
 package struct PreparedQueryExplain: ReadQuery {
   package static let method = "PreparedQuery.Explain"
   package static let duration = RequestMetrics.duration("prepared-query.explain")
@@ -109,14 +109,14 @@ package enum PreparedQueryContent: IndexedContent {
 }
 
 extension PreparedQuery {
-  /// Whoever knows the id of a query without a name may read it.
+  /// Knowing the id of an unnamed query is enough to read it.
   fileprivate func requireReadable(by reader: Reader) throws(ServerError) {
     if hasName, !reader.allows(.queryRead(name)) { throw .permissionDenied("") }
   }
 }
 
 extension Row<PreparedQuery> {
-  /// The query with the token in it only for those who could read all tokens.
+  /// The query, with its token redacted unless the caller may read all tokens.
   fileprivate func redacted(for reader: Reader) -> Row<PreparedQuery> {
     if value.token.isEmpty || reader.allows(.aclWrite) { return self }
     var copy = value
@@ -127,8 +127,8 @@ extension Row<PreparedQuery> {
 
 extension QuerySource: Hashable {
   /// - Parameters:
-  ///   - node: the node whose neighbours come first; "" leaves it to the query.
-  ///   - ip: the client's address; "" where it is not known.
+  ///   - node: the node to sort by distance from; "" leaves that to the query.
+  ///   - ip: the client's address; "" if unknown.
   package init(datacenter: String, node: String = "", ip: String = "") {
     self.init()
     self.datacenter = datacenter

@@ -8,7 +8,7 @@ import ProconsulTelemetry
 package struct PreparedQueryApply: WriteRequest {
   package static let method = "PreparedQuery.Apply"
   package static let duration = RequestMetrics.duration("prepared-query.apply")
-  /// What readers without the right to it see instead of a query's token.
+  /// Replaces a query's token for callers that may not see it.
   package static let hiddenToken = "<hidden>"
 
   package var op: PreparedQueryOp
@@ -19,14 +19,14 @@ package struct PreparedQueryApply: WriteRequest {
     self.query = query
   }
 
-  /// The answer is the query's id.
+  /// Returns the query's id.
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
     var query = query
     if op == .create {
-      if !query.id.isEmpty { throw .invalid("ID must be empty when creating a new prepared query") }
+      if !query.id.isEmpty { throw .invalid("the server assigns the ID of a new prepared query: omit it") }
       repeat { query.id = Identifier.random() } while context.state.preparedQuery(query.id).value != nil
     }
-    // Whoever may not have a query of that name is told nothing else.
+    // Authorize first, so that other errors reveal nothing to a caller without permission.
     if query.hasName { try context.require(.queryWrite(query.name)) }
     if op != .create { try Self.checkExists(query.id, in: context.state) }
     if op != .delete {
@@ -36,17 +36,17 @@ package struct PreparedQueryApply: WriteRequest {
     request.datacenter = context.datacenter
     let id = query.id
     return .command(Command(request)) { (result) throws(ServerError) in
-      _ = try result.success(prefix: "raft apply failed: ")
+      _ = try result.success(prefix: "")
       return id
     }
   }
 
   private static func checkExists(_ id: String, in state: StateSnapshot) throws(ServerError) {
     if let problem = PreparedQueryRules.problem(ofID: id) {
-      throw .invalid("Prepared Query lookup failed: \(problem)")
+      throw .invalid("\(problem)")
     }
     if state.preparedQuery(id).value == nil {
-      throw .invalid("Cannot modify non-existent prepared query: '\(id)'")
+      throw .invalid("prepared query '\(id)' does not exist: GET /v1/query lists the IDs")
     }
   }
 
@@ -54,7 +54,7 @@ package struct PreparedQueryApply: WriteRequest {
 
   package init(request: PreparedQueryRequest) throws(ServerError) {
     guard let op = PreparedQueryOp(rawValue: request.op) else {
-      throw .invalid("Unknown prepared query operation: \(request.op)")
+      throw .invalid("unknown prepared query operation '\(request.op)'")
     }
     self.init(op, request.query)
   }
@@ -67,44 +67,46 @@ extension PreparedQuery {
   package var hasName: Bool { !name.isEmpty || isTemplate }
 }
 
-/// What must hold of a prepared query before it is logged.
+/// Validates a prepared query before it is committed.
 package enum PreparedQueryRules {
   static func problem(_ query: PreparedQuery) -> String? {
-    if !query.hasName, query.session.isEmpty { return "Must be bound to a session" }
+    if !query.hasName, query.session.isEmpty { return "it has neither a name nor a session: set Name or Session" }
     if query.token == PreparedQueryApply.hiddenToken {
-      return "Bad Token '\(query.token)', it looks like a query definition with a redacted token was submitted"
+      return "Token is the placeholder '\(query.token)': set the real token, or omit it"
     }
     return problem(query.service) ?? problem(query.dns)
   }
 
   private static func problem(_ service: ServiceQuery) -> String? {
-    if service.service.isEmpty { return "Must provide a Service name to query" }
+    if service.service.isEmpty { return "it names no service: set Service.Service" }
     let failover = service.failover
-    if failover.nearestN < 0 { return "Bad NearestN '\(failover.nearestN)', must be >= 0" }
+    if failover.nearestN < 0 { return "NearestN is \(failover.nearestN): use 0 or more" }
     if !failover.targets.isEmpty, failover.nearestN != 0 || !failover.datacenters.isEmpty {
-      return "Targets cannot be populated with NearestN or Datacenters"
+      return "Failover has Targets as well as NearestN or Datacenters: use one or the other"
     }
     return MetadataRules.problem(service.nodeMeta, allowsReserved: true)
   }
 
   private static func problem(_ dns: QueryDNSOptions) -> String? {
     guard !dns.ttl.isEmpty else { return nil }
-    guard let ttl = GoDuration(dns.ttl) else { return "Bad DNS TTL '\(dns.ttl)': \(GoDuration.reason(dns.ttl))" }
-    return ttl < .zero ? "DNS TTL '\(ttl.nanoseconds)', must be >=0" : nil
+    guard let ttl = GoDuration(dns.ttl) else {
+      return "DNS.TTL '\(dns.ttl)' is not a duration: \(GoDuration.reason(dns.ttl))"
+    }
+    return ttl < .zero ? "DNS.TTL is negative: use 0s or more" : nil
   }
 
-  /// Why no query can have this id, in the words of Consul's table; nil if one could.
+  /// Why the id is malformed; nil if it is valid.
   package static func problem(ofID id: String) -> String? {
-    problem(ofUUID: id).map { "failed prepared query lookup: index error: \($0)" }
+    problem(ofUUID: id).map { "invalid prepared query ID: \($0)" }
   }
 
   static func problem(ofUUID id: String) -> String? {
-    if id.utf8.count != 36 { return "UUID must be 36 characters" }
+    if id.utf8.count != 36 { return "a UUID has 36 characters" }
     let hyphens = id.utf8.count { $0 == UInt8(ascii: "-") }
-    if hyphens > 4 { return "UUID should have maximum of 4 \"-\"; got \(hyphens)" }
+    if hyphens > 4 { return "a UUID has 4 hyphens, not \(hyphens)" }
     if (id.utf8.count - hyphens) % 2 != 0 { return "UUID must have an even number of hexadecimal digits" }
     let odd = id.unicodeScalars.first { $0 != "-" && !($0.isASCII && $0.properties.isASCIIHexDigit) }
-    return odd.map { "Invalid UUID: encoding/hex: invalid byte: U+\(Self.code($0)) '\($0)'" }
+    return odd.map { "'\($0)' (U+\(Self.code($0))) is not a hexadecimal digit" }
   }
 
   private static func code(_ scalar: UnicodeScalar) -> String {

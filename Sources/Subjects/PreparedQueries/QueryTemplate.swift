@@ -15,29 +15,29 @@ final class QueryTemplate: Sendable {
   private let query: PreparedQuery
   private let pattern: Pattern?
   /// Only the strings with expressions, by their position in the record.
-  private let texts: [(place: TemplateText, text: Interpolation)]
+  private let texts: [(place: TemplateField, text: Interpolation)]
 
   /// - Throws: `StateError.template` for an invalid template.
   init(_ query: PreparedQuery) throws(StateError) {
     self.query = query
     guard query.template.type == QueryTemplateOptions.namePrefixMatch else {
-      throw .template("Bad Template.Type '\(query.template.type)'")
+      throw .template("unknown Template.Type '\(query.template.type)': use name_prefix_match")
     }
     pattern = try Self.pattern(query.template.regexp)
-    var texts: [(place: TemplateText, text: Interpolation)] = []
-    for place in TemplateText.all(of: query.service) {
+    var texts: [(place: TemplateField, text: Interpolation)] = []
+    for place in TemplateField.all(of: query.service) {
       let source = place.read(query.service)
       let text: Interpolation
       do throws(Interpolation.Problem) {
         text = try Interpolation(source)
       } catch {
-        throw .template("Bad format '\(source)' in Service.\(place): \(error)")
+        throw .template("cannot parse '\(source)' in Service.\(place): \(error)")
       }
       // Includes strings without expressions if they contain `$`, because `$$` is an escape.
       if !text.isPlain || source.contains("$") { texts.append((place, text)) }
     }
     guard texts.count <= Self.textLimit else {
-      throw .template("more than \(Self.textLimit) texts with expressions")
+      throw .template("more than \(Self.textLimit) strings with expressions")
     }
     self.texts = texts
     _ = try render(name: query.name, segment: "")
@@ -48,7 +48,7 @@ final class QueryTemplate: Sendable {
     do throws(Pattern.Invalid) {
       return try Pattern(text)
     } catch {
-      throw .template("Bad Regexp: error parsing regexp: \(error.reason)")
+      throw .template("cannot parse Template.Regexp: \(error.reason)")
     }
   }
 
@@ -72,10 +72,10 @@ final class QueryTemplate: Sendable {
       do throws(Interpolation.Problem) {
         rendered = try text.text(names)
       } catch {
-        throw .template("Bad evaluation for '\(place.read(query.service))' in Service.\(place): \(error)")
+        throw .template("cannot evaluate '\(place.read(query.service))' in Service.\(place): \(error)")
       }
       size += rendered.utf8.count
-      guard size <= Self.sizeLimit else { throw .template("texts become longer than \(Self.sizeLimit) bytes") }
+      guard size <= Self.sizeLimit else { throw .template("the rendered strings exceed \(Self.sizeLimit) bytes") }
       place.write(rendered, to: &result.service)
     }
     if query.template.removeEmptyTags { result.service.tags.removeAll(where: \.isEmpty) }
@@ -84,7 +84,7 @@ final class QueryTemplate: Sendable {
 }
 
 /// A string field in the service part of a query.
-enum TemplateText: Sendable, CustomStringConvertible {
+enum TemplateField: Sendable, CustomStringConvertible {
   case service, samenessGroup, near, peer
   case datacenter(Int)
   case targetPeer(Int)
@@ -94,8 +94,8 @@ enum TemplateText: Sendable, CustomStringConvertible {
   case nodeMeta(String)
   case serviceMeta(String)
 
-  static func all(of service: ServiceQuery) -> [TemplateText] {
-    var all: [TemplateText] = [.service, .samenessGroup]
+  static func all(of service: ServiceQuery) -> [TemplateField] {
+    var all: [TemplateField] = [.service, .samenessGroup]
     all += service.failover.datacenters.indices.map { .datacenter($0) }
     for index in service.failover.targets.indices { all += [.targetPeer(index), .targetDatacenter(index)] }
     all += service.ignoreCheckIDs.indices.map { .ignoredCheck($0) }

@@ -3,7 +3,7 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// What the configuration says about sessions.
+/// The configuration of sessions.
 package struct SessionSettings: Sendable {
   /// `session_ttl_min`
   package var minimumTTL: GoDuration
@@ -44,7 +44,7 @@ package final class SessionLeaderTask: LeaderTask {
 
   package func startLeading() { timers.startLeading(store.current.sessions().value) }
   package func stopLeading() { timers.stopLeading() }
-  /// Nothing was held up, and starting again would extend every TTL.
+  /// Nothing is pending, and a restart would extend every TTL.
   package func resume() {}
 
   package func applied(_ batch: AppliedBatch) {
@@ -63,7 +63,7 @@ extension AppliedBatch {
     }
   }
 
-  /// The sessions that were destroyed by name, alone or in a transaction.
+  /// The sessions that were destroyed explicitly, alone or in a transaction.
   var destroyedSessions: [String] {
     var ids = commands(SessionRequest.self).filter { $0.command.op == "destroy" }.map(\.command.session.id)
     for (request, result) in commands(TxnRequest.self) where result.as(TxnResponse.self)?.errors.isEmpty == true {

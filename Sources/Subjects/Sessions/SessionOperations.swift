@@ -33,7 +33,9 @@ extension StateTransaction {
     session.createIndex = index
     session.modifyIndex = index
     store(session)
-    for check in checks(following: session) { report(.passing, "Session '\(session.id)' in force", to: check) }
+    for check in checks(following: session) {
+      report(.passing, MatchedPhrase.Stored.sessionCheckOutput(session: session.id, isValid: true), to: check)
+    }
   }
 
   mutating func store(_ session: Session) {
@@ -52,7 +54,7 @@ extension StateTransaction {
       releaseLocks(of: session)
       deletePreparedQueries(of: session)
       for check in checks(following: session) {
-        report(.critical, "Session '\(session.id)' is invalid", to: check)
+        report(.critical, MatchedPhrase.Stored.sessionCheckOutput(session: session.id, isValid: false), to: check)
         ending += sessions(ofCheck: check.checkID, node: check.nodeKey)
       }
     }

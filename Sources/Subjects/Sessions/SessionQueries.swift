@@ -48,10 +48,10 @@ package enum SessionsContent: IndexedContent {
   package static let schema = describe("structs.IndexedSessions", "Sessions", .neverNil)
 }
 
-/// Asks for a session.
+/// The arguments of a request about one session.
 package struct SessionSpecificRequest: RPCReadRequest, RPCWriteRequest {
   package var datacenter = ""
-  /// Where releases before 1.7 look.
+  /// The field that releases before 1.7 read.
   package var session = ""
   package var sessionID = ""
   package var options = RPCQueryOptions()

@@ -23,7 +23,7 @@ final class SessionTimers: SessionRenewing {
   private let now: @Sendable () -> UInt64
   private let destroy: Destroy
 
-  /// Logs the destruction of a session, and reports whether that succeeded.
+  /// Commits the destruction of a session, and reports whether that succeeded.
   typealias Destroy = @Sendable (_ id: String, _ completion: @escaping @Sendable (_ isLogged: Bool) -> Void) -> Void
 
   /// - Parameters:

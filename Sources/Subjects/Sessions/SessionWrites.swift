@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// Creates a session and answers with its id.
+/// Creates a session and returns its id.
 package struct SessionCreate: WriteRequest {
   package static let method = "Session.Apply"
   package static let duration = RequestMetrics.duration("session.apply")
@@ -14,12 +14,12 @@ package struct SessionCreate: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
     var session = session
-    if session.node.isEmpty { throw .invalid("Must provide Node") }
+    if session.node.isEmpty { throw .invalid("the session has no node: set Node") }
     try context.require(.sessionWrite(session.node))
     switch session.behavior {
     case "": session.behavior = SessionBehavior.release
     case SessionBehavior.release, SessionBehavior.delete: break
-    default: throw .invalid("Invalid Behavior setting '\(session.behavior)'")
+    default: throw .invalid("unknown Behavior '\(session.behavior)': use release or delete")
     }
     try Self.checkTTL(session.ttl, minimum: context.components.required(SessionSettings.self).minimumTTL)
     repeat {
@@ -31,7 +31,7 @@ package struct SessionCreate: WriteRequest {
     request.session = session
     let id = session.id
     return .command(Command(request)) { (result) throws(ServerError) in
-      _ = try result.success(prefix: "apply failed: ")
+      _ = try result.success(prefix: "")
       return id
     }
   }
@@ -39,10 +39,10 @@ package struct SessionCreate: WriteRequest {
   static func checkTTL(_ text: String, minimum: GoDuration) throws(ServerError) {
     guard !text.isEmpty else { return }
     guard let ttl = GoDuration(text) else {
-      throw .invalid("Session TTL '\(text)' invalid: \(GoDuration.reason(text))")
+      throw .invalid("TTL '\(text)' is not a duration: \(GoDuration.reason(text))")
     }
     if ttl != .zero, ttl < minimum || ttl > ttlMaximum {
-      throw .invalid("Invalid Session TTL '\(ttl.nanoseconds)', must be between [\(minimum)=\(ttlMaximum)]")
+      throw .invalid("\(MatchedPhrase.invalidSessionTTL) \(ttl): use a value from \(minimum) to \(ttlMaximum)")
     }
   }
 
@@ -56,7 +56,7 @@ package struct SessionCreate: WriteRequest {
   package init(request: SessionRequest) { self.init(request.session) }
 }
 
-/// Ends a session. One that does not exist is no error.
+/// Destroys a session. A missing session is not an error.
 package struct SessionDestroy: WriteRequest {
   package static let method = "Session.Apply"
   package static let duration = RequestMetrics.duration("session.apply")
@@ -65,10 +65,10 @@ package struct SessionDestroy: WriteRequest {
   package init(id: String) { self.id = id }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    if id.isEmpty { throw .invalid("Must provide ID") }
+    if id.isEmpty { throw .invalid("the request has no session ID") }
     if context.state.session(id).value == nil { return .immediate(true) }
     return .command(Self.command(id: id, datacenter: context.datacenter)) { (result) throws(ServerError) in
-      try result.success(prefix: "apply failed: ")
+      try result.success(prefix: "")
     }
   }
 
@@ -92,7 +92,7 @@ package struct SessionDestroy: WriteRequest {
   package func reply(_ response: String) -> Bool { true }
 }
 
-/// Starts the time of a session anew. Answers nil when there is no such session.
+/// Restarts the TTL of a session. Returns nil if the session does not exist.
 package struct SessionRenew: WriteRequest {
   package static let method = "Session.Renew"
   package static let duration = RequestMetrics.duration("session.renew")

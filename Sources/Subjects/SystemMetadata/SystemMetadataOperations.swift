@@ -35,10 +35,10 @@ extension StateSnapshot {
 
 /// Keys of the system metadata by which the servers of Consul know that all of them have a feature.
 package enum ConsulFeatureFlags {
-  static let virtualAddresses = "virtual-ips"
+  static let virtualIPs = "virtual-ips"
 
   /// Without them, Consul assigns no virtual addresses and does not look for intentions in config entries.
   package static let all: KeyValuePairs<String, String> = [
-    "intention-format": "config-entry", virtualAddresses: "true", "virtual-ips-term-gateway": "true",
+    "intention-format": "config-entry", virtualIPs: "true", "virtual-ips-term-gateway": "true",
   ]
 }

@@ -1,6 +1,6 @@
 import Model
 
-/// Why an operation of a transaction failed. Uses Consul's texts where they exist.
+/// Why an operation of a transaction failed.
 enum OperationError: Error, Equatable, CustomStringConvertible {
   /// The object of an operation.
   enum Subject: Equatable, CustomStringConvertible {
@@ -45,24 +45,24 @@ enum OperationError: Error, Equatable, CustomStringConvertible {
 
   var description: String {
     switch self {
-    case .missing(let subject): "\(subject) doesn't exist"
-    case .exists(let subject): "\(subject) exists"
-    case .staleSet(let subject): "failed to set \(subject), index is stale"
-    case .staleDelete(let subject): "failed to delete \(subject), index is stale"
-    case .indexOfMissingKey(let key): "failed to check index, key \(key.goQuoted) doesn't exist"
+    case .missing(let subject): MatchedPhrase.Txn.missing(subject.description)
+    case .exists(let subject): MatchedPhrase.Txn.exists(subject.description)
+    case .staleSet(let subject): MatchedPhrase.Txn.stale("set", subject.description)
+    case .staleDelete(let subject): MatchedPhrase.Txn.stale("delete", subject.description)
+    case .indexOfMissingKey(let key): MatchedPhrase.Txn.checkOfMissingKey(key, field: "index")
     case .indexDiffers(let key, let current, let expected):
-      "failed index check for key \(key.goQuoted), current modify index \(current) != \(expected)"
-    case .sessionOfMissingKey(let key): "failed to check session, key \(key.goQuoted) doesn't exist"
+      MatchedPhrase.Txn.indexDiffers(key: key, current: current, expected: expected)
+    case .sessionOfMissingKey(let key): MatchedPhrase.Txn.checkOfMissingKey(key, field: "session")
     case .sessionDiffers(let key, let current, let expected):
-      "failed session check for key \(key.goQuoted), current session \(current.goQuoted) != \(expected.goQuoted)"
-    case .locked(let key): "failed to lock key \(key.goQuoted), lock is already held"
+      MatchedPhrase.Txn.sessionDiffers(key: key, current: current, expected: expected)
+    case .locked(let key): "cannot lock key \(key.goQuoted): another session holds it"
     case .notLocked(let key):
-      "failed to unlock key \(key.goQuoted), lock isn't held, or is held by another session"
-    case .missingService: "Missing service registration"
-    case .incompleteService: "Must provide service name (Service.Service)"
-    case .incompleteNode: "Must provide node"
-    case .incompleteCheck: "failed health check lookup: index error: object is missing a value for this index"
-    case .unknownVerb(let kind, let verb): "unknown \(kind.rawValue) operation: \(verb)"
+      "cannot unlock key \(key.goQuoted): the session does not hold its lock"
+    case .missingService: MatchedPhrase.missingService
+    case .incompleteService: "the service has no name: set Service.Service"
+    case .incompleteNode: MatchedPhrase.Recorded.nodeRequired
+    case .incompleteCheck: "the check is incomplete: set Node and CheckID"
+    case .unknownVerb(let kind, let verb): MatchedPhrase.Txn.unknownVerb(verb, kind: kind.rawValue)
     case .empty: "unknown operation"
     case .state(let error): error.reason
     }

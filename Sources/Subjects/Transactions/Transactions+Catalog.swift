@@ -2,7 +2,7 @@ import Model
 import ProconsulStore
 
 extension StateTransaction {
-  // MARK: nodes
+  // MARK: Nodes
 
   /// - Returns: the stored node; nil after a deletion.
   mutating func execute(_ op: TxnNodeOp) throws(OperationError) -> Node? {
@@ -46,7 +46,7 @@ extension StateTransaction {
     return followsConsul ? named : nodeRow(of: node) ?? named
   }
 
-  // MARK: services
+  // MARK: Services
 
   /// - Returns: the stored service; nil after a deletion.
   mutating func execute(_ op: TxnServiceOp) throws(OperationError) -> NodeService? {
@@ -73,7 +73,7 @@ extension StateTransaction {
     }
   }
 
-  // MARK: checks
+  // MARK: Checks
 
   /// - Returns: the stored check; nil after a deletion.
   mutating func execute(_ op: TxnCheckOp) throws(OperationError) -> HealthCheck? {

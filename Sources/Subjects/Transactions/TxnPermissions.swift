@@ -3,7 +3,7 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// What the operations of a transaction need permission for. Each meets what those before it left behind.
+/// The permissions that a transaction's operations need. Each is checked against the effects of the earlier ones.
 struct TxnPermissions {
   private let state: StateSnapshot
   private var catalog: CatalogPermissions<StateSnapshot>
@@ -13,7 +13,7 @@ struct TxnPermissions {
     catalog = CatalogPermissions(state)
   }
 
-  /// Operations with a verb that does not exist count as changes.
+  /// Operations with an unknown verb count as writes.
   mutating func permissions(for op: TxnOp) -> [RequiredPermission] {
     if let kv = op.kv { return kv.permission.map { [RequiredPermission($0)] } ?? [] }
     if let node = op.node?.value { return permissions(for: node) }
@@ -34,7 +34,7 @@ struct TxnPermissions {
   private mutating func permissions(for op: TxnServiceOp) -> [RequiredPermission] {
     switch CatalogVerb(rawValue: op.verb) {
     case .get: []
-    // The request says which service it takes the instance for.
+    // The request names the service that it expects the instance to belong to.
     case .delete, .deleteCAS:
       [RequiredPermission(.serviceWrite(op.service.service))] + catalog.toReplace(op.service, node: op.node)
     case .set, .cas, nil: catalog.toWrite(op.service, node: op.node)
@@ -42,7 +42,8 @@ struct TxnPermissions {
   }
 
   private func permissions(for op: TxnCheckOp) -> [RequiredPermission] {
-    let (check, node) = (op.check, op.check.node)
+    let check = op.check
+    let node = op.check.node
     let verb = CatalogVerb(rawValue: op.verb)
     if verb == .get { return [] }
     let own = catalog.toChange(check, node: node)
@@ -54,11 +55,11 @@ struct TxnPermissions {
 }
 
 extension TxnKVOp {
-  /// Nil for what is read: that is filtered afterwards.
+  /// Nil for reads, whose results are filtered afterwards.
   fileprivate var permission: Permission? {
     switch KVVerb(rawValue: verb) {
     case .get, .getOrEmpty, .getTree: nil
-    // These tell of a key by whether they fail.
+    // These reveal information about a key by whether they fail.
     case .checkIndex, .checkSession: .keyRead(dirEnt.key)
     case .deleteTree: .keyWritePrefix(dirEnt.key)
     case .set, .cas, .lock, .unlock, .delete, .deleteCAS, .checkNotExists, nil: .keyWrite(dirEnt.key)

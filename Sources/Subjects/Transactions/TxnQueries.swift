@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// Carries operations out that only read.
+/// Executes a read-only transaction.
 package struct TxnRead: DescribedQuery {
   package static let method = "Txn.Read"
   package static let duration = RequestMetrics.duration("txn.read")
@@ -12,14 +12,14 @@ package struct TxnRead: DescribedQuery {
 
   package init() {}
 
-  /// - Parameter ops: none with `isWrite`; what such an operation does would be lost.
+  /// - Parameter ops: must not include writes, whose effects would be discarded.
   package init(_ ops: [TxnOp]) { self.ops = ops }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<TxnOutcome> { evaluate(state, refusal: nil) }
 
-  /// Without an index: a transaction cannot be waited for.
+  /// The result has no index: transactions do not support blocking.
   ///
-  /// - Parameter refusal: why a right is lacking; nil for who may do everything.
+  /// - Parameter refusal: the error for a missing permission; nil for a token that may do everything.
   func evaluate(
     _ state: StateSnapshot, refusal: (@Sendable (Permission) -> AccessRefusal?)?
   ) -> QueryResult<TxnOutcome> {
@@ -57,7 +57,7 @@ package struct TxnRead: DescribedQuery {
 }
 
 extension TxnOutcome {
-  /// Takes results out that the reader may not see.
+  /// Removes the results that the caller may not see.
   mutating func limit(to reader: Reader) -> Bool {
     reader.isUnlimited ? false : response.results.limit(to: reader)
   }
@@ -72,7 +72,7 @@ extension TxnResult: Guarded {
   }
 }
 
-/// What became of them.
+/// The results and errors of a read-only transaction.
 package struct TxnReadResponse: RPCReply {
   package var results: [TxnResult] = []
   package var errors: [TxnError] = []

@@ -3,11 +3,11 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// The look at a transaction before it is carried out: completes its operations and finds those that cannot or may not be.
+/// Checks a transaction before it runs: fills in defaults, and finds the operations that are invalid or not permitted.
 struct TxnRules {
   let state: StateSnapshot
   let datacenter: String
-  /// Why the token lacks a right, nil when it has it; nil for a token that may do everything.
+  /// Returns the error for a missing permission, or nil if it is granted. Unset for a token that may do everything.
   let refusal: (@Sendable (Permission) -> AccessRefusal?)?
   /// Nil for reads, which take no locks.
   var isLockDelayed: (@Sendable (String) -> Bool)?
@@ -38,7 +38,7 @@ struct TxnRules {
 
   private mutating func apply(to op: inout TxnOp) throws(ServerError) {
     try complete(&op)
-    // What is refused changes nothing that the operations behind it could meet.
+    // A denied operation has no effect on the later ones.
     var next = permissions
     for required in next.permissions(for: op) {
       if let refusal = refusal?(required.permission) {
@@ -49,14 +49,16 @@ struct TxnRules {
     permissions = next
   }
 
-  // MARK: operations
+  // MARK: Operations
 
-  /// Fills in what an operation leaves out, and refuses one that lacks what it needs. What only reads need not be complete.
+  /// Fills in an operation's defaults and rejects it if required fields are missing. Reads need not be complete.
   private func complete(_ op: inout TxnOp) throws(ServerError) {
     if let kv = op.kv {
-      if kv.dirEnt.key.isEmpty, kv.verb != KVVerb.deleteTree.rawValue { throw .invalid("Must provide key") }
+      if kv.dirEnt.key.isEmpty, kv.verb != KVVerb.deleteTree.rawValue {
+        throw .invalid(MatchedPhrase.Recorded.keyRequired)
+      }
     } else if var node = op.node?.value, node.verb != CatalogVerb.get.rawValue {
-      if node.node.node.isEmpty { throw .invalid("Must provide node") }
+      if node.node.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
       try CatalogRules.checkNodeID(node.node.id)
       if node.node.datacenter.isEmpty { node.node.datacenter = datacenter }
       op.node = Boxed(node)
@@ -71,9 +73,11 @@ struct TxnRules {
 
   private func checkVerb(of op: TxnOp) throws(ServerError) {
     if let kv = op.kv {
-      guard let verb = KVVerb(rawValue: kv.verb) else { throw .invalid("unknown KV operation: \(kv.verb)") }
+      guard let verb = KVVerb(rawValue: kv.verb) else {
+        throw .invalid(MatchedPhrase.Txn.unknownVerb(kv.verb, kind: "KV"))
+      }
       if verb == .lock, isLockDelayed?(kv.dirEnt.key) ?? false {
-        throw .invalid("failed to lock key \(kv.dirEnt.key.goQuoted) due to lock delay")
+        throw .invalid("cannot lock key \(kv.dirEnt.key.goQuoted) yet: wait for its lock delay to end")
       }
     } else if let node = op.node?.value {
       try Self.check(node.verb, of: "node")
@@ -82,12 +86,12 @@ struct TxnRules {
     } else if let check = op.check?.value {
       try Self.check(check.verb, of: "check")
     } else if op.session == nil, op.intention != nil {
-      // Servers of older releases log them; nobody may ask for one.
+      // Servers of older releases commit these; clients may not send them.
       throw .invalid("unknown operation")
     }
   }
 
   private static func check(_ verb: String, of kind: String) throws(ServerError) {
-    if CatalogVerb(rawValue: verb) == nil { throw .invalid("unknown \(kind) operation: \(verb)") }
+    if CatalogVerb(rawValue: verb) == nil { throw .invalid(MatchedPhrase.Txn.unknownVerb(verb, kind: kind)) }
   }
 }

@@ -3,10 +3,10 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// What became of a transaction, and whether it came so far.
+/// The outcome of a transaction, and whether it was executed.
 package struct TxnOutcome: Sendable, Equatable {
   package var response: TxnResponse
-  /// Whether its operations were tried. Otherwise the errors were found before, by looking at them.
+  /// Whether its operations were executed. If not, the errors come from validation.
   package var wasTried: Bool
 
   init(_ response: TxnResponse) {
@@ -20,11 +20,11 @@ package struct TxnOutcome: Sendable, Equatable {
   }
 }
 
-/// Carries operations out of which some change the state.
+/// Executes a transaction that contains writes.
 package struct TxnApply: WriteRequest {
   package static let method = "Txn.Apply"
   package static let duration = RequestMetrics.duration("txn.apply")
-  /// Each operation is refused on its own, among the other errors: see `TxnRules`.
+  /// Permissions are checked per operation and reported with the other errors: see `TxnRules`.
   package static var authorizesItself: Bool { true }
   package var ops: [TxnOp]
 
@@ -43,8 +43,8 @@ package struct TxnApply: WriteRequest {
     if !rules.errors.isEmpty { return .immediate(TxnOutcome(refused: rules)) }
     return .command(Command(request)) { (result) throws(ServerError) in
       guard let response = result.as(TxnResponse.self) else {
-        if case .failed(let text) = result { throw .rejected("raft apply failed: \(text)") }
-        throw .rejected("raft apply failed: a transaction was answered by something else")
+        if case .failed(let text) = result { throw .rejected(text) }
+        throw .rejected("the transaction's command returned an unexpected result")
       }
       var outcome = TxnOutcome(response)
       if let reader { _ = outcome.limit(to: reader) }

@@ -2,11 +2,11 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// The addresses by which transparent proxies tell services apart.
+/// Virtual IPs, by which transparent proxies tell services apart.
 enum VirtualIPSubject: Subject {
   static let commands: [any LogCommand.Type] = [ServiceVirtualIP.self]
   static let queries: [any ReadQuery.Type] = [VirtualIPForService.self]
-  static let writes: [any WriteRequest.Type] = [ManualAddressAssignment.self]
+  static let writes: [any WriteRequest.Type] = [ManualVirtualIPAssignment.self]
 
   static let snapshotSections = [
     SnapshotSection(
@@ -39,8 +39,8 @@ extension ServiceVirtualIP: RecordCommand {
 }
 
 extension LogFeature {
-  static let virtualIPs = LogFeature(name: "a virtual address", consul: ReleaseNumber(1, 11))
-  static let manualVirtualIPs = LogFeature(name: "a virtual address that a user chose", consul: ReleaseNumber(1, 16))
+  static let virtualIPs = LogFeature(name: "a virtual IP", consul: ReleaseNumber(1, 11))
+  static let manualVirtualIPs = LogFeature(name: "a manual virtual IP", consul: ReleaseNumber(1, 16))
 }
 
 extension SnapshotRecord {

@@ -70,7 +70,7 @@ import Testing
 
   @Test func theSecondPolicyWithANameIsRefused() {
     #expect(setPolicies(["1": "a", "2": "b"]) == .done)
-    #expect(setPolicies(["3": "c", "4": "A"]) == .failed(#"A policy with name "A" already exists"#))
+    #expect(setPolicies(["3": "c", "4": "A"]) == .failed(#"another policy is named "A": choose a different name"#))
     #expect(catalog.state.tables.aclPolicies.count == 2)
     #expect(setPolicies(["1": "b", "2": "a"]) == .done)
     catalog.origin = .firstRelease
@@ -86,7 +86,7 @@ import Testing
       request.roles = [role]
       return catalog.apply(.accessControl(.setRoles(request)))
     }
-    #expect(results == [.done, .done, .failed(#"A role with name "a" already exists"#)])
+    #expect(results == [.done, .done, .failed(#"another role is named "a": choose a different name"#)])
   }
 
   @Test func theSecondTokenWithASecretIsRefused() {
@@ -98,6 +98,6 @@ import Testing
       request.tokens = [token]
       return catalog.apply(.accessControl(.setTokens(request)))
     }
-    #expect(results == [.done, .done, .failed("Invalid Token: SecretID is already in use")])
+    #expect(results == [.done, .done, .failed("the SecretID is already in use: omit it to have one generated")])
   }
 }

@@ -79,7 +79,7 @@ import Testing
     let catalog = Catalog()
     var kvs = KVSRequest()
     kvs.op = "jump"
-    #expect(catalog.apply(.kvs(kvs)) == .failed("Invalid KVS operation 'jump'"))
+    #expect(catalog.apply(.kvs(kvs)) == .failed("unknown KVS operation 'jump'"))
     #expect(catalog.apply(.session(SessionRequest())) == .failed("Invalid Session operation ''"))
     #expect(catalog.apply(.tombstone(TombstoneRequest())) == .failed("Invalid Tombstone operation ''"))
     #expect(catalog.indexes.isEmpty)

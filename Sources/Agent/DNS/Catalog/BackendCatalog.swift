@@ -88,7 +88,9 @@ package struct BackendCatalog: DNSCatalog {
   ) {
     let query = CatalogByAddress(address: address.description)
     let whenAnswered: @Sendable (CatalogAnswer) -> Void = { answer in
-      guard case .failed(let reason) = answer, reason.contains("can't find method") else { return completion(answer) }
+      guard case .failed(let reason) = answer, reason.contains(MatchedPhrase.unknownMethod) else {
+        return completion(answer)
+      }
       let whenSearched: @Sendable (CatalogAnswer) -> Void = { answer in
         guard case .notFound = answer else { return completion(answer) }
         self.ask(CatalogServiceNodes(address: address.description), "", options, loop, completion) { found in

@@ -152,7 +152,7 @@ enum Agent {
   }
 
   static func setToken(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    if !api.settings.aclEnabled { throw HTTPError(.unauthorized, "ACL support disabled") }
+    if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }
     let update = try request.decode(AgentTokenUpdate.self)
     guard let kind = AgentTokenKind(path: request.suffix) else {
       throw .notFound("Token \"\(request.suffix)\" is unknown")

@@ -22,7 +22,9 @@ enum UserEventEndpoints {
     event.tagFilter = request.query["tag"] ?? ""
     event.payload = Bytes(Array(request.body.readableBytesView))
     // The refusal of an event does not tell what is missing.
-    guard exchange.rights.allows(.eventWrite(event.name)) else { throw HTTPError(.forbidden, "Permission denied") }
+    guard exchange.rights.allows(.eventWrite(event.name)) else {
+      throw HTTPError(.forbidden, MatchedPhrase.permissionDenied)
+    }
     let datacenter = request.datacenter
     do throws(UserEventError) {
       if datacenter.isEmpty || datacenter == api.backend.datacenter {

@@ -84,7 +84,7 @@ enum InternalUI {
   static func exportedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let peer = request.query["peer"] ?? ""
-    exchange.read(SharedServices(), options) { answer in
+    exchange.read(ResolvedExportedServices(), options) { answer in
       let exported = answer.value.filter { peer.isEmpty || $0.consumers.peers.contains(peer) }
       exchange.list(exchange.head(answer, options), exported) { writer, shared in
         var listing = UIServiceListing()
@@ -157,7 +157,7 @@ extension ServiceInstance {
 enum VirtualAddresses {
   static func assign(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let wish = try request.decode(VirtualAddressWish.self)
-    let change = ManualAddressAssignment(service: wish.service, addresses: wish.addresses)
+    let change = ManualVirtualIPAssignment(service: wish.service, addresses: wish.addresses)
     exchange.write(change, datacenter: request.datacenter) { outcome in exchange.json { outcome.encodeJSON(&$0) } }
   }
 }

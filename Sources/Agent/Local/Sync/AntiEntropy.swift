@@ -220,7 +220,7 @@ final class AntiEntropy: Sendable {
     case .failure(.denied(let refusal)):
       denied(action, reason: refusal.reason)
     case .failure(.tokenNotFound), .failure(.notBootstrapped):
-      denied(action, reason: "ACL not found")
+      denied(action, reason: MatchedPhrase.aclNotFound)
     case .failure(let error):
       logger.warning("failed to sync changes", metadata: ["action": "\(action)", "error": "\(error)"])
       state.withLock { $0.counters.failures += 1 }
@@ -313,7 +313,7 @@ extension ServerError {
   fileprivate var refusesNode: Bool {
     switch self {
     case .invalid: true
-    case .rejected(let text): text.contains("failed inserting node")
+    case .rejected(let text): text.contains(MatchedPhrase.nodeRejected)
     default: false
     }
   }
@@ -322,6 +322,6 @@ extension ServerError {
   /// catalog, so that the check would need the permission for the node.
   fileprivate var leavesFallback: Bool {
     guard case .rejected(let text) = self else { return isDenial }
-    return text.contains("Unknown service ID") || text.contains("Missing service registration")
+    return text.contains(MatchedPhrase.unknownServiceID) || text.contains(MatchedPhrase.missingService)
   }
 }

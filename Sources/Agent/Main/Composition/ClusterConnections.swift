@@ -118,7 +118,7 @@ struct ClusterConnections: Sendable {
     views = nil
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
-    methods.vitals = { Vitals(server, security, dataDirectory: dataDirectory ?? "", members) }
+    methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members) }
     listener = ServerListener(
       ServerProtocols(
         methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,

@@ -24,7 +24,7 @@ extension Agent {
         return await group.reduce(into: []) { $0.append($1) }
       }
       let own = try await NIOThreadPool.singleton.runIfActive { [self] in
-        Vitals(server, security, dataDirectory: configuration.dataDirectory, members)
+        ServerStats(server, security, dataDirectory: configuration.dataDirectory, members)
       }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
@@ -51,7 +51,7 @@ extension Agent {
   }
 }
 
-extension Vitals {
+extension ServerStats {
   /// The statistics of this process. Accesses the file system, so it must not run on an event loop.
   init(_ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable) {
     self.init()

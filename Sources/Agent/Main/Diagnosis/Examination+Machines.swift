@@ -6,7 +6,7 @@ import ProconsulSubjects
 
 extension Examination {
   /// The agents that reported their statistics.
-  var measured: [(agent: ServerReport, vitals: Vitals)] {
+  var measured: [(agent: ServerReport, vitals: ServerStats)] {
     reports.compactMap { agent in agent.vitals.flatMap { $0.time.isUnset ? nil : (agent, $0) } }
   }
 

@@ -13,7 +13,7 @@ struct Examination {
     /// The address of the server port; "" for a client agent.
     var address: String
     /// Nil if it did not respond.
-    var vitals: Vitals?
+    var vitals: ServerStats?
     var error = ""
     /// A lower bound, in seconds, on how far its clock is ahead of the examining agent's; negative if behind.
     var clockOffset = 0.0

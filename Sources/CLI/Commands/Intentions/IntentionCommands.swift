@@ -81,9 +81,10 @@ enum IntentionCommands {
 
     var missing: CommandFailure {
       switch self {
-      case .id(let id): CommandFailure("Intention not found with ID \(id.goQuoted)")
+      case .id(let id): CommandFailure("\(MatchedPhrase.intentionNotFound) with ID \(id.goQuoted)")
       case .ends(let source, let destination):
-        CommandFailure("Intention not found with source \(source.goQuoted) and destination \(destination.goQuoted)")
+        CommandFailure(
+          "\(MatchedPhrase.intentionNotFound) with source \(source.goQuoted) and destination \(destination.goQuoted)")
       }
     }
   }

@@ -81,10 +81,10 @@ package struct IntroductionAuthorizer: Sendable {
       return .failed(.claim("invalid request field. \(field) = `\(value.goQuoted)`"))
     }
     return method.identify(introduction, memory, now: now)
-      .mapError { .claim("Permission denied: Failed JWT authorization: \($0)") }
+      .mapError { .claim("\(MatchedPhrase.permissionDenied): Failed JWT authorization: \($0)") }
       .map { (identity) throws(AuthenticationError) in
         for assertion in assertions where !Self.holds(assertion, of: identity, wanted) {
-          throw .claim("Permission denied: Failed JWT claim assertion")
+          throw .claim("\(MatchedPhrase.permissionDenied): Failed JWT claim assertion")
         }
       }
   }

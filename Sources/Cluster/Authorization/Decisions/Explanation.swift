@@ -3,7 +3,7 @@ package struct Explanation: Sendable, Equatable {
   package var permission: Permission
   package var isAllowed: Bool
   package var reason: CompiledRules.Reason
-  /// The smallest change that would reverse the decision: a rule to add, or a text if a rule has to be removed.
+  /// The smallest change that would reverse the decision: a rule to add, or a hint if a rule has to be removed.
   package var remedy: String
 
   package init(_ permission: Permission, _ rules: CompiledRules) {

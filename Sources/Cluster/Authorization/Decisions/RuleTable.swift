@@ -57,7 +57,10 @@ struct RuleTable: Sendable {
       let start = bytes.count
       bytes += name
       var entry = Entry(start: start, end: bytes.count)
-      if let found = byName[name] { (entry.exact, entry.prefix) = (found.exact, found.prefix) }
+      if let found = byName[name] {
+        entry.exact = found.exact
+        entry.prefix = found.prefix
+      }
       while let last = path.last, !isPrefix(last, of: name) { path.removeLast() }
       entry.parent = path.last ?? -1
       if entry.prefix >= 0 { path.append(entries.count) }
@@ -96,7 +99,8 @@ struct RuleTable: Sendable {
 
   /// The first entry whose name is greater than `name`.
   private func firstAbove(_ name: UnsafeRawBufferPointer, _ bytes: UnsafeBufferPointer<UInt8>) -> Int {
-    var (low, high) = (0, entries.count)
+    var low = 0
+    var high = entries.count
     while low < high {
       let middle = (low &+ high) / 2
       if Self.isAbove(entries[middle], name, bytes) { high = middle } else { low = middle &+ 1 }

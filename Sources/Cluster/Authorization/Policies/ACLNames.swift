@@ -7,16 +7,16 @@ package enum ACLNames {
       || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
   }
 
-  /// Why the name of a policy is invalid, in Consul's words; nil if it is valid.
+  /// Why the name of a policy is invalid; nil if it is valid.
   package static func problem(ofPolicy name: String) -> String? {
-    if name.isEmpty { return "no Name is set" }
-    if name.utf8.count > limit { return "invalid Name. Length must be greater than 0 and less than 128" }
+    if name.isEmpty { return "the policy has no name: set Name" }
+    if name.utf8.count > limit { return "the name is too long: use at most \(limit) characters" }
     if name.hasPrefix("/") || name.hasPrefix("builtin/") {
-      return "invalid Name. Names cannot be prefixed with '/' or 'builtin/'"
+      return "the name starts with '/' or the reserved 'builtin/': choose another one"
     }
     let slashes = name.utf8.count { $0 == UInt8(ascii: "/") }
     guard slashes <= 1, !name.hasSuffix("/"), name.utf8.allSatisfy({ isWord($0) || $0 == UInt8(ascii: "/") }) else {
-      return "invalid Name. Only alphanumeric characters, a single '/', '-' and '_' are allowed"
+      return "the name is malformed: use letters, digits, '-', '_' and at most one inner '/'"
     }
     return nil
   }

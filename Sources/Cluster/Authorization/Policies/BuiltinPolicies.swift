@@ -4,11 +4,11 @@ import Model
 package enum BuiltinPolicies {
   package static let management = policy(
     id: ACLPolicy.managementID, name: "global-management",
-    description: "A built-in policy that grants read and write access to all Consul features", level: .write)
+    description: MatchedPhrase.Stored.globalManagementPolicy, level: .write)
 
   package static let readOnly = policy(
     id: ACLPolicy.readOnlyID, name: "builtin/global-read-only",
-    description: "A built-in policy that grants read-only access to all Consul features", level: .read)
+    description: MatchedPhrase.Stored.globalReadOnlyPolicy, level: .read)
 
   package static let all = [management, readOnly]
 

@@ -32,7 +32,7 @@ package struct PolicyTemplate: Sendable {
     var policy = ACLPolicy()
     policy.id = Hexadecimal.text(rules.utf8) + Self.idSuffix
     policy.name = "synthetic-policy-" + policy.id
-    policy.description = "synthetic policy generated from templated policy: \(name)"
+    policy.description = MatchedPhrase.Stored.syntheticPolicy(template: name)
     policy.rules = rules
     policy.datacenters = datacenters
     policy.hash = policy.contentHash
@@ -51,9 +51,7 @@ package struct PolicyTemplate: Sendable {
 
   package static let service = PolicyTemplate(
     id: id(3), name: "builtin/service",
-    description: "Gives the token or role permissions to register a service and discover services in the Consul "
-      + "catalog. "
-      + "It also gives the specified service's sidecar proxy the permission to discover and route traffic to other services.",
+    description: "For a service: registers it and its sidecar proxy, and reads all services and nodes.",
     template: "\nservice \"{{.Name}}\" {\n\tpolicy = \"write\"\n}\n"
       + "service \"{{.Name}}-sidecar-proxy\" {\n\tpolicy = \"write\"\n}\n"
       + "service_prefix \"\" {\n\tpolicy = \"read\"\n}\nnode_prefix \"\" {\n\tpolicy = \"read\"\n}",
@@ -61,22 +59,20 @@ package struct PolicyTemplate: Sendable {
 
   package static let node = PolicyTemplate(
     id: id(4), name: "builtin/node",
-    description: "Gives the token or role permissions for a register an agent/node into the catalog. A node is "
-      + "typically a "
-      + "consul agent but can also be a physical server, cloud instance or a container.",
+    description: "For an agent: registers its node, and reads all services.",
     template: "\nnode \"{{.Name}}\" {\n\tpolicy = \"write\"\n}\nservice_prefix \"\" {\n\tpolicy = \"read\"\n}",
     needsName: true)
 
   package static let dns = PolicyTemplate(
     id: id(5), name: "builtin/dns",
-    description: "Gives the token or role permissions for the Consul DNS to query services in the network.",
+    description: "For the DNS token: reads all nodes, services and prepared queries.",
     template: "\nnode_prefix \"\" {\n\tpolicy = \"read\"\n}\nservice_prefix \"\" {\n\tpolicy = \"read\"\n}\n"
       + "query_prefix \"\" {\n\tpolicy = \"read\"\n}",
     needsName: false)
 
   package static let nomadServer = PolicyTemplate(
     id: id(6), name: "builtin/nomad-server",
-    description: "Gives the token or role permissions required for integration with a nomad server.",
+    description: "For Nomad servers: manages ACLs and all services, and reads agents and nodes.",
     template: "\nacl = \"write\"\nagent_prefix \"\" {\n  policy = \"read\"\n}\n"
       + "node_prefix \"\" {\n  policy = \"read\"\n}\n"
       + "service_prefix \"\" {\n  policy = \"write\"\n}",
@@ -84,7 +80,7 @@ package struct PolicyTemplate: Sendable {
 
   package static let apiGateway = PolicyTemplate(
     id: id(8), name: "builtin/api-gateway",
-    description: "Gives the token or role permissions for a Consul api gateway",
+    description: "For an API gateway: registers it, and reads the mesh configuration, nodes and services.",
     template: "mesh = \"read\"\nnode_prefix \"\" {\n\tpolicy = \"read\"\n}\n"
       + "service_prefix \"\" {\n\tpolicy = \"read\"\n}\n"
       + "service \"{{.Name}}\" {\n\tpolicy = \"write\"\n}",
@@ -92,7 +88,7 @@ package struct PolicyTemplate: Sendable {
 
   package static let nomadClient = PolicyTemplate(
     id: id(9), name: "builtin/nomad-client",
-    description: "Gives the token or role permissions required for integration with a nomad client.",
+    description: "For Nomad clients: registers any service, and reads agents, nodes and keys.",
     template: "agent_prefix \"\" {\n  policy = \"read\"\n}\nnode_prefix \"\" {\n  policy = \"read\"\n}\n"
       + "service_prefix \"\" {\n  policy = \"write\"\n}\nkey_prefix \"\" {\n  policy = \"read\"\n}",
     needsName: false)

@@ -5,7 +5,7 @@ package enum TemplateRules {
   /// Why the variables are invalid for the template; nil if they are valid.
   package static func problem(_ template: PolicyTemplate, _ variables: ACLTemplatedPolicyVariables?) -> String? {
     guard template.needsName else { return nil }
-    guard let variables else { return "1 error occurred:\n\t* Invalid type. Expected: object, given: null\n\n" }
+    guard let variables else { return "the template needs a name: set TemplateVariables.Name" }
     return nameProblem(template, variables)
   }
 
@@ -16,5 +16,5 @@ package enum TemplateRules {
     return "\(kind) \(variables.name.goQuoted) has an invalid name. \(allowedCharacters)"
   }
 
-  package static let allowedCharacters = "Only lowercase alphanumeric characters, '-' and '_' are allowed"
+  package static let allowedCharacters = "Use lowercase letters and digits, with '-' or '_' between them"
 }

@@ -18,11 +18,10 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
     switch self {
     case .syntax(let error): "Failed to parse ACL rules: \(error)"
     case .repeated(let name, let position):
-      "Failed to parse ACL rules: The argument \"\(name)\" at \(position) was already set. "
-        + "Each argument can only be defined once"
+      "Failed to parse ACL rules: At \(position): \"\(name)\" is set twice: remove one"
     case .wrongKind(let name, let expected, let found, let position):
       "Failed to parse ACL rules: At \(position): \(name): expected \(expected), found \(found)"
-    case .scalarLevel(let resource, let found): "Invalid \(resource) policy: \"\(found)\""
+    case .scalarLevel(let resource, let found): "Invalid \(resource) policy: \"\(found)\" is none of read, write, deny"
     case .level(let kind, let name, let found, let position):
       "Invalid \(kind) policy at \(position), of \"\(name)\": \"\(found)\" is none of "
         + (kind.hasPrefix("key") ? "read, list, write, deny" : "read, write, deny")

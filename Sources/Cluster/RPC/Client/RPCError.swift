@@ -1,3 +1,4 @@
+import Model
 import ProconsulAuthorization
 import ProconsulKernel
 
@@ -22,7 +23,7 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
     case .connecting(let reason): "rpc error getting client: failed to get conn: \(reason)"
     case .broken(let reason), .remote(let reason), .malformed(let reason): "rpc error making call: \(reason)"
     case .timeout: "rpc error making call: i/o deadline reached"
-    case .rateLimited: "RPC rate limit exceeded"
+    case .rateLimited: MatchedPhrase.agentRateLimit
     case .shutDown: "rpc error getting client: failed to get conn: rpc: is shut down"
     }
   }
@@ -39,29 +40,29 @@ extension ServerError {
       self = .rejected(error.description)
       return
     }
-    if text.contains("RPC rate limit exceeded") {
+    if text.contains(MatchedPhrase.agentRateLimit) {
       self = .tooManyCalls
-    } else if text.contains("No cluster leader") {
+    } else if text.contains(MatchedPhrase.noLeader) {
       self = .noLeader
     } else if text.contains(AccessControlError.notBootstrappedText) {
       self = .notBootstrapped
-    } else if let place = text.firstRange(of: "ACL not found: ") {
+    } else if let place = text.firstRange(of: "\(MatchedPhrase.aclNotFound): ") {
       self = .accessObjectNotFound(String(text[place.upperBound...]))
-    } else if text.contains("ACL not found") {
+    } else if text.contains(MatchedPhrase.aclNotFound) {
       self = .tokenNotFound
     } else if let refusal = AccessRefusal(described: text) {
       self = .denied(refusal)
-    } else if let place = text.firstRange(of: "Permission denied") {
+    } else if let place = text.firstRange(of: MatchedPhrase.permissionDenied) {
       self = .permissionDenied(String(text[place.upperBound...].drop { $0 == ":" || $0 == " " }))
-    } else if text.contains("agent is overloaded") {
-      self = .overloaded(elsewhere: text.contains("against a different server"))
-    } else if text.contains("try again later or against a different server") {
+    } else if text.contains(MatchedPhrase.overloaded) {
+      self = .overloaded(elsewhere: text.contains(MatchedPhrase.tryAnotherServer))
+    } else if text.contains(MatchedPhrase.serverRateLimit) {
       self = .rateLimited(elsewhere: true)
-    } else if text.contains("Rate limit reached, try again later") {
+    } else if text.contains(MatchedPhrase.signingRateLimit) {
       self = .signingLimit
     } else if text.contains(ServerError.meshDisabled.description) {
       self = .meshDisabled
-    } else if text.contains("rate limit exceeded") {
+    } else if text.contains(MatchedPhrase.rateLimitExceeded) {
       self = .rateLimited(elsewhere: false)
     } else {
       self = .rejected(error.description)

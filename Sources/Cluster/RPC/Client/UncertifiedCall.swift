@@ -37,7 +37,7 @@ package struct UncertifiedCall: Sendable {
   package func initialConfiguration(_ request: AutoConfigRequest, at address: String) async throws -> AutoConfigResponse
   {
     let argument = RPCArgument(AutoConfigCall(request), in: request.datacenter)
-    return try AutoConfigAnswer(decoding: try await call(InitialConfiguration.method, argument, at: address)).message
+    return try AutoConfigReply(decoding: try await call(InitialConfiguration.method, argument, at: address)).message
   }
 
   private func call(_ method: String, _ argument: RPCArgument, at address: String) async throws -> ByteBuffer {

@@ -43,7 +43,7 @@ extension ClusterBackend {
     request.options = RPCQueryOptions(options)
     if let server, isOwn(options.datacenter) {
       return server.whenResolved(options.token, on: loop) { [request] in
-        completion(Result { () throws(ServerError) in try request.answers(server.requestAccess(options.token)) })
+        completion(Result { () throws(ServerError) in try request.decisions(server.requestAccess(options.token)) })
       }
     }
     request.options.token = tokenForOtherDatacenter(options.token)

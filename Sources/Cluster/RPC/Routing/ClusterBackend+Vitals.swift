@@ -8,13 +8,13 @@ extension ClusterBackend {
 
   /// Queries one server directly, with or without a leader. If it does not provide diagnostics, as Consul's servers do
   /// not, it is asked for its leader and peers, and the result has no timestamp.
-  package func vitals(of address: String, token: String, on loop: any EventLoop) async throws -> Vitals {
+  package func vitals(of address: String, token: String, on loop: any EventLoop) async throws -> ServerStats {
     var request = DCSpecificRequest()
     request.options.token = token
     do {
-      return try await ask(address, Vitals.method, request, on: loop)
+      return try await ask(address, ServerStats.method, request, on: loop)
     } catch RPCError.remote {
-      var vitals = Vitals()
+      var vitals = ServerStats()
       vitals.leader = try await ask(address, "Status.Leader", request, on: loop)
       vitals.voters = try await (ask(address, "Status.Peers", request, on: loop) as RPCList<String>).elements
       return vitals

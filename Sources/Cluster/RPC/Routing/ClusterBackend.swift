@@ -101,7 +101,7 @@ package final class ClusterBackend: Sendable {
     case .connecting, .broken, .timeout:
       ServerMetrics.callsFailed.increment()
       servers.failed(address)
-    case .remote(let text) where text.contains("against a different server") || text.contains("No cluster leader"):
+    case .remote(let text) where text.contains(MatchedPhrase.tryAnotherServer) || text.contains(MatchedPhrase.noLeader):
       servers.failed(address)
     case .remote, .malformed, .rateLimited, .shutDown: break
     }

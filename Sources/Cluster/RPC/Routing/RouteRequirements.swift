@@ -98,8 +98,8 @@ enum RouteError: Error, Equatable {
     case .remote(.connecting): true
     case .remote(.broken): requirements.isRepeatable
     case .remote(.remote(let text)):
-      text.contains("No cluster leader") || text.contains("node is not the leader")
-        || text.contains("please resubmit call for rechunking")
+      text.contains(MatchedPhrase.noLeader) || text.contains(MatchedPhrase.notLeader)
+        || text.contains(MatchedPhrase.resubmitChunks)
         || text.contains(
           byClient ? "try again later or against a different server" : "can only be performed by the leader")
         || (requirements.isRead && text.hasSuffix("EOF"))

@@ -7,7 +7,7 @@ extension RPCMethodTable {
   /// Available to agents with and without a certificate: the intro token authorizes the request.
   mutating func registerAutoConfiguration() {
     answer(InitialConfiguration.method) {
-      [backend, server] (call: AutoConfigCall, loop, completion: @escaping RPCAnswer<AutoConfigAnswer>) in
+      [backend, server] (call: AutoConfigCall, loop, completion: @escaping RPCAnswer<AutoConfigReply>) in
       guard call.message.datacenter == server.datacenter else {
         return completion(
           .failure(
@@ -16,7 +16,7 @@ extension RPCMethodTable {
                 + "datacenter")))
       }
       backend.write(InitialConfiguration(call.message), datacenter: "", token: call.token, on: loop) { result in
-        completion(result.map { AutoConfigAnswer($0) })
+        completion(result.map { AutoConfigReply($0) })
       }
     }
   }

@@ -29,8 +29,8 @@ extension RPCMethodTable {
     }
   }
 
-  mutating func registerVitals(_ examine: @escaping @Sendable () -> Vitals) {
-    anyServer(Vitals.method) { (request: DCSpecificRequest, call) in
+  mutating func registerVitals(_ examine: @escaping @Sendable () -> ServerStats) {
+    anyServer(ServerStats.method) { (request: DCSpecificRequest, call) in
       guard call.allows(.operatorRead, request.options.token) else { return }
       NIOThreadPool.singleton.runIfActive(eventLoop: call.loop, examine).whenComplete {
         call.complete($0.mapError { _ in .shuttingDown })

@@ -16,7 +16,7 @@ package final class RPCMethods: Sendable {
     /// Nil if calls are not audited.
     package var audit: AuditLog?
     /// Collects diagnostics of this server's process, on a thread that may block.
-    package var vitals: (@Sendable () -> Vitals)?
+    package var vitals: (@Sendable () -> ServerStats)?
     /// Timeout for the rest of a request, unless it keeps making progress.
     package var requestTimeout = TimeAmount.seconds(10)
 

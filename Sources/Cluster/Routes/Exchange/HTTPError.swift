@@ -48,7 +48,7 @@ package struct HTTPError: Error, Equatable {
   /// What a token that lacks a right is told.
   package init(_ error: AccessControlError, accessor: String, isAnonymous: Bool) {
     switch error {
-    case .notFound: self.init(.forbidden, "ACL not found")
+    case .notFound: self.init(.forbidden, MatchedPhrase.aclNotFound)
     case .notBootstrapped: self.init(.forbidden, AccessControlError.notBootstrappedText)
     case .denied(let permission): self.init(AccessRefusal(permission, accessor: accessor, isAnonymous: isAnonymous))
     }

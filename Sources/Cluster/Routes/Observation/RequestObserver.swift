@@ -1,4 +1,5 @@
 import Basics
+import Model
 import NIOCore
 import ProconsulHTTPServer
 import ProconsulKernel
@@ -61,7 +62,7 @@ package final class RequestObserver: ResponseObserver {
       case .notFound where method.isSafe: .allowed
       case .forbidden: .denied
       // A transaction lists its denied operations.
-      case .conflict where String(decoding: answer, as: UTF8.self).contains("Permission denied"): .denied
+      case .conflict where String(decoding: answer, as: UTF8.self).contains(MatchedPhrase.permissionDenied): .denied
       default: .failed
       }
     audited.ended(decision, status: Int(status.code), answer: answer)

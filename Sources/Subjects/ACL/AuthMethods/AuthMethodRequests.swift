@@ -50,7 +50,7 @@ package enum AuthMethodStubsContent: IndexedContent {
   package static let schema = describe("structs.ACLAuthMethodListResponse", "AuthMethods", .neverNil)
 }
 
-/// Creates an auth method, or changes the one of its name.
+/// Creates an auth method, or updates the one with the same name.
 package struct AuthMethodSet: DescribedWrite {
   package static let method = "ACL.AuthMethodSet"
   package static let duration = RequestMetrics.duration("acl.authmethod.upsert")
@@ -63,19 +63,19 @@ package struct AuthMethodSet: DescribedWrite {
     try context.require(.aclWrite)
     let logins = try context.requireLogins()
     var record = record
-    if record.name.isEmpty { throw .invalid("Invalid Auth Method: no Name is set") }
+    if record.name.isEmpty { throw .invalid("the auth method has no name: set Name") }
     guard ACLNames.isValidAuthMethod(record.name) else {
-      throw .invalid("Invalid Auth Method: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
+      throw .invalid("the auth method's name is malformed: use letters, digits, '-' and '_'")
     }
     if let old = context.state.aclAuthMethod(record.name).value?.value {
       if record.type.isEmpty { record.type = old.type }
-      if record.type != old.type { throw .invalid("the Type field of an Auth Method is immutable") }
+      if record.type != old.type { throw .invalid("an auth method keeps its Type: create a new one instead") }
     }
     guard ["", "local", "global"].contains(record.tokenLocality) else {
-      throw .invalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'")
+      throw .invalid("unknown TokenLocality: use \"local\" or \"global\"")
     }
     if record.tokenLocality == "global", context.primaryDatacenter != nil {
-      throw .invalid("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
+      throw .invalid("only the primary datacenter issues global tokens: set TokenLocality to \"local\"")
     }
     try checkTTL(record.maxTokenTTL, minimum: context.minimumTokenTTL)
     let settings: Progress<Void>
@@ -89,14 +89,14 @@ package struct AuthMethodSet: DescribedWrite {
   }
 
   private func checkTTL(_ ttl: GoDuration, minimum: GoDuration) throws(ServerError) {
-    if ttl < .zero { throw .invalid("MaxTokenTTL \(ttl) should be > 0") }
-    if ttl > .zero, ttl < minimum { throw .invalid("MaxTokenTTL \(ttl) cannot be less than \(minimum)") }
+    if ttl < .zero { throw .invalid("MaxTokenTTL \(ttl) is negative: omit it for tokens that never expire") }
+    if ttl > .zero, ttl < minimum { throw .invalid("MaxTokenTTL \(ttl) is too short: use at least \(minimum)") }
   }
 
   private static func command(_ record: ACLAuthMethod, _ context: WriteContext) -> PreparedWrite<ACLAuthMethod> {
     .command(Command(AccessControlCommand.setAuthMethods(ACLAuthMethodBatchSetRequest([record])))) {
       (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply auth method upsert request: ")
+      _ = try result.success(prefix: "the auth method was not saved: ")
       return context.current().aclAuthMethod(record.name).value?.value ?? record
     }
   }
@@ -104,7 +104,7 @@ package struct AuthMethodSet: DescribedWrite {
   package static let arguments = describe("structs.ACLAuthMethodSetRequest") { $0.field("AuthMethod", \.write.record) }
 }
 
-/// Deletes an auth method with its binding rules and the tokens that it made. Answers false when there is none.
+/// Deletes an auth method with its binding rules and its tokens. Returns false if it does not exist.
 package struct AuthMethodDelete: DescribedWrite {
   package static let method = "ACL.AuthMethodDelete"
   package static let duration = RequestMetrics.duration("acl.authmethod.delete")
@@ -119,7 +119,7 @@ package struct AuthMethodDelete: DescribedWrite {
     guard context.state.aclAuthMethod(name).value != nil else { return .immediate(false) }
     return .command(Command(AccessControlCommand.deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name])))) {
       (result) throws(ServerError) in
-      try result.success(prefix: "Failed to apply auth method delete request: ")
+      try result.success(prefix: "the auth method was not deleted: ")
     }
   }
 

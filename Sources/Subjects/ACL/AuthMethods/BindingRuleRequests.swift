@@ -76,9 +76,9 @@ package struct BindingRuleSet: DescribedWrite {
     } else {
       try adopt(&rule, context.state)
     }
-    if rule.authMethod.isEmpty { throw .invalid("Invalid Binding Rule: no AuthMethod is set") }
+    if rule.authMethod.isEmpty { throw .invalid("the binding rule has no auth method: set AuthMethod") }
     guard context.state.aclAuthMethod(rule.authMethod).value != nil else {
-      throw .invalid("cannot find auth method with name \(rule.authMethod.goQuoted)")
+      throw .invalid("auth method \(rule.authMethod.goQuoted) does not exist: create it first")
     }
     let method = try logins.method(rule.authMethod, context.state).known.method
     do throws(AuthenticationError) {
@@ -88,7 +88,7 @@ package struct BindingRuleSet: DescribedWrite {
     }
     return .command(Command(AccessControlCommand.setBindingRules(ACLBindingRuleBatchSetRequest([rule])))) {
       [rule] (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply binding rule upsert request: ")
+      _ = try result.success(prefix: "the binding rule was not saved: ")
       return context.current().aclBindingRule(rule.id).value?.value ?? rule
     }
   }
@@ -96,17 +96,19 @@ package struct BindingRuleSet: DescribedWrite {
   private func adopt(_ rule: inout ACLBindingRule, _ state: StateSnapshot) throws(ServerError) {
     if let problem = ACLIdentifiers.problem(rule.id, table: "binding rule") { throw .invalid(problem) }
     guard let old = state.aclBindingRule(rule.id).value?.value else {
-      throw .invalid("cannot find binding rule \(rule.id)")
+      throw .invalid("binding rule \(rule.id) does not exist: omit the ID to create one")
     }
     rule.id = old.id
     if rule.authMethod.isEmpty { rule.authMethod = old.authMethod }
-    if rule.authMethod != old.authMethod { throw .invalid("the AuthMethod field of an Binding Rule is immutable") }
+    if rule.authMethod != old.authMethod {
+      throw .invalid("a binding rule keeps its AuthMethod: create a new rule instead")
+    }
   }
 
   package static let arguments = describe("structs.ACLBindingRuleSetRequest") { $0.field("BindingRule", \.write.rule) }
 }
 
-/// Deletes a binding rule. Answers false when there is none.
+/// Deletes a binding rule. Returns false if it does not exist.
 package struct BindingRuleDelete: DescribedWrite {
   package static let method = "ACL.BindingRuleDelete"
   package static let duration = RequestMetrics.duration("acl.bindingrule.delete")
@@ -122,7 +124,7 @@ package struct BindingRuleDelete: DescribedWrite {
     guard let rule = context.state.aclBindingRule(id).value?.value else { return .immediate(false) }
     return .command(Command(AccessControlCommand.deleteBindingRules(ACLBindingRuleBatchDeleteRequest([rule.id])))) {
       (result) throws(ServerError) in
-      try result.success(prefix: "Failed to apply binding rule delete request: ")
+      try result.success(prefix: "the binding rule was not deleted: ")
     }
   }
 

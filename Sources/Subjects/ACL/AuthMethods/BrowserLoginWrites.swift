@@ -2,13 +2,13 @@ import Model
 import ProconsulAuthentication
 import ProconsulKernel
 
-/// Begins a login in the browser: answers with the address at the provider that the browser is to open. Nothing is logged, but
-/// the leader has to remember it, so it goes the way of writes.
+/// Starts a browser login and returns the provider's URL to open. Nothing is committed, but the leader keeps the login's
+/// state, so the request is routed like a write.
 package struct OIDCAuthURL: WriteRequest {
   package static let method = "ACL.OIDCAuthURL"
   package var authMethod: String
   package var redirectURI: String
-  /// Chosen by the client, who repeats it when it finishes the login.
+  /// A nonce chosen by the client, which repeats it to complete the login.
   package var clientNonce: String
   package var meta: StringMap
 
@@ -50,10 +50,10 @@ package struct OIDCAuthURL: WriteRequest {
   }
 }
 
-/// Finishes a login in the browser: exchanges the provider's code for a token of the cluster.
+/// Completes a browser login: exchanges the provider's authorization code for an ACL token.
 package struct OIDCCallback: WriteRequest {
   package static let method = "ACL.OIDCCallback"
-  /// The identity that the provider vouches for decides.
+  /// Authorized by the identity that the provider asserts.
   package static var authorizesItself: Bool { true }
   package var authMethod: String
   package var state: String
@@ -94,7 +94,7 @@ package struct OIDCCallback: WriteRequest {
   }
 }
 
-/// Begins or finishes a login in the browser; each uses its part of the fields.
+/// Starts or completes a browser login; each step uses some of the fields.
 package struct ACLBrowserLoginRequest: RPCWriteRequest {
   package var authMethod = ""
   package var redirectURI = ""

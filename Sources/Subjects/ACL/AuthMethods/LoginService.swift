@@ -5,11 +5,10 @@ import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
-/// What a leader keeps for logins: auth methods with their settings read, what was learned of their providers, and the logins
-/// in a browser that are under way. All of it is memory: a new leader asks again, and a login in a browser that was begun
-/// before has to be begun once more.
+/// The leader's login state: parsed auth methods, cached provider metadata and pending browser logins. It is kept in memory
+/// only, so after a leader change the metadata is fetched again and pending browser logins must be restarted.
 package final class LoginService: Sendable {
-  /// An auth method, ready to be asked.
+  /// An auth method with its parsed configuration.
   struct Known: Sendable {
     let method: AuthMethod
     let memory: ProviderMemory
@@ -26,7 +25,7 @@ package final class LoginService: Sendable {
     self.logger = logger
   }
 
-  /// Tells the log who came or went, and with what rights; never what proved it.
+  /// Logs a login or logout with the token's bindings, but never the credentials.
   func log(_ event: String, of token: ACLToken) {
     let bindings =
       token.serviceIdentities.map { "service:\($0.serviceName)" }
@@ -43,7 +42,7 @@ package final class LoginService: Sendable {
       ])
   }
 
-  /// The method of that name in the state, with what is known of its provider as long as nobody changes the method.
+  /// The auth method with this name. Its provider metadata stays cached until the method changes.
   func method(_ name: String, _ state: StateSnapshot) throws(ServerError) -> (record: ACLAuthMethod, known: Known) {
     guard let record = state.aclAuthMethod(name).value?.value else {
       known.withLock { $0[name] = nil }
@@ -75,27 +74,27 @@ package final class LoginService: Sendable {
   }
 }
 
-/// Stands where no identity provider can be reached.
+/// The transport for servers that cannot reach identity providers.
 package struct NoProviders: ProviderTransport {
   package init() {}
 
   package func perform(
     _ request: OutboundRequest, _ completion: @escaping @Sendable (Result<OutboundResponse, OutboundFailure>) -> Void
   ) {
-    completion(.failure(OutboundFailure("this server asks no identity providers")))
+    completion(.failure(OutboundFailure("this server cannot contact identity providers")))
   }
 }
 
 extension WriteContext {
   func requireLogins() throws(ServerError) -> LoginService {
-    guard let logins else { throw .invalid("ACL support disabled") }
+    guard let logins else { throw .invalid(MatchedPhrase.aclDisabled) }
     if !allowsLocalTokens { throw ForwardingContext.needsTokenReplication }
     return logins
   }
 }
 
 extension Progress {
-  /// The write that goes on with the value as soon as it is there.
+  /// A write that continues as soon as the value is available.
   func write<Reply>(
     on transport: any ProviderTransport,
     _ next: @escaping @Sendable (Value) throws(ServerError) -> PreparedWrite<Reply>

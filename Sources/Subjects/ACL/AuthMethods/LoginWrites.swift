@@ -5,11 +5,11 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// Exchanges a bearer token, which an auth method can vouch for, for a token of the cluster.
+/// Exchanges a bearer token that an auth method can verify for an ACL token.
 package struct Login: DescribedWrite {
   package static let method = "ACL.Login"
   package static let duration = RequestMetrics.duration("acl.login")
-  /// The identity behind the bearer token decides.
+  /// Authorized by the bearer token's identity.
   package static var authorizesItself: Bool { true }
   private var credentials: ACLLoginParams?
 
@@ -24,7 +24,7 @@ package struct Login: DescribedWrite {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLToken> {
-    guard let credentials else { throw .invalid("invalid login: no auth method is named") }
+    guard let credentials else { throw .invalid("the login names no auth method: set AuthMethod") }
     let logins = try context.requireLogins()
     let known = try logins.method(credentials.authMethod, context.state).known
     let progress = known.method.identify(credentials.bearerToken.revealed, known.memory, now: context.now)
@@ -37,11 +37,11 @@ package struct Login: DescribedWrite {
   package static let arguments = describe("structs.ACLLoginRequest") { $0.field("Auth", \.write.credentials) }
 }
 
-/// What a login presents.
+/// The credentials of a login.
 package struct ACLLoginParams: Record {
   package var authMethod = ""
   package var bearerToken = Secret()
-  /// What the token's description tells of its holder.
+  /// Metadata that is added to the token's description.
   package var meta = StringMap()
 
   package init() {}
@@ -59,7 +59,7 @@ struct LoginToken {
   var identity: Identity
   var meta: StringMap
 
-  /// The state may have moved on since the login began: what counts is what the leader knows now.
+  /// The state may have changed since the login began, so the leader's current state is used.
   func command(_ context: WriteContext, way: String) throws(ServerError) -> PreparedWrite<ACLToken> {
     var context = context
     context.state = context.current()
@@ -78,9 +78,10 @@ struct LoginToken {
     token.hash = token.contentHash
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token]
-    // What its rights come from may be deleted while the command is on its way.
+    // The auth method or a binding rule may be deleted before the command is applied.
     request.prohibitUnprivileged = true
-    let (current, logins) = (context.current, try context.requireLogins())
+    let current = context.current
+    let logins = try context.requireLogins()
     return .command(Command(AccessControlCommand.setTokens(request))) { [token] (result) throws(ServerError) in
       _ = try result.success(prefix: "")
       guard let stored = current().aclToken(accessor: token.accessorID).value else {
@@ -92,12 +93,12 @@ struct LoginToken {
   }
 
   private func description(_ way: String) -> String {
-    let text = "token created via \(way)"
+    let text = MatchedPhrase.Stored.loginToken(via: way)
     if meta.isEmpty { return text }
     return text + ": " + Dynamic.object(DynamicObject(meta.map { ($0.key, .string($0.value)) })).json
   }
 
-  /// - Throws: `.permissionDenied` for an identity that no rule gives anything.
+  /// - Throws: `.permissionDenied` if no binding rule grants the identity anything.
   private func bind(_ token: inout ACLToken, _ context: WriteContext) throws(ServerError) {
     let rules = context.state.aclBindingRules(authMethod: authMethod).value.map(\.value)
     let bindings: [Binding]
@@ -135,11 +136,11 @@ struct LoginToken {
   }
 }
 
-/// Deletes the token that carries the request, if a login made it.
+/// Deletes the request's own token, if a login created it.
 package struct Logout: DescribedWrite {
   package static let method = "ACL.Logout"
   package static let duration = RequestMetrics.duration("acl.logout")
-  /// Whoever has a token may end it.
+  /// The holder of a token may always revoke it.
   package static var authorizesItself: Bool { true }
   package var token = Secret()
 
@@ -152,7 +153,7 @@ package struct Logout: DescribedWrite {
     guard let found = context.state.aclToken(secret: token).value, !found.isExpired(at: context.now) else {
       throw .tokenNotFound
     }
-    if found.authMethod.isEmpty { throw .permissionDenied("token wasn't created via login") }
+    if found.authMethod.isEmpty { throw .permissionDenied(MatchedPhrase.Recorded.notALoginToken) }
     return .command(Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([found.accessorID])))) {
       (result) throws(ServerError) in
       let isGone = try result.success(prefix: "")

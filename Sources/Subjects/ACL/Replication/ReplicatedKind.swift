@@ -10,7 +10,7 @@ protocol ReplicatedKind: Sendable {
 
   /// Used in log messages and errors.
   static var name: String { get }
-  /// The same in the names of metrics.
+  /// Used in the names of metrics.
   static var subject: String { get }
   /// The query for all objects in the primary.
   static var list: List { get }

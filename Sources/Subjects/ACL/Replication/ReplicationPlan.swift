@@ -60,7 +60,8 @@ enum ReplicationBatches {
       let more = size(item)
       if !current.isEmpty, bytes &+ more > bytesMax || current.count >= idsMax {
         batches.append(current)
-        (current, bytes) = ([], 0)
+        current = []
+        bytes = 0
       }
       current.append(item)
       bytes &+= more

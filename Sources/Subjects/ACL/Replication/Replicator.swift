@@ -8,7 +8,7 @@ import Synchronization
 
 /// Replicates the primary datacenter's policies, roles and global tokens while this server leads a secondary one.
 ///
-/// Each kind has its own blocking query. After a change, the differences are fetched and logged in batches.
+/// Each kind has its own blocking query. After a change, the differences are fetched and committed in batches.
 final class Replicator: Sendable {
   typealias Propose = @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
 

@@ -2,7 +2,7 @@ import Model
 import ProconsulAuthorization
 import ProconsulKernel
 
-/// A right that somebody asks about.
+/// A permission to check.
 package struct ACLAuthorizationRequest: Record {
   package var resource = ""
   package var segment = ""
@@ -10,7 +10,7 @@ package struct ACLAuthorizationRequest: Record {
 
   package init() {}
 
-  /// - Throws: `ServerError.invalid` for a resource or an access that there is not.
+  /// - Throws: `ServerError.invalid` for an unknown resource or access level.
   func permission() throws(ServerError) -> Permission {
     do throws(PermissionError) {
       return try Permission(resource: resource, access: access, name: segment)
@@ -26,7 +26,7 @@ package struct ACLAuthorizationRequest: Record {
   }
 }
 
-/// The same with the answer.
+/// A permission with the decision.
 package struct ACLAuthorizationResponse: Record {
   package var question = ACLAuthorizationRequest()
   package var allow = false
@@ -39,7 +39,7 @@ package struct ACLAuthorizationResponse: Record {
   }
 }
 
-/// Asks a datacenter what the token of the request may do there.
+/// Asks a datacenter which of the permissions the request's token has there.
 package struct RemoteACLAuthorizationRequest: RPCReadRequest {
   package var requests: [ACLAuthorizationRequest] = []
   package var datacenter = ""
@@ -47,18 +47,18 @@ package struct RemoteACLAuthorizationRequest: RPCReadRequest {
 
   package init() {}
 
-  /// The answers, for who asks; nil where everybody may do everything.
-  package func answers(_ access: RequestAuthorization?) throws(ServerError) -> [ACLAuthorizationResponse] {
+  /// The decisions for the caller's token. A nil `access` allows everything.
+  package func decisions(_ access: RequestAuthorization?) throws(ServerError) -> [ACLAuthorizationResponse] {
     let reader = try access?.reader()
-    var answers: [ACLAuthorizationResponse] = []
+    var decisions: [ACLAuthorizationResponse] = []
     for question in requests {
       let permission = try question.permission()
-      var answer = ACLAuthorizationResponse()
-      answer.question = question
-      answer.allow = reader?.allows(permission) ?? true
-      answers.append(answer)
+      var decision = ACLAuthorizationResponse()
+      decision.question = question
+      decision.allow = reader?.allows(permission) ?? true
+      decisions.append(decision)
     }
-    return answers
+    return decisions
   }
 
   package static let schema = Schema<RemoteACLAuthorizationRequest>("structs.RemoteACLAuthorizationRequest") {

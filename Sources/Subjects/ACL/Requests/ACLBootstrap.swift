@@ -4,28 +4,29 @@ import ProconsulAuthorization
 import ProconsulFiles
 import ProconsulKernel
 
-/// Makes the first token of a cluster, which may do everything; once, or again after an operator allowed it.
+/// Creates a cluster's first management token. Works once, and again after a bootstrap reset.
 package struct ACLBootstrap: WriteRequest {
   package static let method = "ACL.BootstrapTokens"
-  /// There is no token yet that could have the right.
+  /// No token exists yet that could hold a permission.
   package static var authorizesItself: Bool { true }
-  /// The secret that the token is to have; empty for a random one.
+  /// The token's secret; empty to generate one.
   package var secret: Secret
 
   package init(secret: Secret) { self.secret = secret }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLToken> {
     if let primary = context.primaryDatacenter {
-      throw .invalid("ACL support disabled for bootstrapping: it is done in the primary datacenter \(primary.goQuoted)")
+      throw .invalid(
+        "\(MatchedPhrase.aclDisabled) for bootstrapping: it is done in the primary datacenter \(primary.goQuoted)")
     }
     let state = context.state
     let reset = ACLBootstrapResetFile(context.dataDirectory)
     let done = state.aclBootstrapIndex
     let given = done > 0 ? reset.index : 0
     if done > 0 {
-      if given == 0 { throw .permissionDenied("ACL bootstrap no longer allowed (reset index: \(done))") }
+      if given == 0 { throw .permissionDenied(MatchedPhrase.bootstrapDone(resetIndex: done)) }
       if given != done {
-        throw .invalid("Invalid bootstrap reset index (specified \(given), reset index: \(done))")
+        throw .invalid("acl-bootstrap-reset contains \(given): write the reset index \(done) to it")
       }
     }
     var request = ACLTokenBootstrapRequest()
@@ -34,7 +35,7 @@ package struct ACLBootstrap: WriteRequest {
     let accessor = request.token.accessorID
     let made = request.token
     return .command(Command(AccessControlCommand.bootstrap(request))) { (result) throws(ServerError) in
-      if case .failed(let text) = result, text.hasPrefix("ACL bootstrap no longer") { throw .permissionDenied(text) }
+      if case .failed(let text) = result, text.hasPrefix(MatchedPhrase.bootstrapDone) { throw .permissionDenied(text) }
       _ = try result.success(prefix: "")
       reset.remove()
       return context.current().aclToken(accessor: accessor).value ?? made
@@ -55,18 +56,17 @@ package struct ACLBootstrap: WriteRequest {
       token.secretID = Secret(ACLIdentifiers.unused { context.state.aclTokenRow(secret: Secret($0)) != nil })
     } else {
       let text = secret.revealed
-      if text.utf8.count != 36 { throw .invalid("uuid string is wrong length") }
-      if !Identifier.isValid(text) { throw .invalid("uuid is improperly formatted") }
+      if !Identifier.isValid(text) { throw .invalid("BootstrapSecret is not a UUID: omit it to have one generated") }
       if text == ACLToken.anonymousAccessor || context.state.aclTokenRow(secret: secret) != nil {
-        throw .invalid("Provided token cannot be used because a token with that secret already exists.")
+        throw .invalid("another token has this secret: choose a new one, or omit it")
       }
       if text.hasPrefix(ACLIdentifiers.reservedPrefix) {
-        throw .invalid("UUIDs with the prefix \(ACLIdentifiers.reservedPrefix.goQuoted) are reserved")
+        throw .invalid("secrets that start with \(ACLIdentifiers.reservedPrefix) are reserved: choose another one")
       }
       token.secretID = secret
     }
     token.accessorID = ACLIdentifiers.unused { context.state.aclToken(accessor: $0).value != nil }
-    token.description = "Bootstrap Token (Global Management)"
+    token.description = MatchedPhrase.Stored.bootstrapToken
     token.policies = [ACLLink(id: ACLPolicy.managementID, name: BuiltinPolicies.management.name)]
     token.createTime = context.now
     token.hash = token.contentHash
@@ -74,7 +74,7 @@ package struct ACLBootstrap: WriteRequest {
   }
 }
 
-/// Makes the first token. Other than changes as a rule, it carries the options of a read.
+/// The arguments of a bootstrap. Unlike most writes, it carries query options.
 package struct ACLInitialTokenBootstrapRequest: RPCWriteRequest {
   package var bootstrapSecret = Secret()
   package var datacenter = ""
@@ -94,20 +94,20 @@ package struct ACLInitialTokenBootstrapRequest: RPCWriteRequest {
   }
 }
 
-/// The file `acl-bootstrap-reset` in the data directory: whoever can write it may bootstrap again.
+/// The file `acl-bootstrap-reset` in the data directory: write access to it permits another bootstrap.
 struct ACLBootstrapResetFile: Sendable {
   private let path: String?
 
   init(_ dataDirectory: String?) { path = dataDirectory.map { $0 + "/acl-bootstrap-reset" } }
 
-  /// The index that the file names; 0 without one.
+  /// The index in the file; 0 if there is no file.
   var index: UInt64 {
     guard let path, let bytes = try? Files.read(path, limit: 4096) else { return 0 }
     let text = String(decoding: bytes, as: UTF8.self)
     return UInt64(text.filter { !$0.isWhitespace }) ?? 0
   }
 
-  /// It counts once.
+  /// The file is valid for one bootstrap.
   func remove() {
     if let path { unlink(path) }
   }

@@ -2,19 +2,19 @@ import Model
 
 /// Ids of tokens, policies, roles and rules.
 package enum ACLIdentifiers {
-  /// Ids that begin so belong to what every cluster has.
+  /// Ids with this prefix are reserved for built-in objects.
   static let reservedPrefix = "00000000-0000-0000-0000-0000000000"
 
-  /// Why nothing can have this id, in the words of Consul's table of that kind; nil if something could.
+  /// Why the id is malformed; nil if it is valid.
   package static func problem(_ id: String, table: String) -> String? {
-    PreparedQueryRules.problem(ofUUID: id).map { "failed acl \(table) lookup: index error: \($0)" }
+    PreparedQueryRules.problem(ofUUID: id).map { "invalid \(table) ID: \($0)" }
   }
 
-  /// Why a token cannot be made with this id.
+  /// Why a token cannot be created with this id.
   static func problem(_ id: String, field: String) -> String? {
-    if !Identifier.isValid(id) { return "Invalid Token: \(field) - not a valid UUID" }
+    if !Identifier.isValid(id) { return "the token's \(field) is not a UUID: omit it to have one generated" }
     if id.hasPrefix(reservedPrefix) {
-      return "Invalid Token: \(field) - UUIDs with the prefix \"\(reservedPrefix)\" are reserved"
+      return "the token's \(field) starts with the reserved \(reservedPrefix): choose another one"
     }
     return nil
   }

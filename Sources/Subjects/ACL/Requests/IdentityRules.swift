@@ -3,15 +3,15 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// What must hold of the policies and identities that tokens and roles name, and the form in which they are stored.
+/// Validates and normalizes the policy links and identities of tokens and roles.
 struct IdentityRules {
   let state: StateSnapshot
-  /// `token` or `role`, for the texts.
+  /// `token` or `role`, for error messages.
   let holder: String
 
-  // MARK: links
+  // MARK: Links
 
-  /// The links by id, each once; names are looked up.
+  /// Resolves links by name to ids, and removes duplicates.
   func policies(_ links: [ACLLink]) throws(ServerError) -> [ACLLink] {
     var found: [ACLLink] = []
     for link in links {
@@ -34,21 +34,22 @@ struct IdentityRules {
 
   private static func missing(_ kind: String, _ link: ACLLink) -> String {
     link.id.isEmpty
-      ? "No such ACL \(kind) with name \(link.name.goQuoted)" : "No such ACL \(kind) with ID \(link.id.goQuoted)"
+      ? MatchedPhrase.Recorded.unknownLink(kind: kind, field: "name", value: link.name)
+      : MatchedPhrase.Recorded.unknownLink(kind: kind, field: "ID", value: link.id)
   }
 
-  // MARK: identities
+  // MARK: Identities
 
-  /// One identity for each service, valid wherever one of them is.
+  /// Merges the identities of each service into one that is valid in the union of their datacenters.
   func services(_ identities: [ACLServiceIdentity], isLocal: Bool = false) throws(ServerError) -> [ACLServiceIdentity] {
     var merged: [ACLServiceIdentity] = []
     for identity in identities {
       if identity.serviceName.isEmpty {
-        throw .invalid("Service identity is missing the service name field on this \(holder)")
+        throw .invalid("a service identity of the \(holder) has no name: set ServiceName")
       }
       if isLocal, !identity.datacenters.isEmpty {
         throw .invalid(
-          "Service identity \(identity.serviceName.goQuoted) cannot specify a list of datacenters on a local token")
+          "a local token is valid in one datacenter: remove Datacenters from \(identity.serviceName.goQuoted)")
       }
       guard ACLNames.isValidIdentity(identity.serviceName) else {
         throw .invalid(
@@ -69,10 +70,10 @@ struct IdentityRules {
     var found: [ACLNodeIdentity] = []
     for identity in identities {
       if identity.nodeName.isEmpty {
-        throw .invalid("Node identity is missing the node name field on this \(holder)")
+        throw .invalid("a node identity of the \(holder) has no name: set NodeName")
       }
       if identity.datacenter.isEmpty {
-        throw .invalid("Node identity is missing the datacenter field on this \(holder)")
+        throw .invalid("a node identity of the \(holder) has no datacenter: set Datacenter")
       }
       guard ACLNames.isValidIdentity(identity.nodeName) else {
         throw .invalid("Node identity has an invalid name. \(Self.allowedCharacters)")
@@ -86,16 +87,16 @@ struct IdentityRules {
     var found: [ACLTemplatedPolicy] = []
     for var policy in policies {
       if policy.templateName.isEmpty, policy.templateID.isEmpty {
-        throw .invalid("templated policy is missing the template name field on this \(holder)")
+        throw .invalid("a templated policy of the \(holder) names no template: set TemplateName")
       }
       let template =
         policy.templateName.isEmpty
         ? PolicyTemplate.identified(policy.templateID) : PolicyTemplate.named(policy.templateName)
       guard let template else {
-        throw .invalid("no such ACL templated policy with Name \(policy.templateName.goQuoted)")
+        throw .invalid("unknown template \(policy.templateName.goQuoted): GET /v1/acl/templated-policies lists them")
       }
       if let problem = TemplateRules.problem(template, policy.templateVariables) {
-        throw .invalid("validation error for templated policy \(template.name.goQuoted): \(problem)")
+        throw .invalid("invalid variables for \(template.name.goQuoted): \(problem)")
       }
       policy.templateID = template.id
       policy.templateName = template.name

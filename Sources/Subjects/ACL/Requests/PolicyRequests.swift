@@ -73,7 +73,7 @@ package struct PolicyBatchRead: DescribedQuery, SinglePermissionQuery {
   package typealias Response = IndexedReply<PoliciesContent>
 }
 
-/// Those of the policies that the token of the request has: how an agent without a server finds out what a token may do.
+/// The policies among these that the request's token has. Client agents use it to resolve a token.
 package struct PolicyResolve: DescribedQuery {
   package static let method = "ACL.PolicyResolve"
   package var ids: [String] = []
@@ -87,7 +87,7 @@ package struct PolicyResolve: DescribedQuery {
     return found
   }
 
-  /// A token's own policies need no right, all others are hidden.
+  /// A token may always read its own policies; all others are filtered out.
   package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLPolicy]> {
     let own = try reader.ownToken(in: state)
     let roles = own.roles.compactMap { state.aclRole(id: $0.id).value }
@@ -120,13 +120,13 @@ package struct PolicySet: DescribedWrite {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLPolicy> {
     try context.require(.aclWrite)
     var policy = policy
-    if policy.name.isEmpty { throw .invalid("Invalid Policy: no Name is set") }
+    if policy.name.isEmpty { throw .invalid(MatchedPhrase.Recorded.policyNameRequired) }
     if policy.id.isEmpty { try begin(&policy, context.state) } else { try adopt(&policy, context.state) }
     do throws(RuleError) { _ = try PolicyRules(policy.rules) } catch { throw .invalid(error.description) }
     policy.hash = policy.contentHash
     return .command(Command(AccessControlCommand.setPolicies(ACLPolicyBatchSetRequest([policy])))) {
       [policy] (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply policy upsert request: ")
+      _ = try result.success(prefix: "the policy was not saved: ")
       return context.current().aclPolicy(id: policy.id).value?.value ?? policy
     }
   }
@@ -134,7 +134,7 @@ package struct PolicySet: DescribedWrite {
   private func begin(_ policy: inout ACLPolicy, _ state: StateSnapshot) throws(ServerError) {
     if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
     if state.aclPolicy(name: policy.name).value != nil {
-      throw .invalid("Invalid Policy: A Policy with Name \(policy.name.goQuoted) already exists")
+      throw .invalid(MatchedPhrase.nameExists(kind: "Policy", name: policy.name))
     }
     policy.id = ACLIdentifiers.unused { state.aclPolicy(id: $0).value != nil }
   }
@@ -142,28 +142,28 @@ package struct PolicySet: DescribedWrite {
   private func adopt(_ policy: inout ACLPolicy, _ state: StateSnapshot) throws(ServerError) {
     if let problem = ACLIdentifiers.problem(policy.id, table: "policy") { throw .invalid(problem) }
     guard let old = state.aclPolicy(id: policy.id).value?.value else {
-      throw .invalid("cannot find policy \(policy.id)")
+      throw .invalid(MatchedPhrase.Recorded.unknownPolicy(policy.id))
     }
     policy.id = old.id
     if policy.name != old.name {
       if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
       if let other = state.aclPolicy(name: policy.name).value?.value, other.id != old.id {
-        throw .invalid("Invalid Policy: A policy with name \(policy.name.goQuoted) already exists")
+        throw .invalid("another policy is named \(policy.name.goQuoted): choose a different name")
       }
     }
     guard old.isBuiltin else { return }
     if policy.datacenters != old.datacenters {
-      throw .invalid("Changing the Datacenters of the \(old.name) policy is not permitted")
+      throw .invalid("\(old.name) is built in and applies to all datacenters: create your own policy")
     }
     if policy.rules != old.rules {
-      throw .invalid("Changing the Rules for the builtin \(old.name) policy is not permitted")
+      throw .invalid("\(old.name) is built in and has fixed rules: create your own policy")
     }
   }
 
   package static let arguments = describe("structs.ACLPolicySetRequest") { $0.field("Policy", \.write.policy) }
 }
 
-/// Deletes a policy. Answers with its name, "" when there is none.
+/// Deletes a policy. Returns its name, or "" if it does not exist.
 package struct PolicyDelete: DescribedWrite {
   package static let method = "ACL.PolicyDelete"
   package static let duration = RequestMetrics.duration("acl.policy.delete")
@@ -177,11 +177,11 @@ package struct PolicyDelete: DescribedWrite {
     if let problem = ACLIdentifiers.problem(id, table: "policy") { throw .invalid(problem) }
     guard let policy = context.state.aclPolicy(id: id).value?.value else { return .immediate("") }
     if policy.isBuiltin {
-      throw .invalid("Delete operation not permitted on the builtin \(policy.name) policy")
+      throw .invalid("\(policy.name) is built in and cannot be deleted: unlink it from tokens and roles instead")
     }
     return .command(Command(AccessControlCommand.deletePolicies(ACLPolicyBatchDeleteRequest([policy.id])))) {
       (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply policy delete request: ")
+      _ = try result.success(prefix: "the policy was not deleted: ")
       return policy.name
     }
   }

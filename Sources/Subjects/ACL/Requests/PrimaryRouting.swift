@@ -1,8 +1,8 @@
 import Model
 import ProconsulKernel
 
-// Which requests of access control the primary datacenter carries out, wherever they are made: it alone changes policies,
-// roles and global tokens, and it knows of tokens that are not kept here.
+// Which ACL requests are forwarded to the primary datacenter. Only the primary changes policies, roles and global tokens, and
+// it knows the tokens that are not replicated.
 
 extension PolicySet { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
 extension PolicyDelete { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
@@ -10,7 +10,7 @@ extension RoleSet { package func isForwardedToPrimary(_ here: ForwardingContext)
 extension RoleDelete { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
 
 extension TokenSet {
-  /// Where a token is does not change, whatever a request says.
+  /// An existing token stays local or global, whatever the request says.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool {
     !token.local && (creates || !here.isLocalToken(accessor: token.accessorID))
   }
@@ -25,14 +25,14 @@ extension TokenDelete {
 }
 
 extension Logout {
-  /// Logins in the primary may make global tokens.
+  /// Logins in the primary may create global tokens.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool {
     here.state.aclTokenRow(secret: token).map { !$0.value.local } ?? !here.allowsLocalTokens
   }
 }
 
 extension TokenRead {
-  /// A token that is not here may just have been made there.
+  /// An unknown token may just have been created in the primary.
   package func forPrimary(_ here: ForwardingContext) -> TokenRead? {
     let isHere =
       switch name {
@@ -44,7 +44,7 @@ extension TokenRead {
 }
 
 extension TokenList {
-  /// The primary's own tokens are not this datacenter's.
+  /// The primary's local tokens do not belong to this datacenter.
   package func forPrimary(_ here: ForwardingContext) -> TokenList? {
     if here.allowsLocalTokens { return nil }
     var copy = self
@@ -58,14 +58,16 @@ extension TokenBatchRead {
 }
 
 extension WriteContext {
-  /// - Throws: where there can be no tokens of one datacenter alone.
+  /// - Throws: `ServerError.invalid` if this datacenter cannot have local tokens.
   func requireLocalTokens() throws(ServerError) {
-    if !allowsLocalTokens { throw .invalid("Local tokens are disabled") }
+    if !allowsLocalTokens {
+      throw .invalid("this datacenter has no local tokens: set acl.enable_token_replication on its servers")
+    }
   }
 }
 
 extension ForwardingContext {
-  /// Whether a token is known, and known to be of this datacenter alone.
+  /// Whether the token exists here and is local.
   func isLocalToken(accessor: String) -> Bool { state.aclToken(accessor: accessor).value?.local ?? false }
   func isLocalToken(secret: Secret) -> Bool { state.aclTokenRow(secret: secret)?.value.local ?? false }
 }

@@ -1,13 +1,13 @@
 import Model
 
-/// How far a secondary datacenter has followed the primary.
+/// The progress of ACL replication in a secondary datacenter.
 package struct ACLReplicationStatus: Record, Equatable {
   package var enabled = false
   package var running = false
   package var sourceDatacenter = ""
-  /// `policies`, or `tokens` where these are followed too.
+  /// `policies`, or `tokens` if tokens are replicated too.
   package var replicationType = ""
-  /// Of the policies, as the primary counts.
+  /// The primary's index of the replicated policies.
   package var replicatedIndex: UInt64 = 0
   package var replicatedRoleIndex: UInt64 = 0
   package var replicatedTokenIndex: UInt64 = 0

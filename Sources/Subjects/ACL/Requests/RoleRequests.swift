@@ -76,7 +76,7 @@ package struct RoleBatchRead: DescribedQuery, SinglePermissionQuery {
   package typealias Response = IndexedReply<RolesContent>
 }
 
-/// Those of the roles that the token of the request has: see `PolicyResolve`.
+/// The roles among these that the request's token has: see `PolicyResolve`.
 package struct RoleResolve: DescribedQuery {
   package static let method = "ACL.RoleResolve"
   package var ids: [String] = []
@@ -90,7 +90,7 @@ package struct RoleResolve: DescribedQuery {
     return found
   }
 
-  /// A token's own roles need no right, all others are hidden.
+  /// A token may always read its own roles; all others are filtered out.
   package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLRole]> {
     let known = Set(try reader.ownToken(in: state).roles.map(\.id))
     return LimitedResult(evaluate(state).map { $0.filter { known.contains($0.id) } })
@@ -122,26 +122,28 @@ package struct RoleSet: DescribedWrite {
     try context.require(.aclWrite)
     var role = role
     let state = context.state
-    if role.name.isEmpty { throw .invalid("Invalid Role: no Name is set") }
+    if role.name.isEmpty { throw .invalid(MatchedPhrase.Recorded.roleNameRequired) }
     guard ACLNames.isValidRole(role.name) else {
-      throw .invalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
+      throw .invalid("the role's name is malformed: use letters, digits, '-' and '_'")
     }
     let named = state.aclRole(name: role.name).value
     if role.id.isEmpty {
-      if named != nil { throw .invalid("Invalid Role: A Role with Name \(role.name.goQuoted) already exists") }
+      if named != nil { throw .invalid(MatchedPhrase.nameExists(kind: "Role", name: role.name)) }
       role.id = ACLIdentifiers.unused { state.aclRole(id: $0).value != nil }
     } else {
       if let problem = ACLIdentifiers.problem(role.id, table: "role") { throw .invalid(problem) }
-      guard let old = state.aclRole(id: role.id).value else { throw .invalid("cannot find role \(role.id)") }
+      guard let old = state.aclRole(id: role.id).value else {
+        throw .invalid("role \(role.id) does not exist: omit the ID to create one")
+      }
       role.id = old.id
       if let named, named.id != old.id {
-        throw .invalid("Invalid Role: A role with name \(role.name.goQuoted) already exists")
+        throw .invalid("another role is named \(role.name.goQuoted): choose a different name")
       }
     }
     try complete(&role, state)
     return .command(Command(AccessControlCommand.setRoles(ACLRoleBatchSetRequest([role])))) {
       [role] (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply role write request: ")
+      _ = try result.success(prefix: "the role was not saved: ")
       return context.current().aclRole(id: role.id).value ?? role
     }
   }
@@ -158,7 +160,7 @@ package struct RoleSet: DescribedWrite {
   package static let arguments = describe("structs.ACLRoleSetRequest") { $0.field("Role", \.write.role) }
 }
 
-/// Deletes a role. Answers with its name, "" when there is none.
+/// Deletes a role. Returns its name, or "" if it does not exist.
 package struct RoleDelete: DescribedWrite {
   package static let method = "ACL.RoleDelete"
   package static let duration = RequestMetrics.duration("acl.role.delete")
@@ -173,7 +175,7 @@ package struct RoleDelete: DescribedWrite {
     guard let role = context.state.aclRole(id: id).value else { return .immediate("") }
     return .command(Command(AccessControlCommand.deleteRoles(ACLRoleBatchDeleteRequest([role.id])))) {
       (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply role delete request: ")
+      _ = try result.success(prefix: "the role was not deleted: ")
       return role.name
     }
   }

@@ -3,15 +3,15 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// Everything that a token comes to: its own policies, those of its roles, and those that stand for identities.
+/// A token's effective policies: its own, those of its roles, and the synthetic policies of its identities.
 package struct TokenPolicies {
-  /// Each once, in the order in which the token names them; only those that are valid in the datacenter.
+  /// Without duplicates, in the token's order; only those that are valid in the datacenter.
   package private(set) var policies: [ACLPolicy] = []
   package private(set) var roles: [ACLRole] = []
   private var seen: Set<String> = []
   private let datacenter: String?
 
-  /// - Parameter datacenter: nil takes those that are valid in any.
+  /// - Parameter datacenter: nil includes the policies of all datacenters.
   package init(_ token: ACLToken, in snapshot: StateSnapshot, datacenter: String?) {
     self.datacenter = datacenter
     roles = token.roles.compactMap { snapshot.aclRole(id: $0.id).value }
@@ -21,7 +21,7 @@ package struct TokenPolicies {
     for policy in Self.implied(by: token, roles) { add(policy) }
   }
 
-  /// What stands for the identities and templates of a token and its roles.
+  /// The synthetic policies of the identities and templates of a token and its roles.
   package static func implied(by token: ACLToken, _ roles: [ACLRole]) -> [ACLPolicy] {
     var policies = (token.serviceIdentities + roles.flatMap(\.serviceIdentities)).map(\.policy)
     policies += (token.nodeIdentities + roles.flatMap(\.nodeIdentities)).map(\.policy)
@@ -36,7 +36,7 @@ package struct TokenPolicies {
 }
 
 extension Reader {
-  /// The token of the request; one without rights for who has none.
+  /// The request's token; a token without permissions if there is none.
   func ownToken(in state: StateSnapshot) throws(ServerError) -> ACLToken {
     let secret = isAnonymous ? ACLToken.anonymousSecret : Secret(token)
     guard let found = state.aclTokenRow(secret: secret)?.value else {
@@ -52,7 +52,8 @@ extension ACLPolicy {
 }
 
 extension CompiledRules {
-  /// The rules of all policies together. One that cannot be read may forbid something: whoever has it may do nothing.
+  /// The merged rules of all policies. An unparsable policy might deny something, so a token that has one is denied
+  /// everything.
   package static func compile(_ policies: [ACLPolicy], fallback: Fallback) -> CompiledRules {
     var sources: [PolicySource] = []
     for policy in policies {

@@ -13,24 +13,24 @@ package struct TokenRead: ReadQuery {
     case secret(Secret)
   }
 
-  /// A token with what it comes to.
+  /// A token with its effective policies and roles.
   package struct Found: Sendable {
     package var token: ACLToken
     package var policies: [ACLPolicy]
     package var roles: [ACLRole]
-    /// The datacenter whose servers have the token; "" from releases that do not say.
+    /// The datacenter that stores the token; "" from releases that do not report it.
     package var sourceDatacenter = ""
 
-    /// Whether the token may be used in a datacenter: a local one only where it is kept.
+    /// Whether the token is valid in a datacenter: a local token only in its own.
     package func isValid(in datacenter: String) -> Bool {
       !token.local || sourceDatacenter.isEmpty || sourceDatacenter.isSameName(as: datacenter)
     }
 
-    /// What the token may do.
+    /// The token's permissions.
     ///
     /// - Parameters:
-    ///   - fallback: what is allowed without a matching rule.
-    ///   - datacenter: where; policies may be valid elsewhere only.
+    ///   - fallback: the default policy.
+    ///   - datacenter: policies that are limited to other datacenters are ignored.
     package func authorizer(fallback: CompiledRules.Fallback, in datacenter: String) -> PolicyAuthorizer {
       let valid = policies.filter { $0.isValid(in: datacenter) }
       return PolicyAuthorizer(
@@ -40,7 +40,7 @@ package struct TokenRead: ReadQuery {
 
   package var name: Name
   package var datacenter: String
-  /// The datacenter that answers, which may be the primary instead of the one that was asked.
+  /// The datacenter that responds, which may be the primary instead of the requested one.
   private var sourceDatacenter = ""
 
   package init(_ name: Name, datacenter: String) {
@@ -63,14 +63,14 @@ package struct TokenRead: ReadQuery {
     let now = WallClock.now()
     return found.map { token in
       guard let token, !token.isExpired(at: now) else { return nil }
-      // Who asks about a secret wants to know what it may do, perhaps in another datacenter, and looks for that themselves.
+      // A caller that resolves a secret may use it in another datacenter, and filters the policies itself.
       let place: String? = if case .accessor = name { datacenter } else { nil }
       let all = TokenPolicies(token, in: state, datacenter: place)
       return Found(token: token, policies: all.policies, roles: all.roles, sourceDatacenter: sourceDatacenter)
     }
   }
 
-  /// Whoever has a secret may read its own token.
+  /// The holder of a secret may read its token.
   package var isOpen: Bool { if case .secret = name { true } else { false } }
   package func permission(_ reader: Reader) -> Permission? { .aclRead }
 
@@ -84,8 +84,12 @@ package struct TokenRead: ReadQuery {
     request.datacenter = datacenter
     request.expanded = true
     switch name {
-    case .accessor(let id): (request.tokenID, request.tokenIDType) = (Secret(id), "accessor")
-    case .secret(let secret): (request.tokenID, request.tokenIDType) = (secret, "secret")
+    case .accessor(let id):
+      request.tokenID = Secret(id)
+      request.tokenIDType = "accessor"
+    case .secret(let secret):
+      request.tokenID = secret
+      request.tokenIDType = "secret"
     }
     return request
   }
@@ -115,12 +119,12 @@ package struct TokenRead: ReadQuery {
   }
 }
 
-/// Asks for a token.
+/// The arguments of a token lookup.
 package struct ACLTokenGetRequest: RPCReadRequest {
   /// An accessor or a secret, as `tokenIDType` says.
   package var tokenID = Secret()
   package var tokenIDType = ""
-  /// Whether the policies and roles are asked for too.
+  /// Whether to include the token's policies and roles.
   package var expanded = false
   package var datacenter = ""
   package var options = RPCQueryOptions()
@@ -136,18 +140,18 @@ package struct ACLTokenGetRequest: RPCReadRequest {
   }
 }
 
-/// A token with what it comes to.
+/// A token with its effective policies and roles.
 package struct ACLTokenResponse: RPCReply {
   package var token: ACLToken?
   package var redacted = false
   package var sourceDatacenter = ""
   package var expandedPolicies: [ACLPolicy] = []
   package var expandedRoles: [ACLRole] = []
-  /// What belongs to the agent that expanded the token, which a server leaves out.
+  /// Settings of the agent that expanded the token; servers leave them empty.
   package var agentDefaultPolicy = ""
   package var agentDownPolicy = ""
   package var resolvedByAgent = ""
-  /// Of the enterprise edition: always empty.
+  /// Always empty: there are no namespaces.
   package var namespaceDefaultPolicyIDs: [String] = []
   package var namespaceDefaultRoleIDs: [String] = []
   package var meta = RPCQueryMeta()
@@ -169,10 +173,10 @@ package struct ACLTokenResponse: RPCReply {
   }
 }
 
-/// Tokens, without those that are not valid any more.
+/// Lists tokens, except expired ones.
 package struct TokenList: DescribedQuery {
   package static let method = "ACL.TokenList"
-  /// Whether tokens of this datacenter alone are among them, and those that all datacenters know.
+  /// Whether to include local tokens, and global ones.
   package var includesLocal = true
   package var includesGlobal = true
   // At most one of the conditions is set.
@@ -183,7 +187,7 @@ package struct TokenList: DescribedQuery {
 
   package init() {}
 
-  /// - Parameter selection: tokens by their accessors are asked for by `TokenBatchRead`.
+  /// - Parameter selection: to look up tokens by accessor, use `TokenBatchRead`.
   package init(_ selection: StateSnapshot.TokenSelection) {
     switch selection {
     case .all, .accessors: break
@@ -230,7 +234,7 @@ package enum TokensContent: IndexedContent {
   package static let schema = describe("structs.ACLTokenListResponse", "Tokens", .neverNil)
 }
 
-/// Tokens with their secrets, by their accessors: what a datacenter needs to keep them too.
+/// Tokens with their secrets, by accessor. Used by token replication.
 package struct TokenBatchRead: DescribedQuery {
   package static let method = "ACL.TokenBatchRead"
   package static var isReplicated: Bool { true }
@@ -238,7 +242,7 @@ package struct TokenBatchRead: DescribedQuery {
 
   package struct Found: RPCReply {
     package var tokens: [ACLToken] = []
-    /// Whether the secrets are hidden, as the reader may not see them.
+    /// Whether the secrets were redacted because the caller may not see them.
     package var isRedacted = false
     /// Never set by servers.
     private var isRemoved = false
@@ -278,9 +282,9 @@ package struct TokenBatchRead: DescribedQuery {
 }
 
 extension [ACLToken] {
-  /// Leaves out what would let readers act as the tokens, unless they may make such tokens themselves.
+  /// Redacts the secrets, unless the caller could create such tokens anyway.
   ///
-  /// - Returns: whether it was left out.
+  /// - Returns: whether they were redacted.
   fileprivate mutating func hideSecrets(from reader: Reader) -> Bool {
     if reader.allows(.aclWrite) { return false }
     for place in indices { self[place].secretID = .hidden }

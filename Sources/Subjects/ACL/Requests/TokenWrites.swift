@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// Creates or changes a token and answers with it.
+/// Creates or updates a token and returns it.
 package struct TokenSet: DescribedWrite {
   package static let method = "ACL.TokenSet"
   package static let duration = RequestMetrics.duration("acl.token.upsert")
@@ -33,28 +33,28 @@ package struct TokenSet: DescribedWrite {
     $0.field("Create", \.write.creates)
   }
 
-  /// The log's command; the answer is the token as it is stored then.
+  /// The log command; its response is the stored token.
   static func command(_ token: ACLToken, _ context: WriteContext) -> PreparedWrite<ACLToken> {
     var token = token
     token.hash = token.contentHash
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token]
     return .command(Command(AccessControlCommand.setTokens(request))) { [token] (result) throws(ServerError) in
-      _ = try result.success(prefix: "Failed to apply token write request: ")
+      _ = try result.success(prefix: "the token was not saved: ")
       return context.current().aclToken(accessor: token.accessorID).value ?? token
     }
   }
 
-  // MARK: a new token
+  // MARK: Creating
 
   static func begin(_ token: inout ACLToken, _ context: WriteContext, isLogin: Bool = false) throws(ServerError) {
-    if !isLogin, !token.authMethod.isEmpty { throw .invalid("AuthMethod field is disallowed outside of login") }
+    if !isLogin, !token.authMethod.isEmpty { throw .invalid("only a login sets a token's AuthMethod: omit the field") }
     if token.accessorID.isEmpty {
       token.accessorID = ACLIdentifiers.unused { context.state.aclToken(accessor: $0).value != nil }
     } else {
       if let problem = ACLIdentifiers.problem(token.accessorID, field: "AccessorID") { throw .invalid(problem) }
       if context.state.aclToken(accessor: token.accessorID).value != nil {
-        throw .invalid("Invalid Token: AccessorID is already in use")
+        throw .invalid("the AccessorID is already in use: omit it to have one generated")
       }
     }
     if token.secretID.isEmpty {
@@ -62,7 +62,7 @@ package struct TokenSet: DescribedWrite {
     } else {
       if let problem = ACLIdentifiers.problem(token.secretID.revealed, field: "SecretID") { throw .invalid(problem) }
       if context.state.aclTokenRow(secret: token.secretID) != nil {
-        throw .invalid("Invalid Token: SecretID is already in use")
+        throw .invalid("the SecretID is already in use: omit it to have one generated")
       }
     }
     token.createTime = context.now
@@ -71,10 +71,10 @@ package struct TokenSet: DescribedWrite {
 
   private static func setExpiration(_ token: inout ACLToken, _ context: WriteContext) throws(ServerError) {
     let ttl = token.expirationTTL
-    if ttl < .zero { throw .invalid("Token Expiration TTL '\(ttl)' should be > 0") }
+    if ttl < .zero { throw .invalid("ExpirationTTL \(ttl) is negative: omit it for a token that never expires") }
     if ttl > .zero {
       if token.expirationTime != nil {
-        throw .invalid("Token Expiration TTL and Expiration Time cannot both be set")
+        throw .invalid("the token has both ExpirationTTL and ExpirationTime: set only one")
       }
       token.expirationTime = token.createTime.adding(ttl)
       token.expirationTTL = .zero
@@ -83,35 +83,37 @@ package struct TokenSet: DescribedWrite {
       token.expirationTime = nil
       return
     }
-    if expiration < token.createTime { throw .invalid("ExpirationTime cannot be before CreateTime") }
+    if expiration < token.createTime { throw .invalid("ExpirationTime is in the past: choose a later time") }
     let left = expiration.since(token.createTime)
     let minimum = context.minimumTokenTTL
     if left < minimum {
-      throw .invalid("ExpirationTime cannot be less than \(minimum) in the future (was \(left))")
+      throw .invalid("the token would expire in \(left): give it at least \(minimum)")
     }
   }
 
-  // MARK: a token that exists
+  // MARK: Updating
 
   private static func adopt(_ token: inout ACLToken, _ state: StateSnapshot) throws(ServerError) {
     if let problem = ACLIdentifiers.problem(token.accessorID, table: "token") { throw .invalid(problem) }
     guard let old = state.aclToken(accessor: token.accessorID).value else {
-      throw .invalid("Cannot find token \(token.accessorID.goQuoted)")
+      throw .invalid(MatchedPhrase.Recorded.unknownToken(token.accessorID))
     }
     if token.secretID.isEmpty {
       token.secretID = old.secretID
     } else if token.secretID != old.secretID {
-      throw .invalid("Changing a token's SecretID is not permitted")
+      throw .invalid(MatchedPhrase.Recorded.secretIsImmutable)
     }
-    if token.local != old.local { throw .invalid("Cannot toggle local mode of \(token.accessorID)") }
+    if token.local != old.local {
+      throw .invalid("Local is fixed for token \(token.accessorID): create a new token instead")
+    }
     if token.authMethod.isEmpty {
       token.authMethod = old.authMethod
     } else if token.authMethod != old.authMethod {
-      throw .invalid("Cannot change AuthMethod of \(token.accessorID)")
+      throw .invalid("AuthMethod is fixed for token \(token.accessorID): omit the field")
     }
     let changesTime = token.expirationTime.map { !$0.isUnset && $0 != old.expirationTime } ?? false
     if token.expirationTTL != .zero || changesTime {
-      throw .invalid("Cannot change expiration time of \(token.accessorID)")
+      throw .invalid("ExpirationTime is fixed for token \(token.accessorID): create a new token instead")
     }
     token.accessorID = old.accessorID
     token.expirationTime = old.expirationTime
@@ -128,12 +130,12 @@ package struct TokenSet: DescribedWrite {
   }
 }
 
-/// Makes a token like another one, with a secret of its own.
+/// Copies a token, with a new accessor and secret.
 package struct TokenClone: WriteRequest {
   package static let method = "ACL.TokenClone"
   package static let duration = RequestMetrics.duration("acl.token.clone")
   package var accessor: String
-  /// "" takes that of the original.
+  /// "" keeps the original's.
   package var description: String
 
   package init(accessor: String, description: String) {
@@ -146,13 +148,13 @@ package struct TokenClone: WriteRequest {
     if let problem = ACLIdentifiers.problem(accessor, table: "token") { throw .invalid(problem) }
     guard let original = context.state.aclToken(accessor: accessor).value else { return .immediate(nil) }
     if original.local { try context.requireLocalTokens() }
-    if !original.authMethod.isEmpty { throw .invalid("Cannot clone a token created from an auth method") }
+    if !original.authMethod.isEmpty { throw .invalid("a token from a login cannot be cloned: log in again instead") }
     var copy = original
     copy.accessorID = ""
     copy.secretID = Secret()
     copy.createIndex = 0
     if !description.isEmpty { copy.description = description }
-    // The time is kept, however near it is.
+    // The expiration time is kept, even if it is nearer than the minimum TTL.
     let expiration = copy.expirationTime
     copy.expirationTime = nil
     try TokenSet.begin(&copy, context)
@@ -177,7 +179,7 @@ package struct TokenClone: WriteRequest {
   package func reply(_ response: ACLToken) -> ACLToken? { response.accessorID.isEmpty ? nil : response }
 }
 
-/// Deletes a token. Answers false when there is none.
+/// Deletes a token. Returns false if it does not exist.
 package struct TokenDelete: DescribedWrite {
   package static let method = "ACL.TokenDelete"
   package static let duration = RequestMetrics.duration("acl.token.delete")
@@ -196,14 +198,14 @@ package struct TokenDelete: DescribedWrite {
     if let problem = ACLIdentifiers.problem(accessor, table: "token") { throw .invalid(problem) }
     guard let token = context.state.aclToken(accessor: accessor).value else { return .immediate(false) }
     if token.accessorID == ACLToken.anonymousAccessor {
-      throw .invalid("Delete operation not permitted on the anonymous token")
+      throw .invalid(MatchedPhrase.Recorded.anonymousTokenIsPermanent)
     }
     if token.secretID == requester {
-      throw .invalid("Deletion of the request's authorization token is not permitted")
+      throw .invalid("a token cannot delete itself: send the request with another token")
     }
     return .command(Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([token.accessorID])))) {
       (result) throws(ServerError) in
-      try result.success(prefix: "Failed to apply token delete request: ")
+      try result.success(prefix: "the token was not deleted: ")
     }
   }
 
@@ -213,7 +215,7 @@ package struct TokenDelete: DescribedWrite {
     self.init(accessor: request.write.accessor, requester: Secret(request.token))
   }
 
-  /// The answer is what was deleted, "" if there was nothing.
+  /// The response identifies the deleted object; "" if there was none.
   package func response(_ reply: Bool) -> String { reply ? accessor : "" }
   package func reply(_ response: String) -> Bool { !response.isEmpty }
 }

@@ -91,7 +91,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   private static func secret(_ token: String) -> Secret { token.isEmpty ? ACLToken.anonymousSecret : Secret(token) }
 
-  // MARK: asking
+  // MARK: Resolving
 
   package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
     let secret = Self.secret(token)
@@ -125,7 +125,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     return true
   }
 
-  // MARK: fetching
+  // MARK: Fetching
 
   package func find(_ token: String, _ done: @escaping @Sendable () -> Void) {
     let secret = Self.secret(token)
@@ -150,9 +150,9 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     let query = TokenRead(.secret(secret), datacenter: datacenter)
     servers.query(query, options, on: loop) { [self, options] result in
       switch result {
-      case .success(let answer):
-        if answer.value == nil, consistency == .stale { return fetch(secret, .leaseBased) }
-        guard let found = answer.value, found.isValid(in: datacenter) else { return store(nil, secret) }
+      case .success(let response):
+        if response.value == nil, consistency == .stale { return fetch(secret, .leaseBased) }
+        guard let found = response.value, found.isValid(in: datacenter) else { return store(nil, secret) }
         if found.token.local, servers.areInOtherDatacenter { return store(nil, secret) }
         TokenExpansion(servers, options, on: loop).expand(found) { [self] result in
           switch result {

@@ -4,7 +4,7 @@ import ProconsulKernel
 
 /// Servers that can look up tokens, policies and roles.
 protocol AccessControlServers: Sendable {
-  /// Whether their local tokens are invalid here, even if their answers do not say where they come from.
+  /// Whether their local tokens are invalid here, even if their responses do not name the source datacenter.
   var areInOtherDatacenter: Bool { get }
 
   /// `completion` runs on `loop`.
@@ -54,9 +54,9 @@ struct TokenExpansion: Sendable {
     servers.query(RoleResolve(missing), options, on: loop) { [self] result in
       switch result {
       case .failure(let error): completion(.failure(error))
-      case .success(let answer):
+      case .success(let response):
         var found = found
-        found.roles += answer.value
+        found.roles += response.value
         addPolicies(to: found, completion)
       }
     }
@@ -68,9 +68,9 @@ struct TokenExpansion: Sendable {
     if missing.isEmpty { return completion(.success(Self.withSyntheticPolicies(found))) }
     servers.query(PolicyResolve(missing), options, on: loop) { result in
       completion(
-        result.map { answer in
+        result.map { response in
           var found = found
-          found.policies += answer.value
+          found.policies += response.value
           return Self.withSyntheticPolicies(found)
         })
     }

@@ -91,7 +91,7 @@ package final class TokenResolver: AuthorizerResolver {
     return overflow ? nil : seconds &+ Int64(expiration.nanoseconds) &- Int64(now.nanoseconds)
   }
 
-  // MARK: resolving
+  // MARK: Resolving
 
   private func resolve(
     _ secret: Secret, isAnonymous: Bool, in snapshot: StateSnapshot

@@ -62,7 +62,7 @@ extension ACLCollection {
   static func send(_ query: Read, _ options: QueryOptions, _ exchange: Exchange) {
     exchange.read(query, options) { answer in
       guard let item = answer.value else {
-        return exchange.fail(.notFound("Requested \(noun) does not exist: ACL not found"))
+        return exchange.fail(.notFound("Requested \(noun) does not exist: \(MatchedPhrase.aclNotFound)"))
       }
       exchange.json(exchange.head(answer, options)) { item.encodeJSON(&$0, []) }
     }

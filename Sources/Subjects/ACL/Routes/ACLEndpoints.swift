@@ -70,7 +70,7 @@ extension Endpoints {
 enum ACL {
   /// Everything below `/v1/acl/` is there only with access control.
   static func requireEnabled(_ api: API) throws(HTTPError) {
-    if !api.settings.aclEnabled { throw HTTPError(.unauthorized, "ACL support disabled") }
+    if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }
   }
 
   /// The record in the body.

@@ -26,7 +26,7 @@ enum ACLExplain {
     options.token = exchange.token
     exchange.read(TokenRead(.accessor(question.accessorID), datacenter: api.backend.datacenter), options) { answer in
       guard let found = answer.value else {
-        return exchange.fail(HTTPError(.forbidden, "token does not exist: ACL not found"))
+        return exchange.fail(HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist))
       }
       // Its secret may be hidden from who asks; what it comes to is not.
       let fallback: CompiledRules.Fallback = api.settings.defaultPolicy == "allow" ? .allow : .deny

@@ -7,7 +7,7 @@ import ProconsulStore
 /// `/v1/acl/token…`
 enum ACLTokens {
   static let nothingToDelete = HTTPError.notFound("Cannot find token to delete")
-  private static let missing = HTTPError(.forbidden, "token does not exist: ACL not found")
+  private static let missing = HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist)
 
   // MARK: reading
 

@@ -7,7 +7,7 @@ extension StateSnapshot {
     .index(IndexName.aclTokens), .index(IndexName.aclPolicies), .index(IndexName.aclRoles),
   ]
 
-  // MARK: tokens
+  // MARK: Tokens
 
   /// A token by its accessor.
   package func aclToken(accessor: String) -> QueryResult<ACLToken?> {
@@ -108,7 +108,7 @@ extension StateSnapshot {
     }
   }
 
-  // MARK: policies
+  // MARK: Policies
 
   package func aclPolicy(id: String) -> QueryResult<Row<ACLPolicy>?> { policyResult(tables.aclPolicies[.of(id)]) }
 
@@ -129,7 +129,7 @@ extension StateSnapshot {
       watch: [.index(IndexName.aclPolicies)])
   }
 
-  // MARK: roles
+  // MARK: Roles
 
   package func aclRole(id: String) -> QueryResult<ACLRole?> { roleResult(tables.aclRoles[.of(id)]) }
 
@@ -165,7 +165,7 @@ extension StateSnapshot {
     return role
   }
 
-  // MARK: auth methods and binding rules
+  // MARK: Auth methods and binding rules
 
   package func aclAuthMethod(_ name: String) -> QueryResult<Row<ACLAuthMethod>?> {
     QueryResult(

@@ -22,7 +22,7 @@ extension StateTransaction {
     }
   }
 
-  // MARK: tokens
+  // MARK: Tokens
 
   /// Creates the first token of a cluster, or another one after a bootstrap reset.
   private mutating func bootstrap(_ token: ACLToken, resetIndex: UInt64) throws(StateError) {
@@ -102,7 +102,8 @@ extension StateTransaction {
     switch LegacyACLRequest.Operation(rawValue: request.op) {
     case .set:
       var token = request.acl.token
-      (token.createIndex, token.modifyIndex) = (old?.createIndex ?? index, index)
+      token.createIndex = old?.createIndex ?? index
+      token.modifyIndex = index
       if let old { token.accessorID = old.accessorID }
       store(token)
     case .delete: if let old { deleteToken(old.accessorID) }
@@ -124,9 +125,9 @@ extension StateTransaction {
     if tables.aclTokens.remove(.of(accessor), owner: owner) != nil { accessChanged(IndexName.aclTokens) }
   }
 
-  // MARK: policies and roles
+  // MARK: Policies and roles
 
-  /// The leader has looked at the name before it logged the command, but two commands for one name may have been under way.
+  /// The leader checks the name before it proposes a command, but two commands with the same name may have been in flight.
   ///
   /// - Parameters:
   ///   - holder: the id of the stored object with the name.
@@ -196,7 +197,7 @@ extension StateTransaction {
     if tables.aclRoles.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclRoles) }
   }
 
-  // MARK: auth methods and their rules
+  // MARK: Auth methods and their rules
 
   private mutating func setBindingRule(_ rule: ACLBindingRule) throws(StateError) {
     if tables.aclAuthMethods[.of(rule.authMethod)] == nil { throw .missingAuthMethod(name: rule.authMethod) }

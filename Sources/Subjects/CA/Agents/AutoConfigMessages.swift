@@ -1,14 +1,14 @@
 import Model
 import ProconsulKernel
 
-/// What an agent that is new to the cluster asks for (`auto_config`; wire/protobuf.md, `autoconf.AutoConfigRequest`).
+/// The request of an agent that joins with `auto_config` (wire/protobuf.md, `autoconf.AutoConfigRequest`).
 package struct AutoConfigRequest: ProtobufMessage, Sendable, Equatable {
   package var datacenter = ""
-  /// The name that the agent wants to have.
+  /// The agent's node name.
   package var node = ""
   package var segment = ""
   package var partition = ""
-  /// What introduces the agent: a token that somebody signed whom the servers believe.
+  /// The intro token: a JWT from an issuer that the servers trust.
   package var jwt = ""
   package var consulToken = ""
   /// PEM.
@@ -27,12 +27,12 @@ package struct AutoConfigRequest: ProtobufMessage, Sendable, Equatable {
   }
 }
 
-/// What it gets: settings to start with, and a certificate. Also the file that the agent keeps it in.
+/// The agent's initial settings and certificate. The agent also persists it in this format.
 package struct AutoConfigResponse: ProtobufMessage, Record {
   package var config = AutoConfigSettings()
   package var caRoots = CARoots()
   package var certificate: IssuedCertificate?
-  /// PEM; the authorities that the servers' own certificates are from.
+  /// The CAs of the servers' own certificates, in PEM.
   package var extraCACertificates: [String] = []
 
   package init() {}
@@ -46,11 +46,11 @@ package struct AutoConfigResponse: ProtobufMessage, Record {
   package static let layout = schema.message
 }
 
-/// The settings of an agent that the servers decide about (`config.Config`).
+/// The agent settings that the servers determine (`config.Config`).
 package struct AutoConfigSettings: ProtobufMessage, Record {
   package struct ACL: ProtobufMessage, Record {
     package var enabled = false
-    /// Durations as in configuration files; "" leaves the agent its own.
+    /// Durations as in configuration files; "" keeps the agent's own value.
     package var policyTTL = ""
     package var roleTTL = ""
     package var tokenTTL = ""
@@ -163,8 +163,7 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
 
 // MARK: On the wire
 
-/// A message of Protocol Buffers as the argument or the answer of a call: one text that holds its bytes (wire/rpc.md,
-/// section 2.4).
+/// A protobuf message as the argument of an RPC: one string that holds its bytes (wire/rpc.md, section 2.4).
 package struct AutoConfigCall: RPCWriteRequest {
   package var message = AutoConfigRequest()
 
@@ -187,14 +186,14 @@ package struct AutoConfigCall: RPCWriteRequest {
   package init(from reader: inout MessagePackReader) throws(MessagePackError) { message = try .init(embedded: &reader) }
 }
 
-/// The same for the answer.
-package struct AutoConfigAnswer: Record {
+/// A protobuf message as the response of an RPC.
+package struct AutoConfigReply: Record {
   package var message = AutoConfigResponse()
 
   package init() {}
   package init(_ message: AutoConfigResponse) { self.message = message }
 
-  package static let schema = Schema<AutoConfigAnswer>("autoconf.AutoConfigResponse") { _ in }
+  package static let schema = Schema<AutoConfigReply>("autoconf.AutoConfigResponse") { _ in }
 
   package func encode(_ writer: inout MessagePackWriter) { writer.binary(message.protobuf()) }
   package init(from reader: inout MessagePackReader) throws(MessagePackError) { message = try .init(embedded: &reader) }

@@ -182,7 +182,7 @@ package final class AutoEncryption: @unchecked Sendable {
     return true
   }
 
-  // MARK: Later ones
+  // MARK: Renewals
 
   private func scheduleRenewal(_ issued: IssuedCertificate) {
     let lifetime = Double(issued.validBefore.since(issued.validAfter).nanoseconds)
@@ -221,7 +221,8 @@ package final class AutoEncryption: @unchecked Sendable {
         logger.warning("\(settings.feature): failed to renew the certificate", metadata: ["error": "\(error)"])
         renew(in: .seconds(.random(in: 5...15)))
       case .success(let issued):
-        (active.certificate.issued, active.key) = (issued, key)
+        active.certificate.issued = issued
+        active.key = key
         if use(active) { logger.info("\(settings.feature): renewed the certificate") }
       }
     }

@@ -6,15 +6,15 @@ import ProconsulCertificates
 import ProconsulKernel
 import TransportSecurity
 
-/// What a server has for agents that are introduced to it (`auto_config.authorization`).
+/// A server's side of `auto_config` (`auto_config.authorization`).
 package struct AutoConfigService: Sendable {
   let authorizer: IntroductionAuthorizer
   let providers: any ProviderTransport
-  /// The settings of every agent: keys of gossip may have changed since the last.
+  /// Returns the current settings for agents: the gossip key may have been rotated since the last call.
   let settings: @Sendable () -> AutoConfigSettings
   private let security: TransportSecurity
 
-  /// - Parameter settings: what agents are to start with, without names and tokens.
+  /// - Parameter settings: the agents' initial settings, without names and tokens.
   package init(
     authorizer: IntroductionAuthorizer, providers: any ProviderTransport, security: TransportSecurity,
     settings: @escaping @Sendable () -> AutoConfigSettings
@@ -25,14 +25,14 @@ package struct AutoConfigService: Sendable {
     self.settings = settings
   }
 
-  /// PEM; the authorities of the servers' own certificates.
+  /// The CAs of the servers' own certificates, in PEM.
   var manualAuthorities: [String] { security.manualAuthorities.map { SignedCertificate.pem(der: $0) } }
 }
 
-/// Gives a new agent its settings, a token and a certificate. The leader does it: the token is logged.
+/// Gives a new agent its settings, a token and a certificate. Runs on the leader, which commits the token.
 package struct InitialConfiguration: WriteRequest {
   package static let method = "AutoConfig.InitialConfiguration"
-  /// The introduction decides.
+  /// Authorized by the intro token.
   package static var authorizesItself: Bool { true }
   let wanted: AutoConfigRequest
 
@@ -40,14 +40,16 @@ package struct InitialConfiguration: WriteRequest {
 
   package var request: AutoConfigCall { AutoConfigCall(wanted) }
   package init(request: AutoConfigCall) { wanted = request.message }
-  package func response(_ reply: AutoConfigResponse) -> AutoConfigAnswer { AutoConfigAnswer(reply) }
-  package func reply(_ response: AutoConfigAnswer) -> AutoConfigResponse { response.message }
+  package func response(_ reply: AutoConfigResponse) -> AutoConfigReply { AutoConfigReply(reply) }
+  package func reply(_ response: AutoConfigReply) -> AutoConfigResponse { response.message }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<AutoConfigResponse> {
-    guard let service = context.autoConfiguration else { throw .invalid("Auto Config is disabled") }
+    guard let service = context.autoConfiguration else {
+      throw .invalid("this server does not serve auto_config: set auto_config.authorization.enabled")
+    }
     guard wanted.datacenter == context.datacenter else {
       throw .invalid(
-        "invalid datacenter \(wanted.datacenter.goQuoted) - agent auto configuration cannot target a remote datacenter")
+        "this server is not in datacenter \(wanted.datacenter.goQuoted): correct auto_config.server_addresses")
     }
     let signing = try signingRequest(context)
     let agent = IntroductionAuthorizer.Wanted(
@@ -66,7 +68,7 @@ package struct InitialConfiguration: WriteRequest {
     }
   }
 
-  /// What is to be signed, and by whom; nil for an agent that does not want a certificate.
+  /// The CSR and its signer; nil if the agent requests no certificate.
   private func signingRequest(_ context: WriteContext) throws(ServerError) -> (
     any CertificateSigner, LeafSigningRequest
   )? {
@@ -74,17 +76,17 @@ package struct InitialConfiguration: WriteRequest {
     let authority = try context.requireAuthority()
     let request = try LeafSigningRequest(pem: wanted.csr)
     guard case .agent(_, let node) = request.identity.kind else {
-      throw .invalid("SPIFFE ID in CSR must be an agent ID")
+      throw .invalid("the CSR does not name an agent: auto_config signs only agent certificates")
     }
     guard node == wanted.node else {
       throw .invalid(
-        "Spiffe ID agent name (\(node)) of the certificate signing request is not for the correct node (\(wanted.node))"
+        "the CSR names node \(node), but the request is for \(wanted.node): use the same name in both"
       )
     }
     return (authority, request)
   }
 
-  /// The last step: a token, where there is access control, and all of it together.
+  /// Creates a token if ACLs are enabled, and assembles the response.
   private func configure(
     _ service: AutoConfigService, _ context: WriteContext, certificate: IssuedCertificate?
   ) throws(ServerError) -> PreparedWrite<AutoConfigResponse> {
@@ -102,7 +104,7 @@ package struct InitialConfiguration: WriteRequest {
     response.extraCACertificates = service.manualAuthorities
     guard response.config.acl?.enabled == true else { return .immediate(response) }
     var token = ACLToken()
-    token.description = "Auto Config Token for Node \(wanted.node.goQuoted)"
+    token.description = MatchedPhrase.Stored.autoConfigToken(node: wanted.node)
     token.local = true
     var identity = ACLNodeIdentity()
     identity.nodeName = wanted.node

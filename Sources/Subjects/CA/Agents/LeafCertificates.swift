@@ -6,9 +6,9 @@ import ProconsulCertificates
 import ProconsulKernel
 import Synchronization
 
-/// The leaf certificates of an agent's services, created on first request. The private key is given to the service only.
-/// Certificates are renewed before they expire and after a rotation of the CA's root: spread over some time for those who wait
-/// for a change, and at once for those who ask without an index.
+/// The leaf certificates of an agent's services, created on first request. Only the service receives the private key.
+/// Certificates are renewed before they expire and after a root rotation: with jitter for blocking queries, and immediately
+/// for requests without an index.
 ///
 ///     service ── LeafCertificates ──ConnectCA.Sign──▶ Backend
 ///                       └──────────ConnectCA.Roots──▶ (blocking query)
@@ -16,7 +16,7 @@ package final class LeafCertificates: Sendable {
   package struct Settings: Sendable {
     /// After a root rotation, renewals are spread over this time.
     package var rootChangeSpread = TimeAmount.seconds(20)
-    /// How long who asks without an index waits for the successor of a certificate that is still valid.
+    /// How long a request without an index waits for the renewal of a certificate that is still valid.
     package var patience = TimeAmount.seconds(5)
     /// Delay after a failed renewal.
     package var retryDelay = TimeAmount.seconds(10)
@@ -64,7 +64,7 @@ package final class LeafCertificates: Sendable {
   /// Returns a service's certificate and key, once its index is greater than `minIndex` or `maxTime` has passed. `completion`
   /// runs on `loop`.
   ///
-  /// - Parameter hosts: DNS names that stand in the certificate beside the identity.
+  /// - Parameter hosts: DNS SANs to include besides the identity.
   @discardableResult
   package func certificate(
     for service: String, hosts: [String] = [], token: String, minIndex: UInt64 = 0, maxTime: GoDuration = .zero,
@@ -137,9 +137,9 @@ package final class LeafCertificates: Sendable {
 
   /// Creates a key and requests a certificate for it.
   ///
-  /// - Parameter asksForRoots: whether the known roots are in doubt.
-  fileprivate func issue(_ wanted: Key, asksForRoots: Bool = false, _ completion: @escaping Issued) {
-    roots(asksServers: asksForRoots) { [self] result in
+  /// - Parameter refreshesRoots: whether to fetch the roots again instead of using the cached ones.
+  fileprivate func issue(_ wanted: Key, refreshesRoots: Bool = false, _ completion: @escaping Issued) {
+    roots(asksServers: refreshesRoots) { [self] result in
       let roots: CARoots
       do throws(ServerError) {
         roots = try result.get()
@@ -160,9 +160,11 @@ package final class LeafCertificates: Sendable {
       }
       backend.write(ConnectCASign(signingRequest: request.pem), datacenter: "", token: wanted.token, on: loop) {
         [self] result in
-        // A restore has brought another authority, and this agent has not heard of it yet.
-        if !asksForRoots, case .failure(let error) = result, error.description.contains("different trust domain") {
-          return issue(wanted, asksForRoots: true, completion)
+        // A restore has replaced the CA, and this agent's roots are outdated.
+        if !refreshesRoots, case .failure(let error) = result,
+          error.description.contains(MatchedPhrase.differentTrustDomain)
+        {
+          return issue(wanted, refreshesRoots: true, completion)
         }
         completion(
           result.map { issued in
@@ -181,19 +183,19 @@ package final class LeafCertificates: Sendable {
     if !asksServers, let known = state.withLock({ $0.roots }) { return completion(.success(known)) }
     backend.query(ConnectCARoots(), QueryOptions(), on: loop) { [self] result in
       completion(
-        result.flatMap { answer in
-          guard !answer.value.activeID.isEmpty else { return .failure(.rejected("CA is not initialized yet")) }
-          take(answer)
-          return .success(answer.value)
+        result.flatMap { response in
+          guard !response.value.activeID.isEmpty else { return .failure(.rejected("CA is not initialized yet")) }
+          take(response)
+          return .success(response.value)
         })
     }
   }
 
-  private func take(_ answer: Answer<CARoots>) {
+  private func take(_ response: Answer<CARoots>) {
     let (entries, begins) = state.withLock { state in
-      let isNew = state.roots.map { $0.activeID != answer.value.activeID } ?? false
-      state.roots = answer.value
-      state.rootsIndex = answer.index
+      let isNew = state.roots.map { $0.activeID != response.value.activeID } ?? false
+      state.roots = response.value
+      state.rootsIndex = response.index
       defer { state.isFollowing = true }
       return (isNew ? Array(state.entries.values) : [], !state.isFollowing && !state.isStopped)
     }
@@ -245,7 +247,7 @@ private final class LeafEntry: @unchecked Sendable {
   var usedAt: UInt64 { lastUse.load(ordering: .relaxed) }
 
   private var isValid: Bool { issued.map { $0.validBefore > WallClock.now() } ?? false }
-  /// Whether another root has taken the place of the one that signed.
+  /// Whether the root that signed the certificate has been rotated out.
   private var isOutdated: Bool { issued != nil && owner?.activeRootID != rootID }
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
@@ -276,13 +278,14 @@ private final class LeafEntry: @unchecked Sendable {
     isIssuing = false
     guard let owner else { return }
     switch result {
-    case .success(let new):
-      (issued, rootID) = new
+    case .success((let certificate, let root)):
+      issued = certificate
+      rootID = root
       // The root may have changed in the meantime.
-      schedule(in: isOutdated ? owner.afterRootChange : new.0.untilRenewal)
+      schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal)
       let waiting = waiters
       waiters = []
-      for waiter in waiting { waiter.finish(new.0) }
+      for waiter in waiting { waiter.finish(certificate) }
     case .failure(let error):
       // If the token has lost its permission, the existing certificate is dropped, too.
       if let issued, isValid, !error.isRefusal {

@@ -45,7 +45,7 @@ struct ProviderOptions: Sendable, Equatable {
   /// Concurrent certificate requests; 0 for no limit. Takes precedence over the rate.
   var requestsAtATime = 0
 
-  /// - Throws: Consul's error text for invalid options.
+  /// - Throws: `ServerError.rejected` for invalid options.
   init(_ config: DynamicMap) throws(ServerError) {
     var problems: [String] = []
     func duration(_ name: String, _ value: inout GoDuration) {
@@ -55,14 +55,14 @@ struct ProviderOptions: Sendable, Equatable {
       } else if let number = given.int {
         value = GoDuration(nanoseconds: number)
       } else {
-        problems.append("error decoding '\(name)': \(GoDuration.reason(given.string ?? ""))")
+        problems.append("\(name) is not a duration: \(GoDuration.reason(given.string ?? ""))")
       }
     }
     /// Numbers may be given as strings, and vice versa. Nil for missing values.
     func given<Value>(_ name: String, _ type: String, _ convert: (Dynamic) -> Value?) -> Value? {
       guard let value = config[name], value != .null else { return nil }
       if let converted = convert(value) { return converted }
-      problems.append("'\(name)' expected type '\(type)', got \(value.json)")
+      problems.append("\(name) must be of type \(type), not \(value.json)")
       return nil
     }
     let wantsRoot = config["RootCertTTL"] != nil
@@ -77,30 +77,28 @@ struct ProviderOptions: Sendable, Equatable {
     if let rate = given("CSRMaxPerSecond", "float32", \.realNumber) { requestsPerSecond = rate }
     if let count = given("CSRMaxConcurrent", "int", \.wholeNumber) { requestsAtATime = count }
     if !problems.isEmpty {
-      let list = problems.map { "* \($0)" }.joined(separator: "\n")
-      throw Self.refused("error decoding config: \(problems.count) error(s) decoding:\n\n\(list)")
+      throw Self.refused(problems.joined(separator: "; "))
     }
     try checkLifetimes(wantsRoot: wantsRoot)
     try checkKey()
   }
 
-  private static func refused(_ text: String) -> ServerError { .rejected("error configuring provider: \(text)") }
+  private static func refused(_ text: String) -> ServerError { .rejected("invalid CA configuration: \(text)") }
 
   private func checkLifetimes(wantsRoot: Bool) throws(ServerError) {
     guard leafLifetime >= .hours(1) else {
-      throw Self.refused("leaf cert TTL must be greater or equal than \(GoDuration.hours(1))")
+      throw Self.refused("LeafCertTTL is too short: use at least \(GoDuration.hours(1))")
     }
     guard leafLifetime <= .hours(8760) else {
-      throw Self.refused("leaf cert TTL must be less than \(GoDuration.hours(8760))")
+      throw Self.refused("LeafCertTTL is too long: use at most \(GoDuration.hours(8760))")
     }
     let least = GoDuration(nanoseconds: leafLifetime.nanoseconds &* 3)
     guard intermediateLifetime >= least else {
-      throw Self.refused("Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=\(least)).")
+      throw Self.refused("IntermediateCertTTL is under three times LeafCertTTL: use at least \(least)")
     }
     guard rootLifetime > intermediateLifetime else {
       throw Self.refused(
-        "root cert TTL is set and is not greater than intermediate cert ttl. root cert ttl: \(rootLifetime), "
-          + "intermediate cert ttl: \(intermediateLifetime)")
+        "RootCertTTL \(rootLifetime) must exceed IntermediateCertTTL \(intermediateLifetime)")
     }
   }
 
@@ -108,11 +106,13 @@ struct ProviderOptions: Sendable, Equatable {
     switch keyType {
     case "ec":
       guard [224, 256, 384, 521].contains(keyBits) else {
-        throw Self.refused("EC key length must be one of (224, 256, 384, 521) bits")
+        throw Self.refused("unsupported PrivateKeyBits for an EC key: use 224, 256, 384 or 521")
       }
     case "rsa":
-      guard [2048, 4096].contains(keyBits) else { throw Self.refused("RSA key length must be 2048 or 4096 bits") }
-    default: throw Self.refused("private key type must be either 'ec' or 'rsa'")
+      guard [2048, 4096].contains(keyBits) else {
+        throw Self.refused("unsupported PrivateKeyBits for an RSA key: use 2048 or 4096")
+      }
+    default: throw Self.refused("unsupported PrivateKeyType: use ec or rsa")
     }
   }
 

@@ -9,8 +9,8 @@ import ProconsulMeshRules
 import ProconsulStore
 import Synchronization
 
-/// The leader's part of the cluster's CA: creates the first root, rotates it when the configuration requires it, prunes expired
-/// roots, and signs certificates. In a secondary datacenter it only signs; `SecondaryAuthority` sees to the rest.
+/// The leader's part of the cluster's CA: creates the first root, rotates it when the configuration requires it, prunes
+/// expired roots, and signs certificates. In a secondary datacenter it only signs; `SecondaryAuthority` does the rest.
 ///
 /// Root changes run one at a time on their own queue, since each takes several commands. Signing does not wait for them.
 package final class CAManager: CertificateSigner {
@@ -150,7 +150,7 @@ package final class CAManager: CertificateSigner {
     try install(new, options: options, replacing: active, providerID: stored ?? before)
   }
 
-  private static let conflict = ServerError.rejected("could not atomically update roots and config")
+  private static let conflict = ServerError.rejected("the CA was changed concurrently: try again")
 
   /// Creates a root for a configuration and activates both.
   private func install(
@@ -216,7 +216,7 @@ package final class CAManager: CertificateSigner {
 
   private func nextSerial() throws(ServerError) -> UInt64 {
     guard case .number(let serial) = try commit(CARequest(.incrementSerial)) else {
-      throw .rejected("error computing next serial number")
+      throw .rejected("no serial number could be allocated: try again")
     }
     return serial
   }
@@ -293,13 +293,13 @@ package final class CAManager: CertificateSigner {
       case .failure(let error): completion(.failure(error))
       case .success(.number(let serial)):
         signatures.async { self.finish(request, material, lifetime, serial: serial, completion) }
-      case .success: completion(.failure(.rejected("error computing next serial number")))
+      case .success: completion(.failure(.rejected("no serial number could be allocated: try again")))
       }
     }
   }
 
-  /// Signs a certificate for this server itself, on any server: the key is part of the state, so that takes neither a leader nor
-  /// an entry in the log. `completion` runs on a queue of the CA.
+  /// Signs a certificate for this server itself. The key is in the replicated state, so this needs neither a leader nor a log
+  /// entry. `completion` runs on a queue of the CA.
   package func certifyServer(_ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void) {
     signatures.async {
       completion(Result { () throws(ServerError) in try self.certifyServerNow() })
@@ -314,11 +314,11 @@ package final class CAManager: CertificateSigner {
       let key = try PrivateKey.generate(.p256)
       let request = try LeafSigningRequest(
         serverIn: datacenter, trustDomain: material.trustDomain, domain: settings.domain, key: key)
-      // The numbers that the log gives are far smaller.
+      // Cannot collide with the serial numbers from the log, which are far smaller.
       let certificate = try request.sign(
         material.authority, trustDomain: material.trustDomain, lifetime: lifetime,
         serial: .random(in: (1 << 62)...(.max >> 1)), now: now)
-      var issued = request.answer(certificate, chain: material.chain, trustDomain: material.trustDomain)
+      var issued = request.issuedCertificate(certificate, chain: material.chain, trustDomain: material.trustDomain)
       issued.privateKeyPEM = Secret(key.pem)
       return issued
     } catch {
@@ -349,7 +349,7 @@ package final class CAManager: CertificateSigner {
     }
   }
 
-  /// The DNS names under which callers from outside know a service: those of an ingress gateway.
+  /// The DNS names by which external clients reach a service: the hosts of an ingress gateway.
   private func hosts(of identity: SPIFFEIdentity) -> [String] {
     guard case .service(_, _, let name) = identity.kind, let entry = store.current.entry(IngressGateway.self, name)
     else { return [] }
@@ -365,7 +365,7 @@ package final class CAManager: CertificateSigner {
       let certificate = try request.sign(
         material.authority, hosts: hosts(of: request.identity), trustDomain: material.trustDomain, lifetime: lifetime,
         serial: serial, now: WallClock.now().unixSeconds)
-      issued = request.answer(certificate, chain: material.chain, trustDomain: material.trustDomain)
+      issued = request.issuedCertificate(certificate, chain: material.chain, trustDomain: material.trustDomain)
     } catch {
       return completion(.failure(.rejected("\(error)")))
     }
@@ -373,7 +373,10 @@ package final class CAManager: CertificateSigner {
       completion(
         result.map { applied in
           var issued = issued
-          if case .number(let index) = applied { (issued.createIndex, issued.modifyIndex) = (index, index) }
+          if case .number(let index) = applied {
+            issued.createIndex = index
+            issued.modifyIndex = index
+          }
           return issued
         })
     }
@@ -382,8 +385,8 @@ package final class CAManager: CertificateSigner {
 
 /// The key and settings for signing.
 private struct SigningMaterial: Sendable {
-  /// The generation of the state and the indexes of the roots and of the configuration. The indexes alone do not tell two
-  /// authorities apart: new clusters make theirs at the same ones.
+  /// The generation of the state and the indexes of the roots and the configuration. The indexes alone do not identify a CA:
+  /// all new clusters create theirs at the same indexes.
   var version: [UInt64]
   var authority: CertificateAuthority
   var options: ProviderOptions
@@ -393,12 +396,12 @@ private struct SigningMaterial: Sendable {
   /// When the intermediate certificate that signs expires, in seconds since 1970; nil for a root.
   var end: Int64?
 
-  /// Of a leaf certificate that is signed now: nobody trusts it beyond the intermediate certificate above it.
+  /// The lifetime of a leaf certificate signed now, capped at the expiry of the intermediate certificate.
   func leafLifetime(now: Int64) throws(ServerError) -> GoDuration {
     guard let end else { return options.leafLifetime }
     guard end > now else {
       throw .rejected(
-        "the intermediate certificate of this datacenter has expired, and the primary has signed no other")
+        "this datacenter's intermediate certificate has expired: check the connection to the primary")
     }
     return min(options.leafLifetime, .seconds(Int(end - now)))
   }

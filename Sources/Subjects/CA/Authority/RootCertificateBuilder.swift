@@ -23,7 +23,7 @@ struct RootCertificateBuilder: Sendable {
       template.serial = CertificateSerial(UInt128(serial))
       return try CertificateAuthority.root(template, key: key)
     } catch {
-      throw .rejected("error generating CA root certificate: error generating CA: \(error)")
+      throw .rejected("cannot create the root certificate: \(error)")
     }
   }
 
@@ -32,7 +32,7 @@ struct RootCertificateBuilder: Sendable {
   }
 
   private func key() throws(ServerError) -> PrivateKey {
-    let prefix = "error generating CA root certificate: error generating CA: "
+    let prefix = "cannot create the root certificate: "
     do throws(CertificatesError) {
       if options.privateKey.isEmpty {
         guard let kind = options.keyKind else {
@@ -45,7 +45,7 @@ struct RootCertificateBuilder: Sendable {
       }
       return try PrivateKey(pem: options.privateKey)
     } catch CertificatesError.malformed(_, let reason) {
-      throw .rejected("\(prefix)error parsing private key \"\(Self.shown(options.privateKey))\": \(reason)")
+      throw .rejected("\(prefix)PrivateKey \"\(Self.shown(options.privateKey))\" is unreadable: \(reason)")
     } catch {
       throw .rejected("\(prefix)\(error)")
     }
@@ -81,7 +81,7 @@ struct RootCertificateBuilder: Sendable {
       template.serial = CertificateSerial(UInt128(serial))
       return try old.crossSign(new, template)
     } catch {
-      throw .rejected("error cross-signing the new root: \(error)")
+      throw .rejected("cannot cross-sign the new root: \(error)")
     }
   }
 
@@ -90,7 +90,7 @@ struct RootCertificateBuilder: Sendable {
     let certificate = authority.certificate
     var root = CARoot()
     root.id = HexadecimalPairs.text(certificate.fingerprint)
-    root.name = "Consul CA Primary Cert"
+    root.name = MatchedPhrase.Stored.primaryRootName
     root.serialNumber = UInt64(clamping: certificate.serial?.value ?? 0)
     root.signingKeyID = HexadecimalPairs.text(certificate.keyIdentifier)
     root.externalTrustDomain = clusterID
@@ -100,10 +100,18 @@ struct RootCertificateBuilder: Sendable {
     root.intermediateCerts = intermediates.map(\.pem)
     root.active = true
     switch authority.key.kind {
-    case .rsa(let bits): (root.privateKeyType, root.privateKeyBits) = ("rsa", bits)
-    case .p256: (root.privateKeyType, root.privateKeyBits) = ("ec", 256)
-    case .p384: (root.privateKeyType, root.privateKeyBits) = ("ec", 384)
-    case .p521: (root.privateKeyType, root.privateKeyBits) = ("ec", 521)
+    case .rsa(let bits):
+      root.privateKeyType = "rsa"
+      root.privateKeyBits = bits
+    case .p256:
+      root.privateKeyType = "ec"
+      root.privateKeyBits = 256
+    case .p384:
+      root.privateKeyType = "ec"
+      root.privateKeyBits = 384
+    case .p521:
+      root.privateKeyType = "ec"
+      root.privateKeyBits = 521
     }
     return root
   }

@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 
 extension CARoot {
-  /// The same root once another one has taken its place. Unchanged if that was so before.
+  /// The root, marked as rotated out. Unchanged if it already is.
   func retired(at now: Timestamp) -> CARoot {
     guard active else { return self }
     var root = self
@@ -11,7 +11,8 @@ extension CARoot {
     return root
   }
 
-  /// Whether there may be unexpired certificates that it signed, with as much time again for clocks and late renewals.
+  /// Whether certificates that it signed may still be valid. The lifetime is doubled to allow for clock skew and late
+  /// renewals.
   func isNeeded(at now: Timestamp, leafLifetime: GoDuration) -> Bool {
     active || rotatedOutAt.isUnset || now.since(rotatedOutAt).nanoseconds / 2 < leafLifetime.nanoseconds
   }
@@ -20,7 +21,7 @@ extension CARoot {
 extension CAConfiguration {
   func requireBuiltInProvider() throws(ServerError) {
     guard provider == "consul" else {
-      throw .rejected("could not initialize provider: unknown CA provider \"\(provider)\"")
+      throw .rejected("unsupported CA provider \"\(provider)\": use \"consul\"")
     }
   }
 }

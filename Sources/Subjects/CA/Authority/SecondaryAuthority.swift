@@ -6,10 +6,10 @@ import ProconsulCertificates
 import ProconsulKernel
 import ProconsulStore
 
-/// The authority of a secondary datacenter while this server leads it: takes over the primary's roots and follows their changes,
-/// and has the primary sign an intermediate certificate, which signs the leaf certificates here.
+/// The CA of a secondary datacenter, run by its leader: replicates the primary's roots, and has the primary sign the
+/// intermediate certificate that signs this datacenter's leaf certificates.
 ///
-/// While the primary cannot be asked, `CAManager` goes on signing with what is stored.
+/// While the primary is unreachable, `CAManager` continues to sign with the stored intermediate.
 final class SecondaryAuthority: Sendable {
   private let settings: AuthoritySettings
   private let secondary: SecondaryDatacenter
@@ -40,7 +40,7 @@ final class SecondaryAuthority: Sendable {
 
   func stopLeading() { rounds.stop() }
 
-  /// Waits for other roots, for ten minutes at most: the intermediate certificate is looked at as often.
+  /// Waits for the roots to change, for at most ten minutes, so that the intermediate certificate is checked that often.
   private func round(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
     var options = QueryOptions()
     options.token = token.revealed
@@ -74,7 +74,7 @@ final class SecondaryAuthority: Sendable {
         refusal = error
       }
     }
-    // A root is trusted at once, even while there is nothing yet that could sign below it.
+    // A root is trusted immediately, even before this datacenter has an intermediate under it.
     if signing == nil, let old = current.activeCARoot {
       signing = SigningRoot(old, in: current)
       if let known = current.caConfiguration { configuration = known }
@@ -83,7 +83,7 @@ final class SecondaryAuthority: Sendable {
     if let refusal { throw refusal }
   }
 
-  /// Makes a key and has the primary certify it.
+  /// Generates a key and has the primary sign its certificate.
   private func certified(
     under root: CARoot, trustDomain: String, _ options: ProviderOptions
   ) async throws(ServerError) -> StoredAuthority {
@@ -107,21 +107,21 @@ final class SecondaryAuthority: Sendable {
     do throws(CertificatesError) {
       let certificate = try SignedCertificate(pem: answer)
       guard certificate.isAuthority, certificate.isSigned(by: try SignedCertificate(pem: root.rootCert)) else {
-        throw .signing(reason: "the primary datacenter has signed with another root, or for no authority")
+        throw .signing(reason: "the primary datacenter signed with another root, or did not issue a CA certificate")
       }
       authority = try CertificateAuthority(certificate, key: key)
     } catch {
       throw .rejected("\(error)")
     }
     var state = CAProviderState()
-    // Its own id, so that the key in use stays until the roots name the new one.
+    // A separate id, so that the current key stays in use until the roots refer to the new one.
     state.id = HexadecimalPairs.text(authority.certificate.keyIdentifier)
     state.privateKey = Secret(key.pem)
     state.rootCert = root.rootCert
     state.intermediateCert = authority.certificate.pem
     try await commit(.setProviderState) { $0.providerState = state }
     logger.info(
-      "the primary datacenter has certified the certificate authority",
+      "the primary datacenter signed a new intermediate certificate",
       metadata: ["primary": "\(secondary.primary.name)", "root": "\(root.id)"])
     return StoredAuthority(id: state.id, authority: authority, isIntermediate: true)
   }
@@ -136,10 +136,15 @@ final class SecondaryAuthority: Sendable {
       now: WallClock.now())
     if configuration != current.caConfiguration {
       try await commit(.setRootsAndConfiguration) {
-        ($0.index, $0.roots, $0.config) = (local.index, wanted.map { Row($0) }, configuration)
+        $0.index = local.index
+        $0.roots = wanted.map { Row($0) }
+        $0.config = configuration
       }
     } else if wanted != local.value.map(\.value.withoutIndexes) {
-      try await commit(.setRoots) { ($0.index, $0.roots) = (local.index, wanted.map { Row($0) }) }
+      try await commit(.setRoots) {
+        $0.index = local.index
+        $0.roots = wanted.map { Row($0) }
+      }
     }
     for old in current.caProviderStates where old.id != signing.stored.id {
       try await commit(.deleteProviderState) {
@@ -160,7 +165,7 @@ final class SecondaryAuthority: Sendable {
   }
 }
 
-/// A root of the primary datacenter, and what signs below it in this one. Pure.
+/// A root of the primary datacenter with this datacenter's intermediate under it. Pure.
 struct SigningRoot: Sendable {
   let root: CARoot
   let stored: StoredAuthority
@@ -170,19 +175,19 @@ struct SigningRoot: Sendable {
     self.stored = stored
   }
 
-  /// Nil if nothing here signs below the root.
+  /// Nil if this datacenter has no intermediate under the root.
   init?(_ root: CARoot, in state: StateSnapshot) {
     guard let stored = try? state.storedAuthority(under: root) else { return nil }
     self.init(root, stored)
   }
 
-  /// Whether half of the intermediate certificate's life has passed. The rest is for a primary that is away.
+  /// Whether half of the intermediate certificate's lifetime has passed. The other half covers outages of the primary.
   func isDue(at now: Int64) -> Bool {
     let certificate = stored.authority.certificate
     return now >= certificate.notBefore + (certificate.notAfter - certificate.notBefore) / 2
   }
 
-  /// The roots that are trusted here, sorted by id: those of the primary, and what certificates may still be from.
+  /// The trusted roots, sorted by id: the primary's, and old ones whose certificates may still be valid.
   func roots(primary: [CARoot], local: [CARoot], leafLifetime: GoDuration, now: Timestamp) -> [CARoot] {
     let known = Set(primary.map(\.id))
     let others = local.filter { !known.contains($0.id) }.map { $0.id == root.id ? $0 : $0.retired(at: now) }
@@ -201,7 +206,8 @@ struct SigningRoot: Sendable {
 extension CARoot {
   fileprivate var withoutIndexes: CARoot {
     var root = self
-    (root.createIndex, root.modifyIndex) = (0, 0)
+    root.createIndex = 0
+    root.modifyIndex = 0
     return root
   }
 }

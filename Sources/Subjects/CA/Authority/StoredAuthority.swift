@@ -2,15 +2,15 @@ import Model
 import ProconsulCertificates
 import ProconsulStore
 
-/// What the built-in provider signs leaf certificates with, as stored: the root itself in the primary datacenter, an
-/// intermediate certificate in others.
+/// The stored certificate and key with which the built-in provider signs leaf certificates: the root in the primary
+/// datacenter, an intermediate in the others.
 struct StoredAuthority: Sendable {
   /// The id of the provider's state.
   var id: String
   var authority: CertificateAuthority
   var isIntermediate = false
 
-  /// The PEM certificates that stand between a leaf and the roots that are trusted, in order.
+  /// The PEM chain between a leaf and the trusted roots, in order.
   func chain(under root: CARoot) -> [String] {
     guard isIntermediate else { return root.intermediateCerts }
     let own = authority.certificate.pem
@@ -19,7 +19,7 @@ struct StoredAuthority: Sendable {
 }
 
 extension StateSnapshot {
-  /// The stored key that signs below a root; nil if this provider has none.
+  /// The stored signing key for a root; nil if this provider has none.
   ///
   /// The id of a provider state is a digest of its options, and its computation differs between releases. Snapshots and logs
   /// may contain either form, so the root is matched by its key, and the id is left unchanged for servers that use it.

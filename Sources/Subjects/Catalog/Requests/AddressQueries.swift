@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Who has an address: a node, or services.
+/// Finds the node or the services with an IP address.
 package struct CatalogByAddress: ReadQuery {
   package static let method = "Internal.CatalogByAddress"
   package var address: String

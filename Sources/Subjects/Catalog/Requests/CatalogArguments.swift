@@ -1,7 +1,7 @@
 import Model
 import ProconsulKernel
 
-/// Asks about a node.
+/// The arguments of a query about a node.
 package struct NodeSpecificRequest: RPCReadRequest {
   package var datacenter = ""
   package var node = ""
@@ -22,7 +22,7 @@ package struct NodeSpecificRequest: RPCReadRequest {
 
 /// A query about one node.
 package protocol NodeQuery: ReadQuery where Request == NodeSpecificRequest {
-  /// Its name, or its id where the query says so.
+  /// The node's name, or its id if the query supports that.
   var node: String { get }
   init(node: String)
 }
@@ -37,7 +37,7 @@ extension NodeQuery {
   package init(request: NodeSpecificRequest) throws(ServerError) { self.init(node: request.node) }
 }
 
-/// Asks about a service.
+/// The arguments of a query about a service.
 package struct ServiceSpecificRequest: SelectiveRequest {
   package var datacenter = ""
   package var peerName = ""
@@ -45,16 +45,16 @@ package struct ServiceSpecificRequest: SelectiveRequest {
   package var nodeMetaFilters = StringMap()
   package var serviceName = ""
   package var serviceKind = ""
-  /// Of releases before 1.3; `serviceTags` goes before.
+  /// Sent by releases before 1.3; `serviceTags` takes precedence.
   package var serviceTag = ""
   package var serviceTags: [String] = []
   package var serviceAddress = ""
-  /// Whether the tags count.
+  /// Whether to filter by the tags.
   package var tagFilter = false
   package var connect = false
   package var ingress = false
   package var mergeCentralConfig = false
-  /// 1: only what is passing; 2: without what is critical.
+  /// 1: only passing instances; 2: all but critical ones.
   package var healthFilterType = 0
   package var source = QuerySource()
   package var options = RPCQueryOptions()
@@ -89,15 +89,15 @@ extension ServiceSpecificRequest {
     tagFilter = !tags.isEmpty
   }
 
-  /// Those that instances must have.
+  /// The tags that instances must have.
   var wantedTags: [String] {
     guard tagFilter else { return [] }
     return serviceTags.isEmpty && !serviceTag.isEmpty ? [serviceTag] : serviceTags
   }
 
-  /// - Throws: `ServerError.invalid` where there is none.
+  /// - Throws: `ServerError.invalid` if the name is empty.
   func requiredName(of thing: String = "service") throws(ServerError) -> String {
-    if serviceName.isEmpty { throw .invalid("Must provide \(thing) name") }
+    if serviceName.isEmpty { throw .invalid("the request has no \(thing) name") }
     return serviceName
   }
 }

@@ -3,14 +3,14 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// Where a change of the catalog meets what is there: the state of the servers, or what one agent has registered. Names and
-/// ids are looked up without regard to case.
+/// The existing records that a catalog change is checked against: the servers' state, or one agent's registrations. Lookups
+/// of names and ids ignore case.
 package protocol CatalogRecords {
   func storedNode(named name: String) -> Node?
   func storedNode(id: String) -> Node?
   func storedService(_ id: String, node: String) -> NodeService?
   func storedCheck(_ id: String, node: String) -> HealthCheck?
-  /// The code that config entries give to a proxy. Its agent merges that into the registration.
+  /// The code that config entries add to a proxy. Its agent merges it into the registration.
   func centralCode(for service: NodeService) -> [ProxyCode]
 }
 
@@ -25,11 +25,11 @@ extension StateSnapshot: CatalogRecords {
   package func storedCheck(_ id: String, node: String) -> HealthCheck? { check(id, node: node)?.value }
 }
 
-/// What changes of the catalog need permission for. What lies on a node belongs to the node; an instance to its service, and to the
-/// one that clients reach through it; a check to the instance that it watches, else to the node.
+/// The permissions that catalog changes need. A node needs node write; an instance needs write on its service and, for a
+/// proxy, on the destination; a check needs the permission for its instance, or else for its node.
 package struct CatalogPermissions<Records: CatalogRecords> {
   private let records: Records
-  /// The names of the services that the changes so far put into the catalog, by node and id.
+  /// The names of the services that earlier changes registered, by node and id.
   private var names: [ServiceKey: String] = [:]
 
   private struct ServiceKey: Hashable {
@@ -44,9 +44,9 @@ package struct CatalogPermissions<Records: CatalogRecords> {
 
   package init(_ records: Records) { self.records = records }
 
-  // MARK: nodes
+  // MARK: Nodes
 
-  /// A node under an id that another has takes the place of that one.
+  /// A node that reuses another node's id replaces that node.
   func toWrite(_ node: Node) -> [RequiredPermission] {
     let permissions = [RequiredPermission(.nodeWrite(node.node))]
     guard let other = records.storedNode(id: node.id)?.node, !other.isSameName(as: node.node) else {
@@ -55,11 +55,11 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     return permissions + [RequiredPermission(.nodeWrite(other), isHidden: true)]
   }
 
-  // MARK: services
+  // MARK: Services
 
   mutating func toWrite(_ service: NodeService, node: String) -> [RequiredPermission] {
     var permissions = [RequiredPermission(.serviceWrite(service.service))]
-    // Clients of the destination come to its proxies.
+    // A proxy receives the traffic of its destination.
     if service.kind == ServiceKind.connectProxy {
       permissions.append(RequiredPermission(.serviceWrite(service.proxy.value.destinationServiceName)))
     }
@@ -69,8 +69,8 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     return permissions
   }
 
-  /// Whether a proxy would get code that it has neither by its stored registration nor by config entries. Agents repeat both
-  /// with the token of the service.
+  /// Whether a proxy would get code that comes from neither its stored registration nor config entries. Agents re-register
+  /// both kinds with the service's token.
   private func bringsCode(_ service: NodeService, node: String) -> Bool {
     let code = service.proxyCode
     if code.isEmpty { return false }
@@ -80,7 +80,7 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     return !code.allSatisfy(known.contains)
   }
 
-  /// For the service that has the id of `service`, if it bears another name.
+  /// The permission for the stored service with the id of `service`, if it has another name.
   func toReplace(_ service: NodeService, node: String) -> [RequiredPermission] {
     guard let stored = name(ofService: service.id, node: node), stored != service.service else { return [] }
     return [RequiredPermission(.serviceWrite(stored), isHidden: true)]
@@ -90,16 +90,16 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     names[ServiceKey(id, node: node)] ?? records.storedService(id, node: node)?.service
   }
 
-  // MARK: checks
+  // MARK: Checks
 
-  /// For whatever a check belongs to. What the row says of the service's name need not be true.
+  /// The permission for the check's owner. The service name in the check itself is not trusted.
   func toChange(_ check: HealthCheck, node: String) -> RequiredPermission {
     if check.serviceID.isEmpty { return RequiredPermission(.nodeWrite(node)) }
     let name = name(ofService: check.serviceID, node: node) ?? check.serviceName
     return RequiredPermission(name.isEmpty ? .nodeWrite(node) : .serviceWrite(name))
   }
 
-  /// For the check that has this id, which is someone else's as a rule only by mistake, or worse.
+  /// The permission for the stored check with this id, which may belong to another service.
   func toReplace(_ check: HealthCheck, node: String) -> RequiredPermission? {
     guard let stored = records.storedCheck(check.checkID, node: node) else { return nil }
     let required = toChange(stored, node: node)
@@ -107,9 +107,9 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     return RequiredPermission(required.permission, or: .nodeWrite(node), isHidden: true)
   }
 
-  // MARK: whole requests
+  // MARK: Whole requests
 
-  /// A node, a service and checks of it.
+  /// A registration of a node, a service and checks.
   package mutating func toRegister(_ request: RegisterRequest) -> [RequiredPermission] {
     var permissions: [RequiredPermission] = []
     if request.changes(records.storedNode(named: request.node)) { permissions = toWrite(request.nodeRow) }
@@ -121,7 +121,7 @@ package struct CatalogPermissions<Records: CatalogRecords> {
     return permissions
   }
 
-  /// Whoever may change a node may take away what is on it.
+  /// Write access to a node permits deregistering everything on it.
   func toDeregister(_ request: DeregisterRequest) -> [RequiredPermission] {
     let node = Permission.nodeWrite(request.node)
     if !request.serviceID.isEmpty {

@@ -3,7 +3,7 @@ import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// Puts a node with a service and checks into the catalog.
+/// Registers a node with a service and checks.
 package struct CatalogRegister: WriteRequest {
   package static let method = "Catalog.Register"
   package static let duration = RequestMetrics.duration("catalog.register", isHot: true)
@@ -14,7 +14,7 @@ package struct CatalogRegister: WriteRequest {
   package typealias Response = RPCEmpty
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    // Only servers that know peerings log such rows.
+    // Only servers that support peering commit such rows.
     let peer = request.peerName
     if !peer.isEmpty { throw .rejected(StateError.importedRow(peer: peer).description) }
     var request = request
@@ -31,14 +31,14 @@ package struct CatalogRegister: WriteRequest {
   }
 
   private static func checkNode(_ request: RegisterRequest) throws(ServerError) {
-    if request.node.isEmpty { throw .invalid("Must provide node") }
+    if request.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
     if request.address.isEmpty, !request.skipNodeUpdate {
-      throw .invalid("Must provide address if SkipNodeUpdate is not set")
+      throw .invalid("the node has no address: set Address, or SkipNodeUpdate to keep the stored node")
     }
     try CatalogRules.checkNodeID(request.id)
   }
 
-  /// One list of checks, each with the node's name and an id.
+  /// Merges the checks into one list, and gives each the node's name and an id.
   private static func completeChecks(_ request: inout RegisterRequest) throws(ServerError) {
     if let check = request.check {
       request.checks.append(check)
@@ -51,7 +51,7 @@ package struct CatalogRegister: WriteRequest {
       if check.type.isEmpty { check.type = check.definition.value.kind }
       if check.node.lowercased() != request.node.lowercased() {
         throw .invalid(
-          "Node '\(check.node)' for check '\(check.checkID)' doesn't match register request node '\(request.node)'")
+          "check '\(check.checkID)' names node '\(check.node)': omit its Node, or use '\(request.node)'")
       }
       request.checks[index] = check
     }
@@ -69,9 +69,9 @@ package struct CatalogDeregister: WriteRequest {
   package typealias Response = RPCEmpty
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    if request.node.isEmpty { throw .invalid("Must provide node") }
+    if request.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
     if !request.peerName.isEmpty {
-      // What other clusters share is not removed here.
+      // Objects imported from peers cannot be deregistered here.
       try context.require(.nodeWrite(request.node))
       return .immediate(true)
     }
@@ -85,13 +85,13 @@ package struct CatalogDeregister: WriteRequest {
     }
   }
 
-  /// What is to be removed and is not there: an error for those who may not change the node.
+  /// The error for a missing service or check. Only callers without write access to the node get it.
   private func unknown(in state: StateSnapshot) -> String? {
     if !request.serviceID.isEmpty {
       return state.service(request.serviceID, node: request.node) == nil
-        ? "Unknown service ID '\(request.serviceID)'" : nil
+        ? "\(MatchedPhrase.unknownServiceID) '\(request.serviceID)'" : nil
     }
     if request.checkID.isEmpty || state.check(request.checkID, node: request.node) != nil { return nil }
-    return "Unknown check ID '\(request.checkID)'"
+    return "\(MatchedPhrase.unknownCheckID) '\(request.checkID)'"
   }
 }

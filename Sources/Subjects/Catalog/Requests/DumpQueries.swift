@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// All nodes with what runs on them.
+/// All nodes with their services and checks.
 package struct NodeDetailsList: PlainQuery {
   package static let method = "Internal.NodeDump"
 
@@ -22,7 +22,7 @@ package struct NodeDetailsList: PlainQuery {
   package static func reply(_ response: IndexedNodeDump) -> [NodeDetails] { response.dump.map(\.details) }
 }
 
-/// One node with what runs on it.
+/// One node with its services and checks.
 package struct NodeDetailsQuery: NodeQuery {
   package static let method = "Internal.NodeInfo"
   package var node: String
@@ -61,7 +61,7 @@ package struct IndexedNodeDump: RPCReply {
   }
 }
 
-/// A node with all that runs on it: its datacenter and its indexes do not travel.
+/// A node with its services and checks. Its datacenter and indexes are not transmitted.
 package struct NodeDumpEntry: Record {
   private var node = Node()
   private var services: [Row<NodeService>] = []
@@ -90,7 +90,7 @@ package struct NodeDumpEntry: Record {
   }
 }
 
-/// All instances with their checks, and what stands behind gateways.
+/// All instances with their checks, and the services behind gateways.
 package struct ServiceDump: CacheableQuery {
   package static let method = "Internal.ServiceDump"
   /// Only instances of this kind; nil for all.
@@ -112,7 +112,8 @@ package struct ServiceDump: CacheableQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
-    let (found, gateways) = (state.serviceDump(kind: kind), state.gatewayServices())
+    let found = state.serviceDump(kind: kind)
+    let gateways = state.gatewayServices()
     return QueryResult(
       index: max(found.index, gateways.index), value: Reply(instances: found.value, gateways: gateways.value),
       watch: found.watch + gateways.watch)

@@ -10,13 +10,13 @@ package struct HealthServiceNodes: CacheableQuery {
   package var tags: [String]
   /// The mesh-capable instances of the service instead.
   package var connect: Bool
-  /// The ingress gateways that lead to the service instead.
+  /// Returns the ingress gateways that expose the service instead.
   package var ingress = false
-  /// Another cluster whose service is meant; "" for this one.
+  /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
-  /// Which instances count by their health.
+  /// Filters instances by health.
   package var health = HealthFilter.all
-  /// Whether proxies and gateways come with what config entries add to them.
+  /// Whether to merge config entries into proxies and gateways.
   package var mergesConfiguration = false
   package var selection: NodeSelection
 
@@ -37,15 +37,15 @@ package struct HealthServiceNodes: CacheableQuery {
     return mergesConfiguration ? selected.merged(in: state) : selected
   }
 
-  /// Who may not see a service may not learn what speaks for it.
+  /// A token that cannot read a service cannot see its proxies or gateways either.
   package func limit(_ reply: inout [ServiceInstance], to reader: Reader) throws(ServerError) -> Bool {
     if connect || ingress, !reader.allows(.serviceRead(service), at: peer) { throw .permissionDenied("") }
     return reply.limit(to: reader)
   }
 
-  package func count(_ answer: [ServiceInstance]) {
+  package func count(_ instances: [ServiceInstance]) {
     (connect ? LookupCounters.healthConnect : LookupCounters.healthService).count(
-      service, tags: tags, found: answer.count)
+      service, tags: tags, found: instances.count)
   }
 
   package var request: ServiceSpecificRequest {
@@ -94,14 +94,14 @@ extension CheckServiceNode {
     checks = instance.checks
   }
 
-  /// Nil where the other side left something out.
+  /// Nil if the response lacks the node or the service.
   package var instance: ServiceInstance? {
     guard let node, let service else { return nil }
     return ServiceInstance(node: node, service: service, checks: checks)
   }
 }
 
-/// Which instances count by their health. The numbers are those of the wire.
+/// Filters instances by health. The raw values are those on the wire.
 package enum HealthFilter: Int, Sendable {
   case all = 0
   case passing = 1

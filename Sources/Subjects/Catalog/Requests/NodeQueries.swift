@@ -25,9 +25,9 @@ package enum NodesContent: FilteredContent {
   package static let schema = describe("structs.IndexedNodes", "Nodes", .neverNil)
 }
 
-/// Asks for a node, by its name or id, and its services.
+/// A query for a node, by name or id, and its services.
 package protocol NodeServicesQuery: NodeQuery where Reply == NodeServices? {
-  /// Whether proxies and gateways come with what config entries add to them.
+  /// Whether to merge config entries into proxies and gateways.
   var mergesConfiguration: Bool { get set }
 }
 
@@ -40,7 +40,7 @@ extension NodeServicesQuery {
     }
   }
 
-  /// A node that may not be seen hides what is on it.
+  /// If the node is hidden, so are its services.
   package func limit(_ reply: inout NodeServices?, to reader: Reader) -> Bool {
     guard let node = reply?.node else { return false }
     if node.isVisible(to: reader) { return reply?.services.limit(to: reader) ?? false }
@@ -56,7 +56,7 @@ extension NodeServicesQuery {
   }
 
   package init(request: NodeSpecificRequest) throws(ServerError) {
-    if request.node.isEmpty { throw .invalid("Must provide node") }
+    if request.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
     self.init(node: request.node)
     mergesConfiguration = request.mergeCentralConfig
   }
@@ -110,7 +110,7 @@ package struct NodeServicesByID: Record {
   }
 }
 
-/// A node and the list of its services, as agents ask that compare it with what they know.
+/// A node and the list of its services, as anti-entropy requests them.
 package struct CatalogNodeServiceList: NodeServicesQuery {
   package static let method = "Catalog.NodeServiceList"
   package var node: String

@@ -2,12 +2,11 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Which nodes an answer is about, and in which order.
+/// Filters and sorts the nodes of a response.
 package struct NodeSelection: Sendable, Hashable {
   /// Only nodes that have all of this metadata.
   package var nodeMeta: StringMap
-  /// The nodes nearest to this one first, by their coordinates; "" keeps the order of the catalog, `_ip` means the node
-  /// with the address `ip`.
+  /// Sorts by round-trip time from this node; "" keeps the catalog's order, and `_ip` means the node with the address `ip`.
   package var near: String
   package var ip: String
 
@@ -17,7 +16,7 @@ package struct NodeSelection: Sendable, Hashable {
     self.ip = ip
   }
 
-  /// The node whose neighbours come first.
+  /// The node to measure distances from.
   private func origin(in state: StateSnapshot) -> Coordinate? {
     if near.isEmpty { return nil }
     guard near == "_ip" else { return state.coordinate(of: near) }
@@ -25,7 +24,7 @@ package struct NodeSelection: Sendable, Hashable {
     return node.flatMap { state.coordinate(of: $0.value.node) }
   }
 
-  /// The elements whose node is selected. Nodes without a coordinate come last, equals keep their order.
+  /// The elements whose node is selected. The sort is stable, and nodes without a coordinate come last.
   func apply<Element>(to elements: [Element], in state: StateSnapshot, node: (Element) -> Row<Node>?) -> [Element] {
     var selected = elements
     if !nodeMeta.isEmpty {
@@ -43,7 +42,7 @@ package struct NodeSelection: Sendable, Hashable {
   }
 }
 
-/// A request about nodes, of which some may be selected.
+/// A request that can filter and sort its nodes.
 package protocol SelectiveRequest: RPCSourcedRequest {
   var nodeMetaFilters: StringMap { get set }
 }

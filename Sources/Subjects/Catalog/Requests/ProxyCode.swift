@@ -1,8 +1,8 @@
 import Model
 import ProconsulStore
 
-/// A script, a module or a piece of Envoy's own configuration. It runs with the keys of a proxy and can undo its intentions, so
-/// the right to a service is not enough to bring it in: that takes `mesh:write`.
+/// A script, a module or raw Envoy configuration. It runs with the proxy's keys and can bypass intentions, so adding it
+/// requires `mesh:write` and not only write access to the service.
 package enum ProxyCode: Sendable, Equatable {
   case envoyExtension(EnvoyExtension)
   /// - Parameter upstream: peer and name of the upstream whose `Config` has it; empty for the proxy's own.
@@ -14,7 +14,7 @@ extension EnvoyExtension {
 }
 
 extension DynamicMap {
-  /// `envoy_…_json` and `envoy_…_json_tpl`, in every spelling that options are read in: case and underscores do not count.
+  /// `envoy_…_json` and `envoy_…_json_tpl`, ignoring case and underscores as the option parser does.
   private static func isCode(_ member: (key: String, value: Dynamic)) -> Bool {
     let name = member.key.lowercased().filter { $0 != "_" }
     guard name.hasPrefix("envoy"), name.hasSuffix("json") || name.hasSuffix("jsontpl") else { return false }
@@ -65,7 +65,7 @@ extension StateSnapshot {
 }
 
 extension ConfigEntry {
-  /// Whether it has code although the right to a service is enough for its kind.
+  /// Whether it contains code although its kind needs only service permissions.
   var hasProxyCode: Bool {
     guard let defaults = self.as(ServiceDefaults.self) else { return false }
     let upstreams = (defaults.upstreamConfig?.overrides ?? []) + [defaults.upstreamConfig?.defaults].compactMap(\.self)

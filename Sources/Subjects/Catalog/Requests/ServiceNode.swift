@@ -18,7 +18,7 @@ package struct ServiceNode: Record {
     self.service.meta = service.meta.present
   }
 
-  /// Node and service apart again, as far as this form has them.
+  /// Splits it into a node and a service, with the fields that this form has.
   var instance: ServiceInstance { ServiceInstance(node: Row(node), service: Row(service), checks: []) }
 
   package static let schema = Schema<ServiceNode>("structs.ServiceNode") {

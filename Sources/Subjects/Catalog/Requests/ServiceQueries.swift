@@ -7,7 +7,7 @@ package struct CatalogServices: CacheableQuery {
   package static let method = "Catalog.ListServices"
   /// Only services with an instance on a node with this metadata.
   package var nodeMeta: StringMap
-  /// Only instances that match count; "" for all.
+  /// A filter expression for instances; "" for all.
   package let filter: String
   private let matcher: Filter<ServiceNode>?
 
@@ -17,7 +17,7 @@ package struct CatalogServices: CacheableQuery {
     matcher = nil
   }
 
-  /// - Throws: `FilterError` for a filter that is none.
+  /// - Throws: `FilterError` for an invalid filter.
   package init(nodeMeta: StringMap, filter: String) throws(FilterError) {
     self.nodeMeta = nodeMeta
     self.filter = filter
@@ -84,7 +84,7 @@ package struct CatalogServices: CacheableQuery {
 
 package typealias IndexedServices = IndexedReply<ServicesContent>
 package enum ServicesContent: IndexedContent {
-  /// The tags by name. No tags are an empty list, too.
+  /// The tags by service name. A service without tags has an empty list.
   package static let empty: [String: RPCList<String>] = [:]
   package static let schema = describe("structs.IndexedServices", "Services", .neverNil)
 }
@@ -95,13 +95,13 @@ package struct CatalogServiceNodes: CacheableQuery {
   package var service: String
   /// Instances must have all of these.
   package var tags: [String]
-  /// The mesh-capable instances of the service instead: its proxies, or itself where it is native.
+  /// Returns the service's mesh instances instead: its proxies and native instances.
   package var connect: Bool
-  /// Another cluster whose service is meant; "" for this one.
+  /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
-  /// Asks for the instances of all services that have this address for their own instead; "" for none.
+  /// If set, returns the instances of any service that have this service address instead.
   package var address = ""
-  /// Whether proxies and gateways come with what config entries add to them.
+  /// Whether to merge config entries into proxies and gateways.
   package var mergesConfiguration = false
   package var selection: NodeSelection
 
@@ -113,7 +113,7 @@ package struct CatalogServiceNodes: CacheableQuery {
     self.selection = selection
   }
 
-  /// What has an address. Agents ask for it where no node has the address, to answer DNS.
+  /// The instances with a service address. Agents use it for reverse DNS lookups when no node has the address.
   package init(address: String) {
     self.init(service: "")
     self.address = address
@@ -130,7 +130,7 @@ package struct CatalogServiceNodes: CacheableQuery {
     return mergesConfiguration ? selected.merged(in: state) : selected
   }
 
-  /// Who may not see a service may not learn what speaks for it, nor when that changes.
+  /// A token that cannot read a service cannot see its proxies, nor when they change.
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[ServiceInstance]> {
     if connect, !reader.allows(.serviceRead(service), at: peer) {
       return LimitedResult(.immediate([]), includesMetadata: false)
@@ -141,10 +141,10 @@ package struct CatalogServiceNodes: CacheableQuery {
     return LimitedResult(result, isFiltered: isFiltered && !reader.isAnonymous)
   }
 
-  package func count(_ answer: [ServiceInstance]) {
+  package func count(_ instances: [ServiceInstance]) {
     guard address.isEmpty else { return }
     (connect ? LookupCounters.catalogConnect : LookupCounters.catalogService).count(
-      service, tags: tags, found: answer.count)
+      service, tags: tags, found: instances.count)
   }
 
   package var request: ServiceSpecificRequest {

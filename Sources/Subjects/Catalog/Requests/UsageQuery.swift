@@ -3,12 +3,12 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// How much the catalog holds, under the name of the datacenter.
+/// The catalog's usage counts, keyed by datacenter.
 package struct UsageQuery: SinglePermissionQuery, IndexedQuery {
   package typealias Value = [String: ServiceUsage]
   package typealias Response = IndexedReply<Self>
   package static let method = "Operator.Usage"
-  /// The datacenter that is counted, for the answer.
+  /// The datacenter's name, for the response.
   package var datacenter: String
 
   package init(datacenter: String) { self.datacenter = datacenter }
@@ -59,7 +59,7 @@ package struct ServiceUsage: Record {
   package var nodes = 0
   package var services = 0
   package var serviceInstances = 0
-  /// By the kinds that have to do with the mesh, each of them.
+  /// Instances by mesh kind; every kind is present.
   package var connectServiceInstances: [String: Int] = [:]
   package var billableServiceInstances = 0
 

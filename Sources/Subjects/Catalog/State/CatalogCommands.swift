@@ -24,7 +24,8 @@ extension RegisterRequest: RecordCommand {
   private static let metric = MetricsRegistry.shared.sample("fsm.register")
 }
 
-/// Sessions end with their checks and nodes, and release their locks. That is what they are for, so it needs no further permission.
+/// Deleting a check or a node invalidates its sessions and releases their locks by design, so that needs no further
+/// permission.
 extension DeregisterRequest: RecordCommand {
   package static let commandType = CommandType(1, feature: nil)
 

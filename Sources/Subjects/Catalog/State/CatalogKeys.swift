@@ -1,8 +1,8 @@
 import Model
 import ProconsulStore
 
-// Peered clusters share services with their nodes and checks. Imported objects are stored in the same tables as local ones,
-// under the name of the peer; the peer of local objects is "".
+// Peers export services with their nodes and checks. Imported objects are stored in the same tables as local ones, under the
+// name of the peer; the peer of local objects is "".
 
 /// A node's name and the peer that it was imported from. Ignores case.
 package struct NodeKey: Hashable, Sendable {

@@ -92,7 +92,7 @@ extension StateSnapshot {
       watch: [.services(peer: peer.folded)])
   }
 
-  /// The same, limited to nodes with this metadata.
+  /// The names of the services on nodes with this metadata, with their tags.
   package func services(nodeMeta: StringMap, peer: String = "") -> QueryResult<[ServiceSummary]> {
     var selected: Set<String> = []
     for entry in tables.nodes.rows.values(prefix: .of(peer, closed: true))

@@ -14,7 +14,7 @@ package struct ServiceInstance: Sendable {
   }
 }
 
-/// A service's name with the tags of all its instances. An object, so that equal lists can be recognised by identity.
+/// A service's name with the tags of all its instances. An object, so that equal lists can be recognized by identity.
 package final class ServiceSummary: Sendable, Equatable {
   package let name: String
   /// Without duplicates.

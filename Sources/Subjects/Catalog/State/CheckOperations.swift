@@ -13,7 +13,7 @@ extension StateTransaction {
     update(check)
   }
 
-  /// The same without an effect on sessions.
+  /// Stores a check without affecting sessions.
   mutating func update(_ check: HealthCheck) {
     var check = check
     let node = check.nodeKey

@@ -61,7 +61,8 @@ final class KindName: Sendable {
 extension [Row<HealthCheck>] {
   /// The first position whose check id is not less than `id`, in a sorted list.
   private func place(of id: Key) -> Int {
-    var (low, high) = (0, count)
+    var low = 0
+    var high = count
     while low < high {
       let middle = (low + high) / 2
       if Key.of(self[middle].value.checkID).lexicographicallyPrecedes(id) { low = middle + 1 } else { high = middle }

@@ -27,7 +27,7 @@ extension StateSnapshot {
       index: checkIndex(peer), value: checksOfInstances(service), watch: [.index(IndexName.service(service))])
   }
 
-  /// The same, limited to nodes with this metadata.
+  /// The checks of a service's instances on nodes with this metadata.
   package func checks(service: String, nodeMeta: StringMap, peer: String = "") -> QueryResult<[Row<HealthCheck>]> {
     let service = ServiceKey(service, peer: peer)
     let selected = checksOfInstances(service)

@@ -10,7 +10,7 @@ extension StateTransaction {
     // Only relevant to the agent that registered it.
     service.locallyRegisteredAsSidecar = false
     if followsConsul { service.weights = service.weights?.orDefault ?? Weights() }
-    assignVirtualAddress(to: &service)
+    assignVirtualIP(to: &service)
     if let old = serviceEntry(service.id, node: node)?.service.value {
       service.createIndex = old.createIndex
       service.modifyIndex = old.modifyIndex
@@ -44,7 +44,7 @@ extension StateTransaction {
     serviceChanged(entry)
     nodeChanged(node)
     updateNames(entry, replacedBy: nil)
-    releaseVirtualAddress(afterRemoving: entry)
+    releaseVirtualIP(afterRemoving: entry)
   }
 
   private mutating func serviceChanged(_ entry: ServiceEntry) {
@@ -71,7 +71,7 @@ extension StateTransaction {
     }
     if let destination = old.connectDestination, destination != new?.connectDestination {
       notifyWatchers(of: .connect(destination))
-      releaseVirtualAddress(afterLeavingMesh: destination)
+      releaseVirtualIP(afterLeavingMesh: destination)
     }
     let kept = new.map { $0.kindNames.map { Key.of($0.kind, $0.name) } } ?? []
     for kindName in old.kindNames where !kept.contains(.of(kindName.kind, kindName.name)) { forget(kindName) }

@@ -24,7 +24,7 @@ extension Endpoints {
 }
 
 enum Intentions {
-  private static let notFound = HTTPError.notFound("Intention not found")
+  private static let notFound = HTTPError.notFound(MatchedPhrase.intentionNotFound)
 
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)

@@ -1,7 +1,7 @@
 import Model
 import ProconsulKernel
 
-/// Asks about intentions: for one, by id or ends, for those about services, or whether one service may call another.
+/// The arguments of intention queries: a lookup by id or by source and destination, a match, or a check.
 package struct IntentionQueryRequest: RPCReadRequest {
   package var datacenter = ""
   var intentionID = ""
@@ -22,7 +22,7 @@ package struct IntentionQueryRequest: RPCReadRequest {
   }
 }
 
-/// The services about which intentions are looked for, and at which end.
+/// The services to match, and whether as source or destination.
 struct IntentionQueryMatch: Record {
   /// `source` or `destination`.
   var type = ""
@@ -49,7 +49,7 @@ struct IntentionMatchEntry: Record {
   }
 }
 
-/// Who wants to call whom.
+/// The source and destination of a connection to check.
 struct IntentionQueryCheck: Record {
   var sourceNS = "default"
   var sourceName = ""
@@ -70,7 +70,7 @@ struct IntentionQueryCheck: Record {
   }
 }
 
-/// The two ends of an intention.
+/// The source and destination of an intention.
 struct IntentionQueryExact: Record {
   var sourceNS = "default"
   var sourceName = ""

@@ -4,12 +4,12 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// All intentions, in the order in which they are asked.
+/// All intentions, in order of precedence.
 package struct IntentionList: DescribedQuery {
   package static let method = "Intention.List"
   package static var needsMesh: Bool { true }
 
-  /// Whether those are meant that old clusters kept in a table of their own: there are none.
+  /// Whether the legacy intentions table is requested, which is always empty.
   private var isLegacy = false
 
   package init() {}
@@ -22,7 +22,7 @@ package struct IntentionList: DescribedQuery {
   package typealias Response = IndexedIntentions
 }
 
-/// Intentions, and where they are kept.
+/// Intentions, and their storage format.
 package struct IndexedIntentions: RPCReply, GuardedReply {
   package private(set) var intentions: [Intention] = []
   /// `config`, or `legacy` before the migration.
@@ -47,7 +47,7 @@ package struct IndexedIntentions: RPCReply, GuardedReply {
 }
 
 extension Intention: Guarded {
-  /// Both ends may see what is between them.
+  /// Read access to either the source or the destination is enough.
   package func isVisible(to reader: Reader) -> Bool {
     reader.allows(.intentionRead(destinationName))
       || (sourcePeer.isEmpty && reader.allows(.intentionRead(sourceName)))
@@ -61,7 +61,7 @@ package struct IntentionGet: ReadQuery {
 
   package enum Name: Sendable, Hashable {
     case ends(source: String, destination: String)
-    /// Of one that the older endpoints made.
+    /// The id of an intention created through the legacy API.
     case id(String)
   }
 
@@ -100,12 +100,12 @@ package struct IntentionGet: ReadQuery {
     }
   }
 
-  /// Why no intention can have this id, in the words of Consul's table; nil if one could.
+  /// Why the id is malformed; nil if it is valid.
   package static func problem(ofID id: String) -> String? {
-    PreparedQueryRules.problem(ofUUID: id).map { "failed config entry lookup: index error: \($0)" }
+    PreparedQueryRules.problem(ofUUID: id).map { "invalid intention ID: \($0)" }
   }
 
-  private static let notFound = "Intention not found"
+  private static let notFound = MatchedPhrase.intentionNotFound
 
   package static func response(_ reply: Intention?) throws(ServerError) -> IndexedIntentions {
     guard let reply else { throw .invalid(notFound) }
@@ -116,7 +116,7 @@ package struct IntentionGet: ReadQuery {
   package static func reply(error: String) -> Intention?? { error.hasSuffix(notFound) ? .some(nil) : nil }
 }
 
-/// For each service, the intentions about it, in the order in which they are asked.
+/// The matching intentions for each service, in order of precedence.
 package struct IntentionMatch: CacheableQuery {
   package static let method = "Intention.Match"
   package static var needsMesh: Bool { true }
@@ -155,7 +155,7 @@ package struct IntentionMatch: CacheableQuery {
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
     guard let match = request.match, let side = IntentionSide(rawValue: match.type) else {
-      throw .invalid("Invalid intention match type")
+      throw .invalid("unknown match type: use source or destination")
     }
     self.init(match.entries.map(\.name), as: side)
   }
@@ -203,8 +203,8 @@ package struct IntentionCheck: ReadQuery {
   }
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
-    guard let check = request.check else { throw .invalid("Check must be specified on args") }
-    if check.sourceType != "consul" { throw .invalid("unsupported SourceType: \"\(check.sourceType)\"") }
+    guard let check = request.check else { throw .invalid("the request has no source and destination: set Check") }
+    if check.sourceType != "consul" { throw .invalid("unknown SourceType \"\(check.sourceType)\": use consul") }
     self.init(source: check.sourceName, destination: check.destinationName)
   }
 

@@ -5,12 +5,12 @@ import ProconsulMeshRules
 import ProconsulRoutes
 import ProconsulTelemetry
 
-/// Creates, changes or deletes one intention. The answer is its id; "" for one that has none.
+/// Creates, updates or deletes one intention. Returns its id, or "" if it has none.
 package struct IntentionApply: WriteRequest {
   package static let method = "Intention.Apply"
   package static let duration = RequestMetrics.duration("intention.apply")
   package var op: IntentionOp
-  /// Of what is to be deleted only the id, or the ends, count.
+  /// A deletion uses only the id, or the source and destination.
   package var intention: Intention
 
   package init(_ op: IntentionOp, _ intention: Intention) {
@@ -51,7 +51,7 @@ package struct IntentionApply: WriteRequest {
     guard let op = IntentionOp(rawValue: request.op), op != .deleteAll else {
       throw .invalid("op \"\(request.op)\" is not supported")
     }
-    guard let intention = request.intention else { throw .invalid("Must provide an intention") }
+    guard let intention = request.intention else { throw .invalid("the request has no intention") }
     self.init(op, intention)
   }
 
@@ -67,18 +67,18 @@ package struct IntentionApply: WriteRequest {
     }
   }
 
-  // MARK: By the ends
+  // MARK: By source and destination
 
   private func upserted(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
-    try Self.requireRight(to: intention.destinationName, context)
-    if !intention.id.isEmpty { throw .invalid("ID must not be specified") }
+    try Self.requirePermission(for: intention.destinationName, context)
+    if !intention.id.isEmpty { throw .invalid("an intention addressed by source and destination has no ID: omit it") }
     let entry = context.state.entry(ServiceIntentions.self, intention.destinationName)
     if let entry {
       if !intention.meta.isEmpty, intention.meta != entry.meta {
-        throw .invalid("Meta must not be specified, or should be unchanged during an update.")
+        throw .invalid("Meta cannot be changed here: omit it, or edit the service-intentions config entry")
       }
     } else if !intention.meta.isEmpty {
-      throw .invalid("Meta must not be specified")
+      throw .invalid("Meta cannot be set here: put it in the service-intentions config entry")
     }
     return (Self.mutation(intention, SourceIntention(intention)), "")
   }
@@ -86,20 +86,20 @@ package struct IntentionApply: WriteRequest {
   private func deleted(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
     guard intention.id.isEmpty else {
       let old = try existing(context, verb: "delete")
-      try Self.requireRight(to: old.destinationName, context)
+      try Self.requirePermission(for: old.destinationName, context)
       var mutation = IntentionMutation()
       mutation.id = intention.id
       return (mutation, intention.id)
     }
-    try Self.requireRight(to: intention.destinationName, context)
+    try Self.requirePermission(for: intention.destinationName, context)
     return (Self.mutation(intention, nil), "")
   }
 
-  // MARK: By id, as older clients do it
+  // MARK: By id (legacy API)
 
   private func created(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
-    if !intention.id.isEmpty { throw .invalid("ID must be empty when creating a new intention") }
-    try Self.requireRight(to: intention.destinationName, context)
+    if !intention.id.isEmpty { throw .invalid("the server assigns the ID of a new intention: omit it") }
+    try Self.requirePermission(for: intention.destinationName, context)
     try requireLegacy(context)
     try requireValid()
     var source = SourceIntention(intention)
@@ -112,10 +112,10 @@ package struct IntentionApply: WriteRequest {
 
   private func updated(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
     let old = try existing(context, verb: "modify")
-    try Self.requireRight(to: old.destinationName, context)
-    try Self.requireRight(to: intention.destinationName, context)
+    try Self.requirePermission(for: old.destinationName, context)
+    try Self.requirePermission(for: intention.destinationName, context)
     guard intention.destinationName == old.destinationName else {
-      throw .invalid("Cannot modify Destination partition/namespace/name for an intention once it exists.")
+      throw .invalid("an intention keeps its destination: delete it and create a new one")
     }
     try requireLegacy(context)
     try requireValid()
@@ -131,45 +131,46 @@ package struct IntentionApply: WriteRequest {
 
   private func existing(_ context: WriteContext, verb: String) throws(ServerError) -> Intention {
     if let problem = PreparedQueryRules.problem(ofUUID: intention.id) {
-      throw .invalid("Intention lookup failed: failed config entry lookup: index error: \(problem)")
+      throw .invalid("invalid intention ID: \(problem)")
     }
     guard let old = context.state.intention(id: intention.id).value else {
-      throw .invalid("Cannot \(verb) non-existent intention: '\(intention.id)'")
+      throw .invalid("there is no intention '\(intention.id)' to \(verb)")
     }
     return old
   }
 
-  /// Entries that somebody wrote as such may say more than older clients know.
+  /// An entry that was written as a config entry may use features that the legacy API cannot represent.
   private func requireLegacy(_ context: WriteContext) throws(ServerError) {
     guard let entry = context.state.entry(ServiceIntentions.self, intention.destinationName), !entry.isLegacy else {
       return
     }
     throw .invalid(
-      "cannot use legacy intention API to edit intentions with a destination of \"\(entry.name)\" "
-        + "after editing them via a service-intentions config entry")
+      "the intentions for \"\(entry.name)\" are managed as a service-intentions config entry: "
+        + "edit that entry, or address the intention by source and destination")
   }
 
-  /// - Throws: `ServerError.invalid` with everything that is wrong.
+  /// - Throws: `ServerError.invalid` with all problems.
   private func requireValid() throws(ServerError) {
     var problems: [String] = []
     for (field, name) in [("SourceName", intention.sourceName), ("DestinationName", intention.destinationName)] {
       if name.isEmpty {
         problems.append("\(field) must be set")
       } else if name.contains("*"), name != anyService {
-        problems.append("\(field): wildcard character '*' cannot be used with partial values")
+        problems.append("\(field) has '*' inside a name: use a full name, or '*' alone")
       }
     }
     if intention.permissions.isEmpty, ![Intention.allow, Intention.deny].contains(intention.action) {
-      problems.append("Action must be set to 'allow' or 'deny'")
+      problems.append("Action is missing or unknown: use allow or deny")
     }
-    if !intention.permissions.isEmpty { problems.append("Permissions must not be set using the legacy APIs") }
-    if !["", "consul"].contains(intention.sourceType) { problems.append("SourceType must be set to 'consul'") }
+    if !intention.permissions.isEmpty {
+      problems.append("this endpoint does not support Permissions: write a service-intentions config entry")
+    }
+    if !["", "consul"].contains(intention.sourceType) { problems.append("unknown SourceType: omit it, or use consul") }
     guard !problems.isEmpty else { return }
-    let count = problems.count == 1 ? "1 error" : "\(problems.count) errors"
-    throw .invalid("\(count) occurred:\n" + problems.map { "\t* \($0)\n" }.joined() + "\n")
+    throw .invalid("invalid intention: " + problems.joined(separator: "; "))
   }
 
-  // MARK: Parts
+  // MARK: Helpers
 
   private static func mutation(_ intention: Intention, _ value: SourceIntention?) -> IntentionMutation {
     var mutation = IntentionMutation()
@@ -179,8 +180,8 @@ package struct IntentionApply: WriteRequest {
     return mutation
   }
 
-  /// Nobody is told more than that they may not.
-  private static func requireRight(to destination: String, _ context: WriteContext) throws(ServerError) {
+  /// The error does not name the missing permission.
+  private static func requirePermission(for destination: String, _ context: WriteContext) throws(ServerError) {
     if destination.isEmpty { throw .permissionDenied("") }
     guard let reader = try context.reader(), !reader.allows(.intentionWrite(destination)) else { return }
     throw .permissionDenied("")

@@ -26,7 +26,7 @@ final class ConfigEntryReplicator: LeaderTask {
     self.loop = loop
     self.propose = propose
     rounds = ReplicationRounds(
-      secondary, of: "config-entries", failure: "Config Entry replication error (will retry if still leader)",
+      secondary, of: "config-entries", failure: "failed to replicate config entries",
       logger: logger)
   }
 

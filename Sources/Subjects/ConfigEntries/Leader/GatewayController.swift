@@ -70,11 +70,14 @@ final class GatewayController: LeaderTask {
     let op: ConfigEntryOp
     var entry: ConfigEntry
     switch change {
-    case .put(let written): (op, entry) = (.upsertStatusIfUnchanged, written)
+    case .put(let written):
+      op = .upsertStatusIfUnchanged
+      entry = written
     case .delete(let kind, let name):
       var record = kind.type.init()
       record.common.name = name
-      (op, entry) = (.deleteIfUnchanged, ConfigEntry(record))
+      op = .deleteIfUnchanged
+      entry = ConfigEntry(record)
     }
     entry.record.common.modifyIndex = expected
     var request = ConfigEntryRequest(op, entry)

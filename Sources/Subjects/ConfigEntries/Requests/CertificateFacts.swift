@@ -1,7 +1,7 @@
 import ProconsulCertificates
 import ProconsulMeshRules
 
-/// What the rules of certificates ask, answered by looking into them.
+/// Parses certificates and keys for the validation of config entries.
 struct CertificateFacts: CertificateInspection {
   func privateKey(pem: String) -> KeyFacts? {
     if let key = try? PrivateKey(pem: pem) { return KeyFacts(key.publicKey) }
@@ -12,6 +12,6 @@ struct CertificateFacts: CertificateInspection {
 }
 
 extension KeyFacts {
-  /// Both halves of a pair are described by its public one, so that they cannot be told differently.
+  /// A certificate and its key are both described by the public key, so that a matching pair compares equal.
   fileprivate init(_ key: PublicKey) { self.init(rsaBits: key.rsaBits, publicKey: key.identifier) }
 }

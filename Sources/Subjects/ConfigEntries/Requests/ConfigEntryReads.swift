@@ -39,7 +39,7 @@ package struct ConfigEntryList: CacheableQuery {
   package typealias Response = IndexedConfigEntries
 }
 
-/// Asks for one config entry, or for all of a kind.
+/// The arguments of a query for one config entry, or for all of a kind.
 package struct ConfigEntryQuery: RPCReadRequest {
   package var datacenter = ""
   var kind = ""
@@ -69,7 +69,7 @@ package struct ConfigEntryQuery: RPCReadRequest {
 /// The config entries of several kinds, for other datacenters.
 package struct ConfigEntryListAll: DescribedQuery {
   package static let method = "ConfigEntry.ListAll"
-  /// None stands for all; those that are not known here have no entries.
+  /// Empty for all kinds. Unknown kinds have no entries.
   private var kinds: [String] = []
 
   package init() {}

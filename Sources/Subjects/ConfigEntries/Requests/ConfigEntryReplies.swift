@@ -38,8 +38,8 @@ package struct IndexedConfigEntries: WrappedReply, GuardedReply {
 
   package mutating func limit(to reader: Reader) -> Bool { entries.limit(to: reader) }
 
-  /// The number of entries, the kind, and then a map with what there is to say: the entries stand among the fields of the
-  /// meta data, in the order of their names.
+  /// Encoded as the number of entries, the kind, and a map in which the entries appear among the query metadata, sorted by
+  /// field name.
   package func encodeContent(_ writer: inout MessagePackWriter) {
     writer.integer(entries.count)
     writer.string(kind)

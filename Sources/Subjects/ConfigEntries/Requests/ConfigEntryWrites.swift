@@ -4,12 +4,12 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulTelemetry
 
-/// Creates a config entry or replaces the one of its kind and name. The answer is whether that was as expected.
+/// Creates or replaces a config entry. Returns false if a check-and-set failed.
 package struct ConfigEntryApply: WriteRequest {
   package static let method = "ConfigEntry.Apply"
   package static let duration = RequestMetrics.duration("config_entry.apply")
   package var entry: ConfigEntry
-  /// The modify index that the present one must have, 0 for none; nil for any.
+  /// The modify index for a check-and-set, where 0 requires a new entry; nil for an unconditional write.
   package var expectedIndex: UInt64?
 
   package init(_ entry: ConfigEntry, expectedIndex: UInt64? = nil) {
@@ -36,7 +36,7 @@ package struct ConfigEntryApply: WriteRequest {
     switch ConfigEntryOp(rawValue: request.op) {
     case .upsert: self.init(request.entry)
     case .upsertIfUnchanged: self.init(request.entry, expectedIndex: request.entry.modifyIndex)
-    default: throw .invalid("Invalid config entry operation \"\(request.op)\"")
+    default: throw .invalid("unknown config entry operation \"\(request.op)\"")
     }
   }
 
@@ -44,10 +44,12 @@ package struct ConfigEntryApply: WriteRequest {
 }
 
 extension ConfigEntry {
-  /// The entry with what it leaves open filled in.
+  /// The entry, normalized and validated.
   /// - Throws: `ServerError.invalid` for an entry that breaks a rule.
   func checked() throws(ServerError) -> ConfigEntry {
-    if kind.traits.isServerManaged { throw .permissionDenied("only writeable by controller") }
+    if kind == .boundAPIGateway {
+      throw .permissionDenied("the leader maintains this kind: edit the api-gateway entry or its routes instead")
+    }
     do throws(ConfigEntryError) {
       return try prepared(CertificateFacts())
     } catch {
@@ -56,13 +58,13 @@ extension ConfigEntry {
   }
 }
 
-/// Deletes a config entry. The answer is whether it was as expected; one that does not exist is no error.
+/// Deletes a config entry. Returns false if a check-and-set failed; a missing entry is not an error.
 package struct ConfigEntryDelete: WriteRequest {
   package static let method = "ConfigEntry.Delete"
   package static let duration = RequestMetrics.duration("config_entry.delete")
   package var kind: ConfigEntryKind
   package var name: String
-  /// The modify index that it must have; nil for any.
+  /// The modify index for a check-and-set; nil for an unconditional deletion.
   package var expectedIndex: UInt64?
 
   package init(_ kind: ConfigEntryKind, _ name: String, expectedIndex: UInt64? = nil) {
@@ -72,9 +74,11 @@ package struct ConfigEntryDelete: WriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    if kind.traits.isServerManaged { throw .permissionDenied("only writeable by controller") }
+    if kind == .boundAPIGateway {
+      throw .permissionDenied("the leader maintains this kind: edit the api-gateway entry or its routes instead")
+    }
     if kind == .proxyDefaults, let only = kind.onlyName, name != only {
-      throw .invalid("there is a single proxy-defaults entry; name it \(only.goQuoted) instead of \(name.goQuoted)")
+      throw .invalid("this kind has no entry \(name.goQuoted): its only name is \(only.goQuoted)")
     }
     if context.state.configEntry(kind, name).value == nil {
       try context.require(kind.writeRight(name))

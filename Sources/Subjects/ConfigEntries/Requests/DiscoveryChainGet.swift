@@ -4,16 +4,16 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// How the requests to a service find instances: its config entries and those that they lead to, compiled.
+/// The compiled discovery chain of a service.
 package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
   package static let method = "DiscoveryChain.Get"
   package static var needsMesh: Bool { true }
   package var service = ""
-  /// Where the chain is evaluated; "" is where it is asked for.
+  /// The datacenter to evaluate the chain in; "" for the request's own.
   package var evaluateIn = ""
   package var overrides = DiscoveryChainOverrides()
   private var datacenter = ""
-  // Consul Enterprise has more than one of them.
+  // Only the default namespace and partition exist.
   private var namespace = ""
   private var partition = ""
 
@@ -38,7 +38,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
       datacenter: evaluateIn.isEmpty ? datacenter : evaluateIn,
       trustDomain: roots.value.trustDomain, overrides: overrides)
     let source = WatchedEntries(state)
-    let addresses = state.virtualAddresses(of: service)
+    let addresses = state.virtualIPs(of: service)
     let compiled: Result<CompiledDiscoveryChain, ServerError>
     do throws(DiscoveryChainError) {
       var chain = try compiler.compile(service, in: source)
@@ -79,7 +79,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
   }
 
   package init(request: ReadArguments<DiscoveryChainGet>) throws(ServerError) {
-    if request.query.service.isEmpty { throw .invalid("Must provide service name") }
+    if request.query.service.isEmpty { throw .invalid("the request has no service name") }
     self = request.query
   }
 
@@ -90,7 +90,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
   }
 
   package static func reply(_ response: DiscoveryChainResponse) -> Result<CompiledDiscoveryChain, ServerError> {
-    response.value.map { .success($0) } ?? .failure(.invalid("the answer has no discovery chain"))
+    response.value.map { .success($0) } ?? .failure(.invalid("the response has no discovery chain"))
   }
 }
 

@@ -1,10 +1,10 @@
 import Model
 import ProconsulStore
 
-// What config entries add to the registration of a proxy or gateway. What the registration says itself goes first.
+// Merges config entries into the registration of a proxy or gateway. The registration's own values take precedence.
 
 extension NodeService {
-  /// What to ask to learn that; nil for services that are neither.
+  /// The query for the central configuration; nil unless the service is a proxy or gateway.
   package var configurationQuery: ServiceConfigurationGet? {
     guard let representedService else { return nil }
     let proxy = proxy.value
@@ -17,7 +17,7 @@ extension NodeService {
     return query
   }
 
-  /// Merges the answer to `configurationQuery`.
+  /// Merges the result of `configurationQuery`.
   package mutating func merge(_ central: ServiceConfiguration) {
     if representedService == nil { return }
     var merged = proxy.value
@@ -42,7 +42,7 @@ extension ConnectProxyConfig {
     if !transparentProxy.dialedDirectly { transparentProxy.dialedDirectly = central.transparentProxy.dialedDirectly }
   }
 
-  /// A transparent proxy also gets those that only config entries name.
+  /// A transparent proxy also gets the upstreams that only config entries name.
   fileprivate mutating func mergeUpstreams(_ central: [UpstreamSettings]) {
     var settings: [[String]: DynamicMap] = [:]
     for found in central { settings[[found.upstream.serviceName.name, found.upstream.peer]] = found.config }
@@ -82,7 +82,7 @@ extension Upstream {
 }
 
 extension DynamicMap {
-  /// With the members of another map that this one lacks, or has as null.
+  /// Adds the members of another map that are missing or null in this one.
   fileprivate func completed(with other: DynamicMap) -> DynamicMap {
     if members.isEmpty { return other }
     var merged = other
@@ -94,9 +94,9 @@ extension DynamicMap {
 }
 
 extension QueryResult {
-  /// The same answer with the proxies and gateways in it merged, for `?merge-central-config`.
+  /// The result with central configuration merged into its proxies and gateways, for `?merge-central-config`.
   ///
-  /// - Parameter change: replaces each row with what its second argument makes of it.
+  /// - Parameter change: applies its second argument to each row.
   func merged(
     in state: StateSnapshot, _ change: (inout Value, (Row<NodeService>) -> Row<NodeService>) -> Void
   ) -> QueryResult {

@@ -1,9 +1,9 @@
 import Model
 import ProconsulMeshRules
 
-/// What config entries say of the proxies of one service. An agent adds it to what the registration of a proxy says itself.
+/// The central configuration for the proxies of one service. An agent merges it into a proxy's registration.
 package struct ServiceConfiguration: Record {
-  /// What proxies are told beside what has a name of its own.
+  /// The opaque proxy configuration.
   package var proxyConfig = DynamicMap()
   package var upstreams: [UpstreamSettings] = []
   package var mode = ""
@@ -36,7 +36,7 @@ package struct ServiceConfiguration: Record {
   }
 }
 
-/// The same for one of the services that a proxy makes reachable; `*` stands for those that nobody names.
+/// The central configuration of one upstream; `*` applies to upstreams that are not listed.
 package struct UpstreamSettings: Record {
   package var upstream = PeeredServiceName()
   package var config = DynamicMap()
@@ -54,14 +54,14 @@ package struct UpstreamSettings: Record {
   }
 }
 
-/// What the registration of a proxy says itself; "" where it says nothing.
+/// The values in a proxy's own registration; "" if unset.
 struct ProxyOverrides: Sendable {
   var mode = ""
   var meshGateway = MeshGatewayConfig()
 }
 
-/// Puts a `ServiceConfiguration` together. What is said of the service goes before what is said of all, and what is said of one
-/// upstream before what is said of every one.
+/// Resolves a `ServiceConfiguration`. Service defaults override proxy defaults, and an upstream's overrides take precedence
+/// over the upstream defaults.
 struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
   private let source: Source
   private let own: ServiceDefaults
@@ -90,7 +90,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
     result.rateLimits = own.rateLimits ?? RateLimits()
     result.serviceMeta = own.meta
     var names = upstreams.map { (name: $0, protocol: protocolOf($0)) }
-    // A transparent proxy reaches more services than somebody named.
+    // A transparent proxy also reaches services that are not listed as upstreams.
     if Self.first(registered.mode, result.mode) == "transparent" {
       for name in overrides.map({ PeeredServiceName($0.name, peer: $0.peer) }) where !upstreams.contains(name) {
         names.append((name, protocolOf(name)))
@@ -121,7 +121,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
     return config
   }
 
-  /// - Parameter protocol: what the upstream speaks where nothing is said of how it is called.
+  /// - Parameter protocol: the upstream's protocol, unless the upstream configuration overrides it.
   private func config(of upstream: PeeredServiceName, `protocol`: String) -> DynamicMap {
     let name = upstream.serviceName.name
     let special = overrides.first { $0.name == name && $0.peer == upstream.peer } ?? UpstreamConfig()
@@ -145,7 +145,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
     return config
   }
 
-  /// What an upstream speaks by its own entry or the one for all; "" where neither says anything.
+  /// An upstream's protocol from its service defaults or the proxy defaults; "" if neither sets one.
   private func protocolOf(_ upstream: PeeredServiceName) -> String {
     guard upstream.peer.isEmpty else { return "" }
     return ServiceProtocol.configured(source.entry(ServiceDefaults.self, upstream.serviceName.name), global) ?? ""
@@ -157,7 +157,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
 }
 
 extension Record {
-  /// The record where a map may hold anything.
+  /// The record as a dynamic value.
   fileprivate var members: Dynamic? {
     messagePack.withUnsafeBytes { bytes in
       var reader = MessagePackReader(bytes)

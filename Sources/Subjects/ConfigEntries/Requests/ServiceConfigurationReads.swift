@@ -3,15 +3,15 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// What config entries say of the proxies of a service. Agents ask for it before they register one.
+/// The central configuration for the proxies of a service. Agents request it before they register a proxy.
 package struct ServiceConfigurationGet: DescribedQuery {
   package static let method = "ConfigEntry.ResolveServiceConfig"
   package var service = ""
-  /// The services that the registration makes reachable.
+  /// The upstreams of the registration.
   package var upstreams: [PeeredServiceName] = []
-  /// What the registration says of its mode; nil from agents before 1.10, which know no modes.
+  /// The registration's proxy mode; nil from agents before 1.10, which have no modes.
   package var mode: String?
-  /// What the registration says of gateways.
+  /// The registration's mesh gateway mode.
   package var meshGateway = MeshGatewayConfig()
 
   package init() {}
@@ -24,7 +24,7 @@ package struct ServiceConfigurationGet: DescribedQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<ServiceConfiguration> {
     let source = WatchedEntries(state)
     var found = configuration(in: source)
-    // Agents without modes expect upstreams in another form, and take none for an answer.
+    // Agents without proxy modes expect upstreams in another format, but accept a response without any.
     if mode == nil { found.upstreams = [] }
     return QueryResult(index: state.configEntryIndex, value: found, watch: source.points)
   }
@@ -45,7 +45,7 @@ package struct ServiceConfigurationGet: DescribedQuery {
   }
 
   package init(request: ReadArguments<ServiceConfigurationGet>) throws(ServerError) {
-    if request.query.service.isEmpty { throw .invalid("Must provide service name") }
+    if request.query.service.isEmpty { throw .invalid("the request has no service name") }
     self = request.query
   }
 
@@ -53,7 +53,7 @@ package struct ServiceConfigurationGet: DescribedQuery {
 }
 
 package struct ServiceConfigResponse: WrappedReply, SingleValueReply {
-  /// What the raw string holds.
+  /// The content of the raw string.
   private struct Content: Record {
     var value = ServiceConfiguration()
     var meta = RPCQueryMeta()
@@ -74,7 +74,8 @@ package struct ServiceConfigResponse: WrappedReply, SingleValueReply {
 
   package init(content reader: inout MessagePackReader) throws(MessagePackError) {
     let content = try Content(from: &reader)
-    (value, meta) = (content.value, content.meta)
+    value = content.value
+    meta = content.meta
   }
 
   package static let schema = Schema<ServiceConfigResponse>("structs.ServiceConfigResponse") { $0.embed(\.meta) }

@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulStore
 
-/// The entries of one version of the state, and which of them somebody looked for: a change of another one does not matter.
+/// Reads config entries from one version of the state and records the lookups, so that a query watches only those entries.
 final class WatchedEntries: ConfigEntrySource {
   private let state: StateSnapshot
   private var seen: Set<WatchPoint> = []

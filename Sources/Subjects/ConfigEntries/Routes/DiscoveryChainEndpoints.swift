@@ -61,8 +61,8 @@ enum DiscoveryChains {
 
   static func sharedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    let filter = try FilterParameter<SharedService>(request)
-    exchange.read(SharedServices(), options) { answer in
+    let filter = try FilterParameter<ResolvedExportedService>(request)
+    exchange.read(ResolvedExportedServices(), options) { answer in
       filter.select(from: answer.value, for: exchange) { found in
         exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
       }

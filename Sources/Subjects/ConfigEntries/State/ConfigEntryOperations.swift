@@ -27,8 +27,8 @@ extension StateTransaction {
     return .bool(true)
   }
 
-  /// Creates or replaces a config entry. An unchanged entry is written only if Consul logged it: its servers give it a new
-  /// index, which the next check-and-set expects.
+  /// Creates or replaces a config entry. An unchanged entry is written only if a Consul leader committed it: Consul's servers
+  /// give it a new index, which the next check-and-set expects.
   ///
   /// - Parameters:
   ///   - datacenter: the datacenter of the entries.
@@ -52,7 +52,7 @@ extension StateTransaction {
     try check(.put(entry), datacenter)
     let links = linkedServices(before: entry.kind, entry.name)
     store(entry)
-    assignVirtualAddresses(for: entry, linkedBefore: links)
+    assignVirtualIPs(for: entry, linkedBefore: links)
   }
 
   /// Deletes a config entry, if it exists.
@@ -67,7 +67,7 @@ extension StateTransaction {
     let links = linkedServices(before: kind, name)
     tables.configEntries.remove(key, owner: owner)
     configEntryChanged(kind, name)
-    if holdsAddress(kind, name) { releaseVirtualAddress(of: ServiceKey(name)) }
+    if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
     if let links { linksChanged(of: name, before: links) }
   }
 

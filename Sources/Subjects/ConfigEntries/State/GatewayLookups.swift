@@ -83,7 +83,7 @@ extension Tables {
     }
   }
 
-  // MARK: What fits
+  // MARK: Wildcard candidates
 
   private func names(ofKind kind: String) -> [String] {
     kindNames.rows.values(prefix: .of(kind, closed: true)).map(\.name)
@@ -180,7 +180,7 @@ extension StateTransaction {
   /// Records that the services behind gateways may have changed.
   mutating func gatewaysChanged() { bumpIndex(IndexName.gatewayServices) }
 
-  /// The same after an instance was added, changed or removed, if no other instance of its service needs a gateway.
+  /// Records that after an instance was added, changed or removed, unless another instance of its service needs a gateway.
   mutating func gatewaysChanged(_ entry: ServiceEntry) {
     guard entry.needsGateway, !tables.isEmpty(.terminatingGateway) else { return }
     let place = Key.of(entry.nodeName, entry.service.value.id)

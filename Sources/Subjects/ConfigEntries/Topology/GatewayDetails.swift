@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// The services behind a gateway with their instances, for people who look at the mesh.
+/// The services behind a gateway with their instances, for the UI.
 package struct GatewayServiceDump: ReadQuery {
   package static let method = "Internal.GatewayServiceDump"
   package var gateway: String
@@ -35,7 +35,7 @@ package enum LinkedInstancesContent: IndexedContent {
   package static let schema = describe("structs.IndexedServiceDump", "Dump", .neverNil)
 }
 
-/// An instance of a service behind a gateway; without node and service where there is none.
+/// An instance of a service behind a gateway; node and service are unset if the service has no instances.
 package struct LinkedInstance: Record, Guarded {
   package private(set) var link: GatewayService?
   private var node: Row<Node>?
@@ -68,7 +68,7 @@ package struct LinkedInstance: Record, Guarded {
   }
 }
 
-/// The intentions about the services behind a gateway, in the order in which they are asked.
+/// The intentions of the services behind a gateway, in order of precedence.
 package struct GatewayIntentions: ReadQuery {
   package static let method = "Internal.GatewayIntentions"
   package static var needsMesh: Bool { true }
@@ -95,7 +95,7 @@ package struct GatewayIntentions: ReadQuery {
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
     guard let name = request.match?.entries.first?.name, request.match?.entries.count == 1 else {
-      throw .invalid("Expected exactly one gateway name")
+      throw .invalid("the request must name exactly one gateway")
     }
     self.init(gateway: name)
   }
@@ -104,7 +104,7 @@ package struct GatewayIntentions: ReadQuery {
 }
 
 extension StateSnapshot {
-  /// What there is about each service behind a gateway.
+  /// Collects a result for each service behind a gateway.
   fileprivate func details<Element>(
     behind gateway: String, _ find: (GatewayService) -> QueryResult<[Element]>
   ) -> QueryResult<[Element]> {

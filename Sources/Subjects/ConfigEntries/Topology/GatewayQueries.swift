@@ -24,7 +24,7 @@ package struct CatalogGatewayServices: CacheableQuery, IndexedQuery {
   package static let schema = describe("structs.IndexedGatewayServices", "Services", .neverNil)
 }
 
-/// The gateways of a kind that stand for a service.
+/// The gateways of a kind that expose a service.
 package struct ServiceGateways: ReadQuery {
   package static let method = "Internal.ServiceGateways"
   package var service: String

@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// What a service of the mesh calls, and what calls it, for people who look at the mesh.
+/// The upstreams and downstreams of a mesh service, for the UI.
 package struct ServiceTopologyGet: ReadQuery {
   package static let method = "Internal.ServiceTopology"
   package var service: String
@@ -76,14 +76,14 @@ package struct IndexedServiceTopology: RPCReply, GuardedReply {
 }
 
 package struct ServiceTopology: Record {
-  /// Instances of the services that are called, and their proxies.
+  /// The instances of the upstreams, and their proxies.
   package var upstreams: [CheckServiceNode] = []
-  /// The same of those that call.
+  /// The instances of the downstreams, and their proxies.
   package var downstreams: [CheckServiceNode] = []
   /// By service.
   package var upstreamDecisions: [String: IntentionSummary] = [:]
   package var downstreamDecisions: [String: IntentionSummary] = [:]
-  /// Why a service is among them; see `TopologySource`.
+  /// Why each service is listed; see `TopologySource`.
   package var upstreamSources: [String: String] = [:]
   package var downstreamSources: [String: String] = [:]
   package var `protocol` = ""
@@ -104,23 +104,23 @@ package struct ServiceTopology: Record {
   }
 }
 
-/// From what it is known that one service calls another.
+/// The evidence that one service calls another.
 enum TopologySource: String {
   /// The registration of the caller's proxy, or the config entry of a gateway.
   case registration = "proxy-registration"
-  /// The caller's proxy is transparent, and an intention allows the call: one that names both services, or one for several.
+  /// The caller's proxy is transparent, and an exact or a wildcard intention allows the call.
   case specificIntention = "specific-intention"
   case wildcardIntention = "wildcard-intention"
-  /// The same without an intention of their own, where all services may call each other.
+  /// The caller's proxy is transparent, no intention matches, and the default policy allows the call.
   case allowedByDefault = "default-allow"
 }
 
-/// What intentions say about a call.
+/// The intention decision for a call.
 package struct IntentionSummary: Record {
-  /// False where it depends on the request.
+  /// False if the decision depends on the request.
   package var isAllowed = false
   package var hasPermissions = false
-  /// Which system wrote the intention, if it says so.
+  /// The system that manages the intention, if its metadata names one.
   package var externalSource = ""
   /// Whether the intention names both services.
   package var isExact = false
@@ -137,7 +137,7 @@ package struct IntentionSummary: Record {
     isExact = intention.sourceName != anyService && intention.destinationName != anyService
   }
 
-  /// Why a transparent proxy makes such calls; nil if it cannot.
+  /// The source of a transparent proxy's call; nil if intentions deny it.
   var source: TopologySource? {
     guard isAllowed || hasPermissions else { return nil }
     return isExact ? .specificIntention : allowsByDefault ? .allowedByDefault : .wildcardIntention

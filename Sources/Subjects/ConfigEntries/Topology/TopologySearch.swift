@@ -3,13 +3,13 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// Looks for what calls what in one version of the state.
+/// Finds the upstreams and downstreams of services in one version of the state.
 struct TopologySearch {
   let state: StateSnapshot
   let server: ServerContext
   /// All proxies of the datacenter.
   let proxies: [NodeService]
-  /// What stands behind ingress gateways.
+  /// The services behind ingress gateways.
   let links: [GatewayService]
 
   /// The services at the other end of calls.
@@ -91,7 +91,7 @@ struct TopologySearch {
 extension NodeService {
   fileprivate var isTransparent: Bool { proxy.value.mode == "transparent" }
 
-  /// The services of this datacenter that a proxy was registered to call.
+  /// The upstreams in this datacenter that a proxy's registration lists.
   fileprivate func registeredUpstreams(in datacenter: String) -> [String] {
     proxy.value.upstreams.filter {
       ["", "service"].contains($0.destinationType) && $0.destinationPeer.isEmpty

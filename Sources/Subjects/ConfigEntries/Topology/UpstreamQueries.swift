@@ -4,14 +4,14 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// Which services a service may call. Consul's agents ask for transparent proxies.
+/// The services that intentions allow a service to call. Consul's agents request them for transparent proxies.
 package protocol UpstreamQuery: ReadQuery
 where Reply == [ServiceName], Request == ServiceSpecificRequest, Response == IndexedServiceList {
   var service: String { get }
-  /// Whether services may connect where no intention says otherwise.
+  /// Whether connections are allowed if no intention matches.
   var allowsByDefault: Bool { get set }
   init(service: String)
-  /// The names of those that it could call.
+  /// The names of the candidate upstreams.
   func candidates(in state: StateSnapshot) -> QueryResult<[String]>
 }
 
@@ -30,7 +30,7 @@ extension UpstreamQuery {
       watch: found.watch + [.configEntries(.serviceIntentions)])
   }
 
-  /// Where intentions look at requests, some may pass.
+  /// An intention with L7 permissions may allow some requests.
   private func mayCall(_ name: String, _ state: StateSnapshot) -> Bool {
     IntentionDecision(
       source: service, among: state.intentions(about: name, as: .destination).value, allowsByDefault: allowsByDefault,
@@ -57,7 +57,7 @@ package struct IntentionUpstreams: UpstreamQuery, CacheableQuery {
   }
 }
 
-/// The same of the services outside the mesh that it is to reach through a gateway.
+/// The external destinations that a service may call through a terminating gateway.
 package struct IntentionDestinations: UpstreamQuery, CacheableQuery {
   package static let method = "Internal.IntentionUpstreamsDestination"
   package let service: String
@@ -71,7 +71,7 @@ package struct IntentionDestinations: UpstreamQuery, CacheableQuery {
   }
 }
 
-/// Services of other clusters that services here may call: none, since there are no peers.
+/// The upstreams imported from peers. Always empty, since peering is not supported.
 package struct PeeredUpstreams: PlainQuery, IndexedQuery {
   package typealias Value = [PeeredServiceName]
   package typealias Response = IndexedReply<Self>
@@ -88,7 +88,7 @@ package struct PeeredUpstreams: PlainQuery, IndexedQuery {
   package static let schema = describe("structs.IndexedPeeredServiceList", "Services", .neverNil)
 }
 
-/// Services that other clusters may call, by cluster: none either.
+/// The services exported to each peer. Always empty, since peering is not supported.
 package struct PeeredExports: PlainQuery, IndexedQuery {
   package typealias Value = [String: [ServiceName]]
   package typealias Response = IndexedReply<Self>

@@ -49,7 +49,7 @@ import Testing
     ),
     ("PUT /v1/kv/", 400, "Missing key name"), ("DELETE /v1/kv/?cas=3", 400, "Missing key name"),
     ("GET /v1/kv/?raw", 400, "Missing key name"),
-    ("PUT /v1/kv/a?acquire=none", 500, "raft apply failed: invalid session \"none\""),
+    ("PUT /v1/kv/a?acquire=none", 500, "invalid session \"none\""),
   ])
   func refusals(_ request: String, _ status: Int, _ text: String) throws {
     let response = try Client().call(request, body: "x")
@@ -121,14 +121,14 @@ import Testing
   }
 
   @Test(arguments: [
-    ("{\"TTL\":\"5s\"}", 500, "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]"),
+    ("{\"TTL\":\"5s\"}", 500, "Invalid Session TTL 5s: use a value from 10s to 24h0m0s"),
     (
       "{\"TTL\":30}", 400,
       "Request decode failed: json: cannot unmarshal number into Go struct field .TTL of type string"
     ),
     ("{\"LockDelay\":\"later\"}", 400, "Request decode failed: time: invalid duration \"later\""),
-    ("{\"Node\":\"\"}", 500, "Must provide Node"),
-    ("{\"Node\":\"none\"}", 500, "apply failed: Missing node registration"),
+    ("{\"Node\":\"\"}", 500, "the session has no node: set Node"),
+    ("{\"Node\":\"none\"}", 500, "Missing node registration"),
     ("not json", 400, "Request decode failed: invalid character 'o' in literal null (expecting 'u')"),
     ("[]", 400, "Request decode failed: json: cannot unmarshal array into Go value of type structs.Session"),
     ("{", 400, "Request decode failed: unexpected EOF"), ("  ", 400, "Request decode failed: EOF"),
@@ -266,8 +266,8 @@ import Testing
     #expect(try client.json(path, body: #"{"Service":"web","ManualVIPs":["192.0.2.5"]}"#)["Found"] == .bool(true))
     let taken = try client.json(path, body: #"{"Service":"api","ManualVIPs":["192.0.2.5","192.0.2.6"]}"#)
     #expect(taken["UnassignedFrom"]?.array?.first?["ServiceName"]?["Name"]?.string == "web")
-    #expect(client.backend.store.current.virtualAddresses(of: "web").value?.manual == [])
-    #expect(client.backend.store.current.virtualAddresses(of: "api").value?.manual == ["192.0.2.5", "192.0.2.6"])
+    #expect(client.backend.store.current.virtualIPs(of: "web").value?.manual == [])
+    #expect(client.backend.store.current.virtualIPs(of: "api").value?.manual == ["192.0.2.5", "192.0.2.6"])
     #expect(try client.call(path, body: #"{"Service":"api","ManualVIPs":["::1"]}"#).status == 500)
     #expect(try client.call(path, body: #"{"ManualVIPs":[]}"#).status == 500)
   }

@@ -95,7 +95,7 @@ import Testing
     let good = #"{"Node":"n1","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Height":0.0001}}"#
     #expect(try client.call("PUT /v1/coordinate/update", body: good).status == 200)
     let short = try client.call("PUT /v1/coordinate/update", body: #"{"Node":"n1","Coord":{"Vec":[0]}}"#)
-    #expect(short.body == "incompatible coordinate")
+    #expect(short.body == "the coordinate must have 8 dimensions")
   }
 
   @Test func streamsOfMetricsAreChunks() throws {

@@ -13,7 +13,7 @@ struct ExaminationTests {
   private static var healthy: Examination {
     var it = Examination(now: Timestamp(unixSeconds: 100 * day))
     for number in 1...3 {
-      var vitals = Vitals()
+      var vitals = ServerStats()
       (vitals.time, vitals.leader, vitals.voters) = (it.now, "10.0.0.1:8300", (1...3).map { "10.0.0.\($0):8300" })
       (vitals.lastIndex, vitals.descriptors, vitals.descriptorLimit) = (50_000, 10, 100)
       (vitals.diskBytes, vitals.diskBytesFree) = (1 << 40, 1 << 39)
@@ -31,7 +31,7 @@ struct ExaminationTests {
     "critical leader The servers follow s1": { $0.reports[0].vitals = nil },
     "critical leader No leader, although 3 of 3": { for place in 0...2 { $0.reports[place].vitals?.leader = "" } },
     "critical leader No leader: the servers have not formed a cluster. They differ in bootstrap_expect: 3, 5": {
-      for place in 0...2 { $0.reports[place].vitals = Vitals() }
+      for place in 0...2 { $0.reports[place].vitals = ServerStats() }
       $0.members[0].tags["expect"] = "5"
     },
     "warning quorum 2 of 3 voters answer; 0 may fail": { $0.reports[2].vitals?.isIncomplete = true },
@@ -51,7 +51,7 @@ struct ExaminationTests {
     "critical certificates The service mesh has no root": { $0.reports[0].vitals?.lacksMeshRoot = true },
     "critical leader No leader: the Raft log of s1 is lost": {
       $0.reports.removeLast(2)
-      $0.reports[0].vitals = Vitals()
+      $0.reports[0].vitals = ServerStats()
       $0.reports[0].vitals?.isIncomplete = true
     },
     "warning log s1 dropped 7 log lines": { $0.reports[0].vitals?.droppedLogLines = 7 },

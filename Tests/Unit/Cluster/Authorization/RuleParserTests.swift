@@ -47,10 +47,10 @@ import Testing
   }
 
   @Test(arguments: [
-    ("acl = \"list\"", "Invalid acl policy: \"list\""),
+    ("acl = \"list\"", "Invalid acl policy: \"list\" is none of read, write, deny"),
     (
       "operator = \"write\" operator = \"read\"",
-      "Failed to parse ACL rules: The argument \"operator\" at 1:20 was already set. Each argument can only be defined once"
+      "Failed to parse ACL rules: At 1:20: \"operator\" is set twice: remove one"
     ),
     ("key_prefix \"\" {", "Failed to parse ACL rules: At 1:17: object expected closing RBRACE got: EOF"),
     (

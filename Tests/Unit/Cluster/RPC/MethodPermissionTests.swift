@@ -134,7 +134,7 @@ import Testing
     read(instance) { _ in CatalogNodeServiceList(node: "secret") },
     read([.serviceRead("secret")], .denied, secret: "") { _ in VirtualIPForService(service: "secret") },
     read([.serviceRead("secret")], .denied, secret: "") { _ in CatalogGatewayServices(gateway: "secret") },
-    write([.meshWrite]) { _ in ManualAddressAssignment(service: "secret", addresses: ["192.0.2.5"]) },
+    write([.meshWrite]) { _ in ManualVirtualIPAssignment(service: "secret", addresses: ["192.0.2.5"]) },
     read([.nodeRead("secret")]) { _ in CatalogByAddress(address: RightsWorld.address) },
     read(instance) { _ in HealthServiceNodes(service: "secret") },
     read([.nodeRead("secret")]) { _ in HealthNodeChecks(node: "secret") },
@@ -242,7 +242,7 @@ import Testing
     read([.serviceRead("secret")], .denied, secret: "") { _ in GatewayIntentions(gateway: "secret") },
     // There are no peers.
     open("Internal.PeeredUpstreams"), open("Internal.ExportedPeeredServices"),
-    read([.meshRead], .denied, secret: "") { _ in SharedServices() },
+    read([.meshRead], .denied, secret: "") { _ in ResolvedExportedServices() },
     read(ends) { _ in IntentionList() },
     read(ends, .denied) { _ in
       IntentionGet(.ends(source: "any", destination: "secret"))

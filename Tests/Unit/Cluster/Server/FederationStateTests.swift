@@ -71,11 +71,11 @@ import Testing
 
   @Test func requestsThatAreNotWholeAreRefused() {
     var request = FederationStateRequest()
-    #expect(throws: ServerError.invalid("Invalid federation state operation \"\"")) {
+    #expect(throws: ServerError.invalid("unknown federation state operation \"\"")) {
       try FederationStateApply(request: request)
     }
     request.op = "upsert"
-    #expect(throws: ServerError.invalid("Must provide a federation state")) {
+    #expect(throws: ServerError.invalid("the request has no federation state")) {
       try FederationStateApply(request: request)
     }
   }

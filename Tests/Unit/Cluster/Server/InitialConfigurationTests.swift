@@ -154,10 +154,10 @@ import TransportSecurity
     let other = try Self.request(good, node: "web-2", csrFor: "web-2")
     #expect(try await refusal(other).hasSuffix("Permission denied: Failed JWT claim assertion"))
     let names = try Self.request(good, csrFor: "web-2")
-    #expect(try await refusal(names).contains("is not for the correct node (web-1)"))
+    #expect(try await refusal(names).contains("but the request is for web-1: use the same name in both"))
     var elsewhere = try Self.request(good)
     elsewhere.datacenter = "dc2"
-    #expect(try await refusal(elsewhere).hasSuffix("agent auto configuration cannot target a remote datacenter"))
+    #expect(try await refusal(elsewhere).hasSuffix(": correct auto_config.server_addresses"))
     await server.stop()
   }
 
@@ -171,7 +171,7 @@ import TransportSecurity
     await #expect {
       try await call.initialConfiguration(request, at: server.address)
     } throws: { error in
-      "\(error)".hasSuffix("Auto Config is disabled")
+      "\(error)".hasSuffix("this server does not serve auto_config: set auto_config.authorization.enabled")
     }
     await server.stop()
   }

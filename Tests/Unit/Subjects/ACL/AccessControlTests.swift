@@ -50,7 +50,7 @@ import Testing
     #expect(bootstrap("a", index: 3) == .done)
     #expect(bootstrap("b", index: 4) == .failed("ACL bootstrap no longer allowed (reset index: 3)"))
     #expect(
-      bootstrap("b", index: 5, reset: 2) == .failed("Invalid bootstrap reset index (specified 2, reset index: 3)"))
+      bootstrap("b", index: 5, reset: 2) == .failed("acl-bootstrap-reset contains 2: write the reset index 3 to it"))
     #expect(bootstrap("b", index: 6, reset: 3) == .done)
     #expect(store.current.aclTokens().value.map(\.description) == ["a", "b"])
   }
@@ -82,7 +82,7 @@ import Testing
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token("a"), broken]
     #expect(
-      store.apply(index: 1, .accessControl(.setTokens(request))) == .failed("No such ACL policy with ID \"absent\""))
+      store.apply(index: 1, .accessControl(.setTokens(request))) == .failed("policy \"absent\" does not exist"))
     #expect(store.current.aclTokens().value.isEmpty)
   }
 

@@ -135,6 +135,6 @@ import Testing
     #expect(catalog.state.aclTokens().value.map(\.accessorID) == ["accessor-a"])
     #expect(try apply("delete") == .done)
     #expect(catalog.state.aclTokens().value.isEmpty)
-    #expect(try apply("bootstrap-later") == .failed("Invalid ACL operation 'bootstrap-later'"))
+    #expect(try apply("bootstrap-later") == .failed("unknown ACL operation 'bootstrap-later'"))
   }
 }

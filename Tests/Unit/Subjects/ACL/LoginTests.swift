@@ -209,12 +209,12 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", "kubernetes", "", GoDuration.zero, "Invalid Auth Method: no Name is set"),
-    ("bad name", "kubernetes", "", .zero, "Invalid Auth Method: invalid Name."),
+    ("", "kubernetes", "", GoDuration.zero, "the auth method has no name: set Name"),
+    ("bad name", "kubernetes", "", .zero, "the auth method's name is malformed"),
     ("x", "bogus", "", .zero, "Invalid Auth Method: Type should be one of: [aws-iam jwt kubernetes oidc]"),
-    ("x", "kubernetes", "galactic", .zero, "TokenLocality should be one of 'local' or 'global'"),
-    ("x", "kubernetes", "", .seconds(1), "MaxTokenTTL 1s cannot be less than 1m0s"),
-    ("k8s", "jwt", "", .zero, "the Type field of an Auth Method is immutable"),
+    ("x", "kubernetes", "galactic", .zero, "unknown TokenLocality: use \"local\" or \"global\""),
+    ("x", "kubernetes", "", .seconds(1), "MaxTokenTTL 1s is too short: use at least 1m0s"),
+    ("k8s", "jwt", "", .zero, "an auth method keeps its Type: create a new one instead"),
     ("x", "kubernetes", "", .zero, "Invalid Auth Method: Config.Host is required"),
   ])
   func `Methods that break a rule are refused`(
@@ -232,7 +232,7 @@ import Testing
     try rule("service", "web")
     var rule = try #require(store.current.aclBindingRules().value.first?.value)
     rule.authMethod = "other"
-    #expect(throws: ServerError.invalid("the AuthMethod field of an Binding Rule is immutable")) {
+    #expect(throws: ServerError.invalid("a binding rule keeps its AuthMethod: create a new rule instead")) {
       try write(BindingRuleSet(rule))
     }
     rule.authMethod = ""

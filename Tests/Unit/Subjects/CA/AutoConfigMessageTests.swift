@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test func whatIsSentIsWhatArrives() throws {
-    let arrived = try AutoConfigAnswer(messagePack: AutoConfigAnswer(response).messagePack).message
+    let arrived = try AutoConfigReply(messagePack: AutoConfigReply(response).messagePack).message
     #expect(arrived == response)
     var request = AutoConfigRequest()
     request.node = "web-1"
@@ -65,7 +65,7 @@ import Testing
   @Test func aKeyStaysWithTheAgentThatMadeIt() throws {
     var kept = response
     kept.certificate?.privateKeyPEM = Secret("key")
-    let sent = try AutoConfigAnswer(messagePack: AutoConfigAnswer(kept).messagePack).message
+    let sent = try AutoConfigReply(messagePack: AutoConfigReply(kept).messagePack).message
     #expect(sent.certificate?.privateKeyPEM.isEmpty == true)
     // Its own file has it.
     var writer = JSONWriter()

@@ -51,7 +51,7 @@ import Testing
           $0.index = 7
           $0.roots = roots
         }, 8)
-      #expect(result == .failed("there must be exactly one active CA root"))
+      #expect(result == .failed("the command must mark exactly one CA root as active"))
     }
   }
 
@@ -96,7 +96,7 @@ import Testing
     #expect(store.current.caProviderState("p")?.createIndex == 6)
     var unknown = CARequest()
     unknown.op = "bogus"
-    #expect(apply(.certificateAuthority(unknown), 34) == .failed("Invalid CA operation 'bogus'"))
+    #expect(apply(.certificateAuthority(unknown), 34) == .failed("unknown CA operation 'bogus'"))
   }
 
   @Test func whatIsStoredGoesThroughSnapshots() throws {

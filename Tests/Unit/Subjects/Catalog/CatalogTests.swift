@@ -53,7 +53,7 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
 
   @Test func checksOfUnknownServicesAreRefusedAndNothingElseHappens() {
     let result = catalog.register("n", service: service("web"), checks: [check("c", service: "nosuch")])
-    #expect(result == .failed("Unknown service ID 'nosuch' for check ID 'c'"))
+    #expect(result == .failed("Unknown service ID 'nosuch': register the service before its check 'c'"))
     #expect(catalog.state.nodes().value.isEmpty && catalog.indexes.isEmpty)
   }
 
@@ -62,12 +62,11 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
     other.node = "other"
     #expect(
       catalog.register("n", checks: [other])
-        == .failed("Node 'other' for check 'c' doesn't match register request node 'n'"))
+        == .failed("check 'c' names node 'other': omit its Node, or use 'n'"))
     #expect(
       catalog.register("ext", checks: [check("")])
         == .failed(
-          "failed inserting check on node \"ext\": failed health check lookup: index error: "
-            + "object is missing a value for this index"))
+          "a check on node \"ext\" has no ID: set CheckID or Name"))
     #expect(catalog.register("") == .failed("failed inserting node: Must provide node"))
     #expect(catalog.indexes.isEmpty)
   }
@@ -120,14 +119,15 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
 
   @Test func aNameOfALivingAgentIsReserved() {
     catalog.register("s1", id: alphaID, address: "192.0.2.7", checks: [check(CheckID.serfHealth)])
-    let text = "Node name s1 is reserved by node \(alphaID) with name s1 (192.0.2.7)"
+    let text =
+      "cannot take the name s1, which is reserved by node \(alphaID) (192.0.2.7): choose another name, or deregister s1"
     #expect(
       catalog.register("s1", id: betaID)
-        == .failed("failed inserting node: Error while renaming Node ID: \"\(betaID)\": \(text)"))
+        == .failed("failed inserting node: node \"\(betaID)\" \(text)"))
     catalog.register("other", id: betaID, service: service("web"))
     #expect(
       catalog.register("s1", id: betaID, address: "192.0.2.8")
-        == .failed("failed inserting node: Error while renaming Node ID: \"\(betaID)\" (192.0.2.8): \(text)"))
+        == .failed("failed inserting node: node \"\(betaID)\" (192.0.2.8) \(text)"))
     #expect(catalog.state.nodeServices("other").value?.services.count == 1)
   }
 
@@ -143,8 +143,8 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
     #expect(
       catalog.register("plain", id: alphaID, address: "192.0.2.4")
         == .failed(
-          "failed inserting node: Error while renaming Node ID: \"\(alphaID)\" (192.0.2.4): "
-            + "Node name plain is reserved by node  with name plain (192.0.2.3)"))
+          "failed inserting node: node \"\(alphaID)\" (192.0.2.4) cannot take the name plain, "
+            + "which is reserved by node  (192.0.2.3): choose another name, or deregister plain"))
   }
 
   @Test func nodesAreFoundByTheirIdAndByABeginningOfItThatIsTheirsAlone() {

@@ -190,9 +190,9 @@ extension Catalog {
     }
     #expect(catalog.state.tables.virtualIPs.count == peers.count)
     catalog.deregister("n", peer: "east")
-    #expect(catalog.state.virtualAddress(of: "web").value != nil)
+    #expect(catalog.state.virtualIP(of: "web").value != nil)
     catalog.deregister("n")
-    #expect(catalog.state.virtualAddress(of: "web").value == nil && catalog.state.usage() == Catalog().state.usage())
+    #expect(catalog.state.virtualIP(of: "web").value == nil && catalog.state.usage() == Catalog().state.usage())
   }
 
   @Test func sessionsAndCoordinatesAreThoseOfNodesHere() {

@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test func aServiceHasAVirtualAddressAsLongAsAnEntrySaysHowItIsReached() throws {
-    let address = { catalog.state.virtualAddress(of: "web").value }
+    let address = { catalog.state.virtualIP(of: "web").value }
     #expect(catalog.raised { catalog.write(defaults("web", "http")) } == ["config-entries", "service-virtual-ips"])
     let first = try #require(address())
     #expect(catalog.raised { catalog.write(splitter("web")) } == ["config-entries"])
@@ -40,14 +40,14 @@ import Testing
     // A refused change does not take it away, nor does one of another service.
     #expect(catalog.delete(.serviceDefaults, "web") != .done)
     catalog.write(defaults("db"))
-    #expect(address() == first && catalog.state.virtualAddress(of: "db").value != first)
+    #expect(address() == first && catalog.state.virtualIP(of: "db").value != first)
     #expect(catalog.delete(.serviceSplitter, "WEB") == .done)
     #expect(address() == first)
     #expect(catalog.delete(.serviceDefaults, "WEB") == .done)
     #expect(address() == nil)
     // What was given back is given to the next.
     catalog.write(defaults("api"))
-    #expect(catalog.state.virtualAddress(of: "api").value == first)
+    #expect(catalog.state.virtualIP(of: "api").value == first)
   }
 
   @Test func onlyEntriesThatSayHowAServiceIsReachedGiveItAnAddress() throws {
@@ -57,7 +57,7 @@ import Testing
     // Gateways give addresses to the services behind them (`AddressRuleTests`).
     for entry in try SampleEntries.all() where entry.kind != .terminatingGateway {
       let before = catalog.state.tables.virtualIPs.count
-      let isNew = catalog.state.virtualAddress(of: entry.name).value == nil
+      let isNew = catalog.state.virtualIP(of: entry.name).value == nil
       catalog.write(entry)
       let count = reaching.contains(entry.kind) && isNew ? 1 : 0
       #expect(catalog.state.tables.virtualIPs.count == before + count, "\(entry.kind) \(entry.name)")
@@ -68,15 +68,15 @@ import Testing
 
   @Test func anInstanceInTheMeshKeepsTheAddressOfItsService() throws {
     catalog.write(defaults("web"))
-    let first = try #require(catalog.state.virtualAddress(of: "web").value)
+    let first = try #require(catalog.state.virtualIP(of: "web").value)
     catalog.register("n", service: service("web", native: true))
     catalog.delete(.serviceDefaults, "web")
-    #expect(catalog.state.virtualAddress(of: "web").value == first)
+    #expect(catalog.state.virtualIP(of: "web").value == first)
     catalog.write(defaults("web"))
     catalog.deregister("n", service: "web")
-    #expect(catalog.state.virtualAddress(of: "web").value == first)
+    #expect(catalog.state.virtualIP(of: "web").value == first)
     catalog.delete(.serviceDefaults, "web")
-    #expect(catalog.state.virtualAddress(of: "web").value == nil)
+    #expect(catalog.state.virtualIP(of: "web").value == nil)
   }
 
   @Test func entriesOfAllKindsCanBeWrittenReadAndDeleted() throws {
@@ -130,7 +130,7 @@ import Testing
   @Test func unknownOperationsFailWithoutEffect() {
     var request = ConfigEntryRequest(.upsert, defaults("web"))
     request.op = "jump"
-    #expect(catalog.apply(.configEntry(request)) == .failed("Invalid config entry operation 'jump'"))
+    #expect(catalog.apply(.configEntry(request)) == .failed("unknown config entry operation 'jump'"))
     #expect(catalog.indexes.isEmpty && catalog.entries.isEmpty)
   }
 

@@ -117,7 +117,7 @@ import Testing
       request.op = "delete-all"
       #expect(catalog.apply(.intention(request)) == .done)
       request.op = "jump"
-      #expect(catalog.apply(.intention(request)) == .failed("Invalid Intention operation 'jump'"))
+      #expect(catalog.apply(.intention(request)) == .failed("unknown Intention operation 'jump'"))
     }
     #expect(raised == [] && catalog.entries.count == 1)
   }

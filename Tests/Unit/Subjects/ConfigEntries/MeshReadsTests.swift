@@ -39,7 +39,7 @@ import Testing
     #expect(try found("198.51.100.1") == ["db@a", "web@a"])
     #expect(try found("198.51.100.2") == ["db@b"])
     #expect(try found("198.51.100.3").isEmpty)
-    #expect(throws: ServerError.invalid("Must provide service name")) { try found("") }
+    #expect(throws: ServerError.invalid("the request has no service name")) { try found("") }
   }
 
   @Test func transparentProxiesReachWhatIntentionsAllow() {

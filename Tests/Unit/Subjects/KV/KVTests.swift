@@ -138,8 +138,12 @@ private let second: UInt64 = 1_000_000_000
 
   @Test func sessionsNeedTheirNodeAndHealthyChecks() {
     #expect(catalog.session("s", node: "none") == .failed("Missing node registration"))
-    #expect(catalog.session("s", checks: ["none"]) == .failed("Missing check 'none' registration"))
-    #expect(catalog.session("s", checks: ["alive", "bad"]) == .failed("Check 'bad' is in critical state"))
+    #expect(
+      catalog.session("s", checks: ["none"])
+        == .failed("check 'none' is not registered on the node: register it, or omit it from the session"))
+    #expect(
+      catalog.session("s", checks: ["alive", "bad"])
+        == .failed("check 'bad' is critical: wait until it recovers, or omit it from the session"))
     #expect(catalog.session("s", checks: ["alive"]) == .text("s"))
     #expect(catalog.state.session("S").value?.value.behavior == "release")
     #expect(catalog.state.sessions(node: "N").value.count == 1)

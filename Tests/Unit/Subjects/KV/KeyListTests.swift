@@ -15,10 +15,10 @@ import Testing
   private final class Looks: Sendable {
     let count = Atomic(0)
 
-    func sight(_ allows: @escaping @Sendable (String) -> Bool, _ allowsAll: @escaping @Sendable (String) -> Bool?)
-      -> KeySight
+    func visibility(_ allows: @escaping @Sendable (String) -> Bool, _ allowsAll: @escaping @Sendable (String) -> Bool?)
+      -> KeyVisibility
     {
-      KeySight(
+      KeyVisibility(
         allows: { [self] in
           count.add(1, ordering: .relaxed)
           return allows($0)
@@ -33,8 +33,9 @@ import Testing
   @Test func whatLiesBelowACutNameIsNotLookedAt() {
     fill(["a", "b", "c"], keys: 200)
     let looks = Looks()
-    let sight = looks.sight({ _ in true }, { _ in nil })
-    #expect(Array(catalog.state.kvKeys(prefix: "", separator: "/", sight: sight).value) == ["a/", "b/", "c/"])
+    let visibility = looks.visibility({ _ in true }, { _ in nil })
+    #expect(
+      Array(catalog.state.kvKeys(prefix: "", separator: "/", visibility: visibility).value) == ["a/", "b/", "c/"])
     #expect(looks.count.load(ordering: .relaxed) == 3)
   }
 
@@ -44,12 +45,12 @@ import Testing
       ["hidden/": false, "open/": true][prefix]
     }
     let looks = Looks()
-    let sight = looks.sight({ $0.hasPrefix("open/") || $0 == "mixed/7" }, allowsAll)
-    let entries = catalog.state.kvEntries(prefix: "", sight: sight).value.map(\.value.key)
+    let visibility = looks.visibility({ $0.hasPrefix("open/") || $0 == "mixed/7" }, allowsAll)
+    let entries = catalog.state.kvEntries(prefix: "", visibility: visibility).value.map(\.value.key)
     #expect(entries.count == 201 && entries.first == "mixed/7")
     #expect(looks.count.load(ordering: .relaxed) == 1 + 200 + 200)
     let whole = Looks()
-    #expect(!catalog.state.hidesKeys(prefix: "open", from: whole.sight({ $0.hasPrefix("open/") }, allowsAll)))
+    #expect(!catalog.state.hidesKeys(prefix: "open", from: whole.visibility({ $0.hasPrefix("open/") }, allowsAll)))
     #expect(whole.count.load(ordering: .relaxed) == 1)
   }
 
@@ -72,20 +73,20 @@ import Testing
       )
       let hidden = text(Int.random(in: 1...2, using: &generator))
       let allows: @Sendable (String) -> Bool = { !$0.wireBytes.starts(with: hidden.wireBytes) }
-      let sight = KeySight(
+      let visibility = KeyVisibility(
         allows: allows,
         allowsAll: { folder in
           if folder.wireBytes.starts(with: hidden.wireBytes) { return false }
           return hidden.wireBytes.starts(with: folder.wireBytes) ? nil : true
         })
       let below = keys.filter { $0.wireBytes.starts(with: prefix.wireBytes) }
-      #expect(catalog.state.hidesKeys(prefix: prefix, from: sight) == !below.allSatisfy(allows), "seed \(seed)")
+      #expect(catalog.state.hidesKeys(prefix: prefix, from: visibility) == !below.allSatisfy(allows), "seed \(seed)")
       #expect(
-        catalog.state.kvEntries(prefix: prefix, sight: sight).value.map(\.value.key) == below.filter(allows),
+        catalog.state.kvEntries(prefix: prefix, visibility: visibility).value.map(\.value.key) == below.filter(allows),
         "seed \(seed)")
-      for (sight, shown) in [(nil, below), (sight, below.filter(allows))] {
+      for (visibility, shown) in [(nil, below), (visibility, below.filter(allows))] {
         #expect(
-          Array(catalog.state.kvKeys(prefix: prefix, separator: separator, sight: sight).value)
+          Array(catalog.state.kvKeys(prefix: prefix, separator: separator, visibility: visibility).value)
             == cut(shown, behind: prefix.wireBytes.count, separator.wireBytes),
           "seed \(seed) \(prefix) \(separator)")
       }

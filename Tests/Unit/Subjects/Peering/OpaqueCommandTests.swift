@@ -228,11 +228,11 @@ import Testing
   @Test func requestsThatAreNotWholeChangeNothing() {
     var jump = FederationStateRequest(.upsert, Self.state("dc2"))
     jump.op = "jump"
-    #expect(catalog.apply(.federationState(jump)) == .failed("Invalid federation state operation 'jump'"))
+    #expect(catalog.apply(.federationState(jump)) == .failed("unknown federation state operation 'jump'"))
     #expect(
-      catalog.apply(.federationState(FederationStateRequest())) == .failed("Missing datacenter of the federation state")
+      catalog.apply(.federationState(FederationStateRequest())) == .failed("the federation state has no datacenter")
     )
-    #expect(catalog.apply(.systemMetadata(SystemMetadataRequest())) == .failed("Missing key of the system metadata"))
+    #expect(catalog.apply(.systemMetadata(SystemMetadataRequest())) == .failed("the system metadata entry has no key"))
     #expect(catalog.indexes.isEmpty)
   }
 }
@@ -283,7 +283,9 @@ import Testing
   @Test func aRegistrationThatFailsLeavesNoRow() throws {
     var request = Self.registration
     request.service = nil
-    #expect(catalog.apply(.register(request)) == .failed("Unknown service ID 'web' for check ID 'c'"))
+    #expect(
+      catalog.apply(.register(request))
+        == .failed("Unknown service ID 'web': register the service before its check 'c'"))
     #expect(try rowCount() == 0)
     #expect(catalog.indexes.isEmpty)
   }

@@ -53,13 +53,15 @@ import Testing
   @Test func namesThatMeanSomethingElseAreRefused() {
     let catalog = Catalog()
     put(catalog, Self.query(Self.first, "web"))
-    #expect(put(catalog, Self.query(Self.second, "WEB")) == .failed("name 'WEB' aliases an existing query name"))
     #expect(
-      put(catalog, Self.query(Self.second, Self.first)) == .failed("name '\(Self.first)' aliases an existing query ID"))
+      put(catalog, Self.query(Self.second, "WEB")) == .failed("another query is named 'WEB': choose a different name"))
+    #expect(
+      put(catalog, Self.query(Self.second, Self.first))
+        == .failed("'\(Self.first)' is the ID of another query: choose a different name"))
     put(catalog, Self.template(Self.first, "", service: "any"), .update)
     #expect(
       put(catalog, Self.template(Self.second, "", service: "any"))
-        == .failed("a query template with an empty name already exists"))
+        == .failed("another template already matches all names: give this one a Name"))
     #expect(put(catalog, Self.query(Self.second, session: "x")) == .failed("invalid session \"x\""))
     #expect(catalog.state.preparedQueries().value.count == 1)
   }
@@ -92,14 +94,14 @@ import Testing
   }
 
   @Test(arguments: [
-    ("bogus", "", "web", "failed compiling template: Bad Template.Type 'bogus'"),
+    ("bogus", "", "web", "invalid template: unknown Template.Type 'bogus': use name_prefix_match"),
     (
       "name_prefix_match", "(", "web",
-      "failed compiling template: Bad Regexp: error parsing regexp: missing closing ): `(`"
+      "invalid template: cannot parse Template.Regexp: missing closing ): `(`"
     ),
     (
       "name_prefix_match", "", "${x}",
-      "failed compiling template: Bad evaluation for '${x}' in Service.Service: 1:3: unknown variable accessed: x"
+      "invalid template: cannot evaluate '${x}' in Service.Service: 1:3: unknown variable accessed: x"
     ),
   ])
   func templatesThatMakeNoQueryAreRefused(type: String, regexp: String, service: String, reason: String) {
@@ -122,13 +124,13 @@ import Testing
     let long = String(repeating: "n", count: 100_000)
     #expect(
       failure(Self.template(Self.first, long, service: "${match(1)}", regexp: "^(n{1,1000})"))
-        == "failed compiling template: Regexp is too complex for a name of 100000 bytes")
+        == "invalid template: Regexp is too complex for a name of 100000 bytes")
     var many = Self.template(Self.first, "t", service: "web")
     many.service.tags = [String](repeating: "${name.full}", count: 5000)
-    #expect(failure(many) == "failed compiling template: more than 4096 texts with expressions")
+    #expect(failure(many) == "invalid template: more than 4096 strings with expressions")
     var large = Self.template(Self.first, long, service: "web")
     large.service.tags = [String](repeating: "${name.full}", count: 11)
-    #expect(failure(large) == "failed compiling template: texts become longer than 1048576 bytes")
+    #expect(failure(large) == "invalid template: the rendered strings exceed 1048576 bytes")
     #expect(catalog.state.preparedQueries().value.isEmpty)
   }
 

@@ -19,7 +19,7 @@ import Testing
   @Test func queriesHaveToMakeSense() {
     let problems: [(String?, PreparedQuery)] = [
       (nil, Self.change { _ in }),
-      ("Must be bound to a session", Self.change { $0.name = "" }),
+      ("it has neither a name nor a session: set Name or Session", Self.change { $0.name = "" }),
       (
         nil,
         Self.change {
@@ -32,20 +32,20 @@ import Testing
           $0.name = ""; $0.template.type = "name_prefix_match"
         }
       ),
-      ("Must provide a Service name to query", Self.change { $0.service.service = "" }),
-      ("Bad NearestN '-1', must be >= 0", Self.change { $0.service.failover.nearestN = -1 }),
-      ("Bad DNS TTL 'abc': time: invalid duration \"abc\"", Self.change { $0.dns.ttl = "abc" }),
-      ("DNS TTL '-5000000000', must be >=0", Self.change { $0.dns.ttl = "-5s" }),
+      ("it names no service: set Service.Service", Self.change { $0.service.service = "" }),
+      ("NearestN is -1: use 0 or more", Self.change { $0.service.failover.nearestN = -1 }),
+      ("DNS.TTL 'abc' is not a duration: time: invalid duration \"abc\"", Self.change { $0.dns.ttl = "abc" }),
+      ("DNS.TTL is negative: use 0s or more", Self.change { $0.dns.ttl = "-5s" }),
       (nil, Self.change { $0.service.nodeMeta = ["consul-network-segment": "x"] }),
       (
         "invalid metadata pair ('', 'v'): the key is empty", Self.change { $0.service.nodeMeta = ["": "v"] }
       ),
       (
-        "Bad Token '<hidden>', it looks like a query definition with a redacted token was submitted",
+        "Token is the placeholder '<hidden>': set the real token, or omit it",
         Self.change { $0.token = "<hidden>" }
       ),
       (
-        "Targets cannot be populated with NearestN or Datacenters",
+        "Failover has Targets as well as NearestN or Datacenters: use one or the other",
         Self.change {
           $0.service.failover.targets = [QueryFailoverTarget()]
           $0.service.failover.nearestN = 1
@@ -56,9 +56,9 @@ import Testing
   }
 
   @Test func idsAreCheckedBeforeTheyAreLookedUp() {
-    let lookup = "failed prepared query lookup: index error: "
+    let lookup = "invalid prepared query ID: "
     #expect(PreparedQueryRules.problem(ofID: "11111111-1111-1111-1111-111111111111") == nil)
-    #expect(PreparedQueryRules.problem(ofID: "x") == lookup + "UUID must be 36 characters")
+    #expect(PreparedQueryRules.problem(ofID: "x") == lookup + "a UUID has 36 characters")
     #expect(PreparedQueryRules.problem(ofID: "1111111z-1111-1111-1111-111111111111")?.hasPrefix(lookup) == true)
   }
 

@@ -37,7 +37,9 @@ import Testing
     catalog.register("m", checks: [following("agent")])
     #expect(catalog.session("s", name: "agent") == .text("s"))
     #expect([status(), status("plain"), status(node: "m")] == ["critical", "critical", "critical"])
-    #expect(catalog.session("t", name: "agent", checks: ["plain"]) == .failed("Check 'plain' is in critical state"))
+    #expect(
+      catalog.session("t", name: "agent", checks: ["plain"])
+        == .failed("check 'plain' is critical: wait until it recovers, or omit it from the session"))
   }
 
   @Test func aSessionThatAnotherCheckEndsMakesItsOwnCritical() {
@@ -67,7 +69,9 @@ import Testing
   @Test func theFirstReleaseRefusedTheSession() {
     catalog.origin = .firstRelease
     catalog.register("n", checks: [following("agent")])
-    #expect(catalog.session("s", name: "agent", checks: ["c"]) == .failed("Check 'c' is in critical state"))
+    #expect(
+      catalog.session("s", name: "agent", checks: ["c"])
+        == .failed("check 'c' is critical: wait until it recovers, or omit it from the session"))
     #expect(catalog.session("t", name: "agent") == .text("t"))
     #expect(status() == "critical")
   }

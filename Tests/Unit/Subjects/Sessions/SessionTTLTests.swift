@@ -6,11 +6,11 @@ import Testing
 @testable import ProconsulSubjects
 
 @Test(arguments: [
-  ("5s", "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]"),
-  ("86401s", "Invalid Session TTL '86401000000000', must be between [10s=24h0m0s]"),
-  ("-30s", "Invalid Session TTL '-30000000000', must be between [10s=24h0m0s]"),
-  ("soon", "Session TTL 'soon' invalid: time: invalid duration \"soon\""),
-  ("30", "Session TTL '30' invalid: time: missing unit in duration \"30\""),
+  ("5s", "Invalid Session TTL 5s: use a value from 10s to 24h0m0s"),
+  ("86401s", "Invalid Session TTL 24h0m1s: use a value from 10s to 24h0m0s"),
+  ("-30s", "Invalid Session TTL -30s: use a value from 10s to 24h0m0s"),
+  ("soon", "TTL 'soon' is not a duration: time: invalid duration \"soon\""),
+  ("30", "TTL '30' is not a duration: time: missing unit in duration \"30\""),
 ])
 func sessionTTLsOutsideTheBoundsAreRefused(ttl: String, problem: String) {
   #expect(throws: ServerError.invalid(problem)) {

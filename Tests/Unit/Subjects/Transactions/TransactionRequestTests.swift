@@ -112,16 +112,16 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
   @Test(arguments: [
     (kv("get", ""), "Must provide key"), (kv("get-tree", ""), "Must provide key"), (kv("", ""), "Must provide key"),
     (kv("SET", "a"), "unknown KV operation: SET"),
-    (kv("lock", "late"), "failed to lock key \"late\" due to lock delay"),
+    (kv("lock", "late"), "cannot lock key \"late\" yet: wait for its lock delay to end"),
     (node("set", ""), "Must provide node"), (node("delete", "", id: "x"), "Must provide node"),
     (node("set", "n", id: "short"), "Bad node ID: uuid string is wrong length"),
     (
       node("set", "n", id: "11111111-2222-3333-4444+555555555555"),
-      "Bad node ID: uuid is improperly formatted"
+      "the node ID is not a UUID: correct it, or omit it"
     ),
     (node("frobnicate", "n"), "unknown node operation: frobnicate"),
-    (service("set", ""), "Must provide service name (Service.Service)"),
-    (service("delete", "", id: "w"), "Must provide service name (Service.Service) when service ID is provided"),
+    (service("set", ""), "the service has no name: set Service.Service"),
+    (service("delete", "", id: "w"), "the service has no name: set Service.Service"),
     (service("set", "web", address: "0.0.0.0"), "Invalid service address"),
     (service("turn", "web"), "unknown service operation: turn"),
     (check("inspect", "c"), "unknown check operation: inspect"), (legacyIntention(), "unknown operation"),
@@ -152,7 +152,7 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
     #expect(request.ops[2].service?.value.service.weights == Weights())
     #expect(request.ops[3].check?.value.check.checkID == "only-a-name")
     #expect(try reply(.transaction(TxnResponse())) == TxnOutcome(TxnResponse()))
-    #expect(throws: ServerError.rejected("raft apply failed: no")) { try reply(.failed("no")) }
+    #expect(throws: ServerError.rejected("no")) { try reply(.failed("no")) }
   }
 
   @Test func readsNeedNoCompleteOperationsAndHaveNoIndex() {

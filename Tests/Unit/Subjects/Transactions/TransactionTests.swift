@@ -135,15 +135,15 @@ extension TxnResponse {
     (kv(.cas, "a", "x", index: 0), "failed to set key \"a\", index is stale"),
     (kv(.cas, "none", "x", index: 7), "failed to set key \"none\", index is stale"),
     (kv(.deleteCAS, "a", index: 1), "failed to delete key \"a\", index is stale"),
-    (kv(.lock, "held", session: "two"), "failed to lock key \"held\", lock is already held"),
+    (kv(.lock, "held", session: "two"), "cannot lock key \"held\": another session holds it"),
     (kv(.lock, "held"), "missing session"), (kv(.lock, "held", session: "none"), "invalid session \"none\""),
     (
       kv(.unlock, "held", session: "two"),
-      "failed to unlock key \"held\", lock isn't held, or is held by another session"
+      "cannot unlock key \"held\": the session does not hold its lock"
     ),
     (
       kv(.unlock, "none", session: "two"),
-      "failed to unlock key \"none\", lock isn't held, or is held by another session"
+      "cannot unlock key \"none\": the session does not hold its lock"
     ),
     (kv("jump", entry("a")), "unknown KV operation: jump"), (TxnOp(), "unknown operation"),
   ])
@@ -234,7 +234,7 @@ extension TxnResponse {
     (svc(.get, "web", node: "none"), "service \"web\" on node \"none\" doesn't exist"),
     (svc(.set, "web", node: "none"), "Missing node registration"),
     (svc(.set, "web", node: ""), "Missing node registration"),
-    (svc(.set, ""), "Must provide service name (Service.Service)"),
+    (svc(.set, ""), "the service has no name: set Service.Service"),
     (svc(.cas, "web", index: 9), "failed to set service \"web\" on node \"n\", index is stale"),
     (svc(.cas, "web"), "failed to set service \"web\" on node \"n\", index is stale"),
     (svc(.deleteCAS, "web", index: 9), "failed to delete service \"web\" on node \"n\", index is stale"),
@@ -244,10 +244,10 @@ extension TxnResponse {
     (chk(.set, "c", service: "none"), "Missing service registration"),
     (
       chk(.set, "c", node: ""),
-      "failed health check lookup: index error: object is missing a value for this index"
+      "the check is incomplete: set Node and CheckID"
     ),
     (
-      chk(.set, ""), "failed health check lookup: index error: object is missing a value for this index"
+      chk(.set, ""), "the check is incomplete: set Node and CheckID"
     ),
     (chk(.cas, "c", index: 9), "failed to set check \"c\" on node \"n\", index is stale"),
     (chk(.deleteCAS, "c", index: 9), "failed to delete check \"c\" on node \"n\", index is stale"),
@@ -269,8 +269,8 @@ extension TxnResponse {
     let response = catalog.run(node(.set, "n", id: "99999999-2222-3333-4444-555555555555"))
     #expect(
       response.texts == [
-        "Error while renaming Node ID: \"99999999-2222-3333-4444-555555555555\": Node name n is reserved by node "
-          + "\(Self.id) with name n (192.0.2.1)"
+        "node \"99999999-2222-3333-4444-555555555555\" cannot take the name n, which is reserved by node "
+          + "\(Self.id) (192.0.2.1): choose another name, or deregister n"
       ])
   }
 

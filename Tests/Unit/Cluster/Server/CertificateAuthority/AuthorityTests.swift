@@ -208,14 +208,14 @@ import TransportSecurity
     let before = try await server.query(ConnectCAConfigurationGet()).value
     var wanted = CAConfiguration()
     wanted.provider = "unknown"
-    await #expect(throws: ServerError.rejected("could not initialize provider: unknown CA provider \"unknown\"")) {
+    await #expect(throws: ServerError.rejected("unsupported CA provider \"unknown\": use \"consul\"")) {
       try await server.backend.write(ConnectCAConfigurationSet(wanted), on: server.loop)
     }
     wanted.provider = "consul"
     wanted.config["PrivateKey"] = "notapem"
     await #expect(
       throws: ServerError.rejected(
-        "error generating CA root certificate: error generating CA: error parsing private key \"notapem\": "
+        "cannot create the root certificate: PrivateKey \"notapem\" is unreadable: "
           + "no PEM-encoded data found")
     ) { try await server.backend.write(ConnectCAConfigurationSet(wanted), on: server.loop) }
     #expect(try await server.query(ConnectCAConfigurationGet()).value == before)

@@ -55,11 +55,11 @@ import Testing
     #expect(try Self.problem([Self.uri(service, "other.consul")])?.contains("different trust domain") == true)
     let elsewhere = SPIFFEIdentity.Kind.service(namespace: "default", datacenter: "dc2", name: "web")
     #expect(try Self.problem([Self.uri(elsewhere)])?.contains("different datacenter") == true)
-    #expect(try Self.problem([]) == "CSR SAN contains an invalid number of URIs: 0")
-    #expect(try Self.problem([Self.uri(service), Self.uri(service)])?.contains("number of URIs: 2") == true)
-    #expect(try Self.problem([Self.uri(.authority)])?.contains("must be a service") == true)
+    #expect(try Self.problem([]) == "the CSR has 0 URI SANs: include exactly one, the SPIFFE ID")
+    #expect(try Self.problem([Self.uri(service), Self.uri(service)])?.contains("has 2 URI SANs") == true)
+    #expect(try Self.problem([Self.uri(.authority)])?.contains("the CSR names a CA") == true)
     for text in ["https://a/b", "spiffe://", "spiffe://x/ns/default/dc/dc1/svc/", "spiffe://x/a%zz", "spiffe://x/y/z"] {
-      #expect(try Self.problem([text])?.contains("not in the expected format") == true, "\(text)")
+      #expect(try Self.problem([text])?.contains("is not the SPIFFE ID of") == true, "\(text)")
     }
     #expect(throws: ServerError.self) { try LeafSigningRequest(pem: "") }
     #expect(throws: ServerError.self) { try LeafSigningRequest(pem: "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n") }
@@ -109,11 +109,11 @@ import Testing
     }
     #expect(try problem("default", "web.v1") == nil)
     #expect(
-      try problem("billing", "web") == "SPIFFE ID in CSR from a different namespace: billing, we are default")
+      try problem("billing", "web") == "the CSR is for a different namespace, billing: use default")
     #expect(try problem("*", "web")?.contains("different namespace") == true)
-    #expect(try problem("default", "*") == "SPIFFE ID in CSR must name one service: *")
+    #expect(try problem("default", "*") == "the CSR is for the wildcard *: name one service")
     let partition = "spiffe://\(Self.domain)/ap/other/ns/default/dc/dc1/svc/web"
-    #expect(try Self.problem([partition])?.contains("not in the expected format") == true)
+    #expect(try Self.problem([partition])?.contains("is not the SPIFFE ID of") == true)
   }
 
   @Test func whatIsSignedNamesItsHolderOnly() throws {

@@ -32,39 +32,41 @@ import Testing
 
   @Test func refusalsSayWhatIsWrong() {
     let table: [(DynamicMap, String)] = [
-      (Self.map(("LeafCertTTL", "1m")), "leaf cert TTL must be greater or equal than 1h0m0s"),
-      (Self.map(("LeafCertTTL", "9000h")), "leaf cert TTL must be less than 8760h0m0s"),
+      (Self.map(("LeafCertTTL", "1m")), "LeafCertTTL is too short: use at least 1h0m0s"),
+      (Self.map(("LeafCertTTL", "9000h")), "LeafCertTTL is too long: use at most 8760h0m0s"),
       (
         Self.map(("LeafCertTTL", "2h"), ("IntermediateCertTTL", "3h")),
-        "Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=6h0m0s)."
+        "IntermediateCertTTL is under three times LeafCertTTL: use at least 6h0m0s"
       ),
       (
         Self.map(("LeafCertTTL", "soon")),
-        "error decoding config: 1 error(s) decoding:\n\n* error decoding 'LeafCertTTL': time: invalid duration \"soon\""
+        "LeafCertTTL is not a duration: time: invalid duration \"soon\""
       ),
       (
         Self.map(("RootCertTTL", "1h")),
-        "root cert TTL is set and is not greater than intermediate cert ttl. root cert ttl: 1h0m0s, "
-          + "intermediate cert ttl: 8760h0m0s"
+        "RootCertTTL 1h0m0s must exceed IntermediateCertTTL 8760h0m0s"
       ),
       (
-        Self.map(("PrivateKeyType", "dsa"), ("PrivateKeyBits", 1024)), "private key type must be either 'ec' or 'rsa'"
+        Self.map(("PrivateKeyType", "dsa"), ("PrivateKeyBits", 1024)), "unsupported PrivateKeyType: use ec or rsa"
       ),
-      (Self.map(("PrivateKeyType", "rsa"), ("PrivateKeyBits", 100)), "RSA key length must be 2048 or 4096 bits"),
+      (
+        Self.map(("PrivateKeyType", "rsa"), ("PrivateKeyBits", 100)),
+        "unsupported PrivateKeyBits for an RSA key: use 2048 or 4096"
+      ),
       (
         Self.map(("PrivateKeyType", "ec"), ("PrivateKeyBits", 255)),
-        "EC key length must be one of (224, 256, 384, 521) bits"
+        "unsupported PrivateKeyBits for an EC key: use 224, 256, 384 or 521"
       ),
       (
         Self.map(("PrivateKey", ["pem"])),
-        "error decoding config: 1 error(s) decoding:\n\n* 'PrivateKey' expected type 'string', got [\"pem\"]"
+        "PrivateKey must be of type string, not [\"pem\"]"
       ),
       (
         Self.map(("PrivateKeyBits", "many")),
-        "error decoding config: 1 error(s) decoding:\n\n* 'PrivateKeyBits' expected type 'int', got \"many\""
+        "PrivateKeyBits must be of type int, not \"many\""
       ),
     ]
-    for (config, text) in table { #expect(Self.problem(config) == "error configuring provider: \(text)") }
+    for (config, text) in table { #expect(Self.problem(config) == "invalid CA configuration: \(text)") }
     #expect(Self.problem(Self.map(("Bogus", 1), ("PrivateKeyBits", .double(384)))) == nil)
   }
 

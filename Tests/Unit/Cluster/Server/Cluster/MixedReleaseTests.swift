@@ -93,7 +93,7 @@ import Testing
     let leader = try await cluster.leader()
     let older = try #require(cluster.servers.firstIndex { $0.id != leader.id })
     cluster.tell(older + 1, runs: "1.8.7:abcdef01")
-    // It gives the service a virtual address, which came with 1.11.
+    // It gives the service a virtual IP, which came with 1.11.
     #expect(await Self.problem(ConfigEntry(ServiceDefaults(name: "db")), at: leader) == "")
     try await leader.put("a", "1")
     // After a restore all others need a snapshot.
@@ -103,7 +103,7 @@ import Testing
     for (place, server) in cluster.servers.enumerated() {
       let state = server.node.store.current
       #expect(server.stored("a") == "1" && state.configEntry(.serviceDefaults, "db").value != nil)
-      #expect((state.virtualAddress(of: "db").value == nil) == (place == older), "\(server.id)")
+      #expect((state.virtualIP(of: "db").value == nil) == (place == older), "\(server.id)")
     }
     await cluster.stop()
   }

@@ -198,7 +198,7 @@ import Testing
   @Test func withoutReplicationThereAreNoTokensOfTheSecondaryAlone() async throws {
     let pair = try await Federation(9, replicatesTokens: false)
     let refused = await Self.refusal { try await pair.second.manage(Self.token(local: true)) }
-    #expect(refused == "Local tokens are disabled")
+    #expect(refused == "this datacenter has no local tokens: set acl.enable_token_replication on its servers")
     let needed = "Token replication is required for auth methods to function"
     #expect(await Self.refusal { _ = try await pair.second.read(AuthMethodList()) } == needed)
     #expect(await Self.refusal { _ = try await pair.second.read(BindingRuleList()) } == needed)

@@ -4,8 +4,8 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// A service and the peers that may use it.
-package struct SharedService: Record {
+/// An exported service and the peers that may use it.
+package struct ResolvedExportedService: Record {
   package var service = ""
   package var consumers = Consumers()
 
@@ -22,20 +22,20 @@ package struct SharedService: Record {
 
   package init() {}
 
-  package static let schema = Schema<SharedService>("api.ResolvedExportedService") {
+  package static let schema = Schema<ResolvedExportedService>("api.ResolvedExportedService") {
     $0.field("Service", \.service)
     $0.field("Consumers", \.consumers)
   }
 }
 
-/// Which services peers may use: those that the config entry names and, where it says any, those that there are.
-package struct SharedServices: PlainQuery {
+/// The exported services: those named in the config entry, with the wildcard expanded to the catalog's services.
+package struct ResolvedExportedServices: PlainQuery {
   package static let method = "ConfigEntry.ResolvedExportedServices"
 
   package init() {}
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[SharedService]> {
-    var result = QueryResult<[SharedService]>(
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ResolvedExportedService]> {
+    var result = QueryResult<[ResolvedExportedService]>(
       index: state.configEntryIndex, value: [], watch: [.configEntries(.exportedServices)])
     var peers: [String: Set<String>] = [:]
     for exported in state.entries(ExportedServices.self).flatMap(\.services) {
@@ -50,7 +50,7 @@ package struct SharedServices: PlainQuery {
       for name in catalog.value where name != "consul" { peers[name, default: []].formUnion(consumers) }
     }
     result.value = peers.filter { !$0.value.isEmpty }.sorted { bytewiseLess($0.key, $1.key) }.map { name, consumers in
-      var shared = SharedService()
+      var shared = ResolvedExportedService()
       shared.service = name
       shared.consumers.peers = consumers.sorted(by: bytewiseLess)
       return shared
@@ -59,13 +59,13 @@ package struct SharedServices: PlainQuery {
   }
 
   package func permission(_ reader: Reader) -> Permission? { .meshRead }
-  package func limit(_ reply: inout [SharedService], to reader: Reader) -> Bool { false }
+  package func limit(_ reply: inout [ResolvedExportedService], to reader: Reader) -> Bool { false }
 
-  package typealias Response = IndexedReply<SharedServicesContent>
+  package typealias Response = IndexedReply<ResolvedExportedServicesContent>
 }
 
-package enum SharedServicesContent: FilteredContent {
-  package typealias Element = SharedService
-  package typealias Root = SharedService
+package enum ResolvedExportedServicesContent: FilteredContent {
+  package typealias Element = ResolvedExportedService
+  package typealias Root = ResolvedExportedService
   package static let schema = describe("SharedServicesResponse", "Services")
 }

@@ -28,7 +28,7 @@ private func proxy(of name: String) -> NodeService {
   return service
 }
 
-@Suite struct VirtualAddressTests {
+@Suite struct VirtualIPTests {
   private let store = StateStore()
 
   private func change(_ index: UInt64, _ body: (inout StateTransaction) -> Void) {
@@ -61,8 +61,8 @@ private func proxy(of name: String) -> NodeService {
     #expect(tagged("api") == ServiceAddress(address: "240.0.0.2", port: 81))
     #expect(tagged("web-2") == ServiceAddress(address: "240.0.0.1", port: 82))
     #expect(tagged("plain") == nil)
-    #expect(store.current.virtualAddress(of: "WEB").value == "240.0.0.1")
-    #expect(store.current.virtualAddress(of: "plain").value == nil)
+    #expect(store.current.virtualIP(of: "WEB").value == "240.0.0.1")
+    #expect(store.current.virtualIP(of: "plain").value == nil)
   }
 
   @Test func anAddressIsGivenBackWithTheLastInstanceAndUsedAgain() {
@@ -72,17 +72,17 @@ private func proxy(of name: String) -> NodeService {
       $0.put(native("b"), node: node)
     }
     change(2) { $0.removeService("a1", node: node) }
-    #expect(store.current.virtualAddress(of: "a").value == "240.0.0.1")
+    #expect(store.current.virtualIP(of: "a").value == "240.0.0.1")
     change(3) { $0.removeService("a2", node: node) }
-    let result = store.current.virtualAddress(of: "a")
+    let result = store.current.virtualIP(of: "a")
     #expect(result.value == nil)
     #expect(result.index == 3)
     change(4) {
       $0.put(native("c"), node: node)
       $0.put(native("d"), node: node)
     }
-    #expect(store.current.virtualAddress(of: "c").value == "240.0.0.1")
-    #expect(store.current.virtualAddress(of: "d").value == "240.0.0.3")
+    #expect(store.current.virtualIP(of: "c").value == "240.0.0.1")
+    #expect(store.current.virtualIP(of: "d").value == "240.0.0.3")
   }
 
   @Test func aTerminatingGatewayHasTheAddressesOfTheServicesBehindIt() {
@@ -114,20 +114,20 @@ private func proxy(of name: String) -> NodeService {
     #expect(store.current.service("out", node: "n")?.value.modifyIndex == 2)
     link(4, ["billing", "*"])
     #expect(addresses() == ["consul-virtual:billing": "240.0.0.2", "consul-virtual:*": "240.0.0.3"])
-    #expect(store.current.virtualAddress(of: "mail").value == nil)
+    #expect(store.current.virtualIP(of: "mail").value == nil)
     change(5) { transaction in
       #expect(throws: Never.self) {
         try transaction.deleteConfigEntry(.terminatingGateway, "out", datacenter: "dc1")
       }
     }
-    #expect(addresses()?.count == 2 && store.current.virtualAddress(of: "billing").value == "240.0.0.2")
+    #expect(addresses()?.count == 2 && store.current.virtualIP(of: "billing").value == "240.0.0.2")
   }
 
   @Test func registeringAgainChangesNothing() {
     change(1) { $0.put(native("a"), node: node) }
     change(2) { $0.put(native("a"), node: node) }
     #expect(store.current.service("a", node: "n")?.value.modifyIndex == 1)
-    #expect(store.current.virtualAddress(of: "a").index == 1)
+    #expect(store.current.virtualIP(of: "a").index == 1)
   }
 
   @Test(arguments: [

@@ -3,14 +3,14 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// The virtual address of a service of the mesh; nil without one.
+/// The virtual IP of a mesh service; nil if it has none.
 package struct VirtualIPForService: ReadQuery {
   package static let method = "Catalog.VirtualIPForService"
   package var service: String
 
   package init(service: String) { self.service = service }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<String?> { state.virtualAddress(of: service) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<String?> { state.virtualIP(of: service) }
   package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
   package func limit(_ reply: inout String?, to reader: Reader) -> Bool { false }
 
@@ -20,10 +20,10 @@ package struct VirtualIPForService: ReadQuery {
   package static func reply(_ response: String) -> String? { response.isEmpty ? nil : response }
 }
 
-/// Gives a service virtual addresses that a user chose, beside the one that it was assigned, and takes them from all others.
-package struct ManualAddressAssignment: WriteRequest {
+/// Gives a service manual virtual IPs in addition to its assigned one, and removes them from all other services.
+package struct ManualVirtualIPAssignment: WriteRequest {
   package static let method = "Internal.AssignManualServiceVIPs"
-  /// How many a service may have: every proxy that calls it listens on all of them.
+  /// The limit per service: every proxy that calls it listens on all of them.
   static let countMax = 8
 
   package var service: String
@@ -35,9 +35,9 @@ package struct ManualAddressAssignment: WriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ManualAddressOutcome> {
-    if service.isEmpty { throw .invalid("Must provide service name") }
+    if service.isEmpty { throw .invalid("the request has no service name") }
     if addresses.count > Self.countMax {
-      throw .invalid("cannot associate more than \(Self.countMax) manual virtual IPs with the same service")
+      throw .invalid("too many manual virtual IPs: a service may have at most \(Self.countMax)")
     }
     for address in addresses where IPAddress(address)?.isIPv4 != true {
       throw .invalid("\(address.goQuoted) is not a valid IPv4 address")
@@ -47,7 +47,7 @@ package struct ManualAddressAssignment: WriteRequest {
     row.manualIPs = addresses
     return .command(Command(row)) { (result) throws(ServerError) in
       if let outcome = result.as(ManualAddressOutcome.self) { return outcome }
-      _ = try result.success(prefix: "raft apply failed: ")
+      _ = try result.success(prefix: "")
       return ManualAddressOutcome()
     }
   }

@@ -6,11 +6,12 @@ import ProconsulStore
 private let virtualTag = "consul-virtual"
 
 extension StateTransaction {
-  /// Whether addresses are assigned and released as by Consul. While Consul assigns none, those of the first release go on.
-  private var hasConsulAddresses: Bool {
+  /// Whether virtual IPs are assigned and released as Consul does. Until Consul enables them, the rules of Proconsul's first
+  /// release apply.
+  private var assignsLikeConsul: Bool {
     switch origin {
     case .firstRelease: false
-    case .consul: tables.systemMetadata[.of(ConsulFeatureFlags.virtualAddresses)] != nil
+    case .consul: tables.systemMetadata[.of(ConsulFeatureFlags.virtualIPs)] != nil
     case .current: true
     }
   }
@@ -18,11 +19,11 @@ extension StateTransaction {
   // MARK: Assigning
 
   /// Adds the service's virtual IP to a mesh instance, or those of the services behind a terminating gateway.
-  mutating func assignVirtualAddress(to service: inout NodeService) {
+  mutating func assignVirtualIP(to service: inout NodeService) {
     if service.kind == ServiceKind.terminatingGateway { return assignLinkedAddresses(to: &service) }
     guard let destination = service.connectDestination, !destination.isEmpty,
-      service.peerName.isEmpty || hasConsulAddresses,
-      let address = virtualAddress(of: destination, peer: service.peerName)
+      service.peerName.isEmpty || assignsLikeConsul,
+      let address = virtualIP(of: destination, peer: service.peerName)
     else { return }
     var tagged = ServiceAddress()
     tagged.address = address
@@ -36,28 +37,28 @@ extension StateTransaction {
     gateway.taggedAddresses = gateway.taggedAddresses.filter { !$0.key.hasPrefix(prefix) }
     for name in linkedServices(gateway.service) {
       var tagged = ServiceAddress()
-      tagged.address = virtualAddress(of: name) ?? ""
+      tagged.address = virtualIP(of: name) ?? ""
       if !tagged.address.isEmpty { gateway.taggedAddresses[prefix + name] = tagged }
     }
   }
 
-  /// Assigns the addresses that a config entry stands for, after it was stored.
+  /// Assigns the virtual IPs that a config entry implies, after it was stored.
   ///
   /// - Parameter linkedBefore: the services that were behind a terminating gateway; nil for other kinds.
-  mutating func assignVirtualAddresses(for entry: ConfigEntry, linkedBefore: [String]?) {
-    if holdsAddress(entry.kind, entry.name) { virtualAddress(of: entry.name) }
+  mutating func assignVirtualIPs(for entry: ConfigEntry, linkedBefore: [String]?) {
+    if holdsAddress(entry.kind, entry.name) { virtualIP(of: entry.name) }
     guard let linkedBefore else { return }
-    if hasConsulAddresses {
-      for name in linkedServices(entry.name) { virtualAddress(of: name) }
+    if assignsLikeConsul {
+      for name in linkedServices(entry.name) { virtualIP(of: name) }
     }
     linksChanged(of: entry.name, before: linkedBefore)
   }
 
-  /// Whether such an entry gives its service an address, even without instances.
+  /// Whether such an entry gives its service a virtual IP, even without instances.
   func holdsAddress(_ kind: ConfigEntryKind, _ name: String) -> Bool {
     switch kind {
     case .serviceDefaults, .serviceRouter, .serviceSplitter, .serviceResolver: true
-    case .serviceIntentions: name != "*" && hasConsulAddresses
+    case .serviceIntentions: name != "*" && assignsLikeConsul
     default: false
     }
   }
@@ -72,7 +73,7 @@ extension StateTransaction {
   /// - Parameter before: the services that were behind it.
   mutating func linksChanged(of gateway: String, before: [String]) {
     // Consul leaves the addresses of a deleted entry as they are.
-    if hasConsulAddresses, tables.entry(TerminatingGateway.self, gateway) == nil { return }
+    if assignsLikeConsul, tables.entry(TerminatingGateway.self, gateway) == nil { return }
     let instances = tables.services.index(Schemas.ServiceIndex.name).values(prefix: ServiceKey(gateway).prefix)
     for entry in Array(instances) where entry.service.value.kind == ServiceKind.terminatingGateway {
       var service = entry.service.value
@@ -81,14 +82,14 @@ extension StateTransaction {
       put(service, node: NodeKey(entry.nodeName))
     }
     for service in before.map({ ServiceKey($0) }) where !hasInstances(service, in: Schemas.ServiceIndex.connect) {
-      releaseVirtualAddress(of: service)
+      releaseVirtualIP(of: service)
     }
   }
 
   /// The virtual IP of a service. Assigns one if necessary: a released one, else the next.
   ///
   /// - Returns: nil if all addresses are in use.
-  @discardableResult mutating func virtualAddress(of name: String, peer: String = "") -> String? {
+  @discardableResult mutating func virtualIP(of name: String, peer: String = "") -> String? {
     let key = Key.of(peer, name)
     if let row = tables.virtualIPs[key] { return VirtualAddressOffset(row.value.ip)?.address }
     guard let offset = allocateOffset() else { return nil }
@@ -102,7 +103,7 @@ extension StateTransaction {
   }
 
   private mutating func allocateOffset() -> VirtualAddressOffset? {
-    if hasConsulAddresses, let last = takeReleasedAddresses().last { return VirtualAddressOffset(last.value.ip) }
+    if assignsLikeConsul, let last = takeReleasedAddresses().last { return VirtualAddressOffset(last.value.ip) }
     let free = tables.freeVirtualIPs
     if let given = free.rows.values(prefix: Schemas.returnedAddress).first(where: { _ in true }) {
       tables.freeVirtualIPs.remove(row: given, owner: owner)
@@ -121,32 +122,32 @@ extension StateTransaction {
 
   // MARK: Releasing
 
-  /// Consul ties an address to the instances with the service's own name, so a sidecar that goes does not release it.
-  mutating func releaseVirtualAddress(afterRemoving instance: ServiceEntry) {
-    guard hasConsulAddresses, hasAddress(instance.serviceKey) else { return }
-    // The wildcard of a terminating gateway has stood for the service until now.
+  /// Consul ties a virtual IP to the instances with the service's own name, so removing a sidecar does not release it.
+  mutating func releaseVirtualIP(afterRemoving instance: ServiceEntry) {
+    guard assignsLikeConsul, hasAddress(instance.serviceKey) else { return }
+    // Until now, the wildcard of a terminating gateway has covered the service.
     let service = instance.service.value
     let isOutsideMesh = service.kind == ServiceKind.typical && service.connectDestination == nil
     if isOutsideMesh, service.peerName.isEmpty, isLinked("*") { return }
-    releaseVirtualAddress(of: instance.serviceKey)
+    releaseVirtualIP(of: instance.serviceKey)
   }
 
   /// The first release tied an address to the instances that provide the service in the mesh.
-  mutating func releaseVirtualAddress(afterLeavingMesh service: ServiceKey) {
-    if !hasConsulAddresses { releaseVirtualAddress(of: service) }
+  mutating func releaseVirtualIP(afterLeavingMesh service: ServiceKey) {
+    if !assignsLikeConsul { releaseVirtualIP(of: service) }
   }
 
   /// Releases the virtual IP of a service when neither an instance, a config entry for it nor a terminating gateway that names
   /// it remains.
-  mutating func releaseVirtualAddress(of service: ServiceKey) {
-    let instances = hasConsulAddresses ? Schemas.ServiceIndex.name : Schemas.ServiceIndex.connect
-    guard hasAddress(service), service.peer.isEmpty || hasConsulAddresses, !hasInstances(service, in: instances),
+  mutating func releaseVirtualIP(of service: ServiceKey) {
+    let instances = assignsLikeConsul ? Schemas.ServiceIndex.name : Schemas.ServiceIndex.connect
+    guard hasAddress(service), service.peer.isEmpty || assignsLikeConsul, !hasInstances(service, in: instances),
       !isConfigured(service.name), !isLinked(service.name),
       let row = tables.virtualIPs.remove(.of(service.peer, service.name), owner: owner)
     else { return }
     addressesChanged(of: service.peer, at: index)
     // Consul remembers only the address that was released last.
-    if hasConsulAddresses { takeReleasedAddresses() }
+    if assignsLikeConsul { takeReleasedAddresses() }
     var free = FreeVirtualIP()
     free.ip = row.value.ip
     restore(free)
@@ -178,7 +179,7 @@ extension StateTransaction {
     if !peer.isEmpty { bumpIndex(IndexName.importedVirtualIPs, to: index) }
   }
 
-  // MARK: Manual addresses and snapshots
+  // MARK: Manual virtual IPs and snapshots
 
   /// Sets the manual virtual IPs of a service and removes them from all others.
   mutating func setManualAddresses(_ request: ServiceVirtualIP) -> ManualAddressOutcome {
@@ -217,7 +218,7 @@ extension StateTransaction {
 
 extension StateSnapshot {
   /// The assigned and the manual virtual IPs of a local service.
-  package func virtualAddresses(of service: String) -> QueryResult<(assigned: String, manual: [String])?> {
+  package func virtualIPs(of service: String) -> QueryResult<(assigned: String, manual: [String])?> {
     let row = tables.virtualIPs[.of("", service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
@@ -227,7 +228,7 @@ extension StateSnapshot {
   }
 
   /// The assigned virtual IP of a local service, if any.
-  package func virtualAddress(of service: String) -> QueryResult<String?> {
+  package func virtualIP(of service: String) -> QueryResult<String?> {
     let row = tables.virtualIPs[.of("", service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
