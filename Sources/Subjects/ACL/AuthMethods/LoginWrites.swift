@@ -78,7 +78,7 @@ struct LoginToken {
     token.hash = token.contentHash
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token]
-    // The auth method or a binding rule may be deleted before the command is applied.
+    // The linked roles and policies may be deleted before the command is applied.
     request.prohibitUnprivileged = true
     let current = context.current
     let logins = try context.requireLogins()

@@ -215,7 +215,7 @@ package struct TokenDelete: DescribedWrite {
     self.init(accessor: request.write.accessor, requester: Secret(request.token))
   }
 
-  /// The response identifies the deleted object; "" if there was none.
+  /// On the wire, the response is the accessor of the deleted token; "" if there was none.
   package func response(_ reply: Bool) -> String { reply ? accessor : "" }
   package func reply(_ response: String) -> Bool { !response.isEmpty }
 }

@@ -12,8 +12,7 @@ enum CatalogRules {
   /// Validates a service and fills in its default id and weights.
   static func complete(_ service: inout NodeService) throws(ServerError) {
     if service.service.isEmpty {
-      throw .invalid(
-        "the service has no name: set Service.Service")
+      throw .invalid("the service has no name: set Service.Service")
     }
     if service.id.isEmpty { service.id = service.service }
     // The unspecified address is not reachable.

@@ -180,7 +180,7 @@ extension StateTransaction {
   /// Records that the services behind gateways may have changed.
   mutating func gatewaysChanged() { bumpIndex(IndexName.gatewayServices) }
 
-  /// Records that after an instance was added, changed or removed, unless another instance of its service needs a gateway.
+  /// Records such a change for an added, changed or removed instance, unless another one of its service needs a gateway.
   mutating func gatewaysChanged(_ entry: ServiceEntry) {
     guard entry.needsGateway, !tables.isEmpty(.terminatingGateway) else { return }
     let place = Key.of(entry.nodeName, entry.service.value.id)

@@ -134,7 +134,7 @@ import Testing
     #expect(leaf.names.uris == ["spiffe://\(Self.domain)/agent/client/dc/dc1/id/n"])
     #expect(leaf.names.dnsNames == ["localhost"] && leaf.names.addresses == ["127.0.0.1", "::1"])
     #expect(leaf.notBefore == now - 60 && leaf.notAfter - leaf.notBefore == 259_200)
-    #expect(request.answer(leaf, chain: [], trustDomain: Self.domain).serialNumber == "09")
+    #expect(request.issuedCertificate(leaf, chain: [], trustDomain: Self.domain).serialNumber == "09")
   }
 
   @Test func aServiceHasOnlyTheDNSNamesThatAreAllowed() throws {
