@@ -37,7 +37,7 @@ extension StateSnapshot {
 package enum ConsulFeatureFlags {
   static let virtualIPs = "virtual-ips"
 
-  /// Without them, Consul assigns no virtual addresses and does not look for intentions in config entries.
+  /// Without them, Consul assigns no virtual IPs and does not look for intentions in config entries.
   package static let all: KeyValuePairs<String, String> = [
     "intention-format": "config-entry", virtualIPs: "true", "virtual-ips-term-gateway": "true",
   ]
