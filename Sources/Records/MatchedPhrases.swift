@@ -67,14 +67,19 @@ package enum MatchedPhrase {
   package static let unknownServiceID = "Unknown service ID"
   /// The counterpart of `unknownServiceID`, kept for the agents that deregister checks.
   package static let unknownCheckID = "Unknown check ID"
+  /// Kept for the clients that register their check again when a heartbeat fails with it.
+  package static func notTTLCheck(_ id: String) -> String { "CheckID \"\(id)\" does not have associated TTL" }
   /// Our anti-entropy matches it, and scenarios compare it.
   package static let missingService = "Missing service registration"
   /// Our anti-entropy matches it to detect that the node itself was rejected.
   package static let nodeRejected = "failed inserting node"
   /// Patroni matches it at the start of a response body.
   package static let invalidSessionTTL = "Invalid Session TTL"
-  /// Patroni matches it at the start of a response body, and scenarios compare it.
+  /// Scenarios compare it.
   package static let invalidSession = "invalid session"
+  /// In front of the error of a failed command. Patroni acts on how a response body begins, so these stay where Consul has them.
+  package static let applyFailed = "raft apply failed: "
+  package static let sessionApplyFailed = "apply failed: "
   /// Agents treat it as an empty result, not as a failure.
   package static let queryNotFound = "Query not found"
   /// Agents treat it as an empty result, not as a failure.
@@ -103,6 +108,9 @@ package enum MatchedPhrase {
     package static let anonymousTokenIsPermanent = "Delete operation not permitted on the anonymous token"
     package static let notALoginToken = "token wasn't created via login"
 
+    package static func outdatedEnvoy(_ version: String) -> String {
+      "Envoy \(version) is too old and is not supported by Consul"
+    }
     package static func unknownToken(_ id: String) -> String { "Cannot find token \(id.goQuoted)" }
     package static func unknownPolicy(_ id: String) -> String { "cannot find policy \(id)" }
     package static func unknownResource(_ name: String) -> String { "Invalid ACL resource requested: \"\(name)\"" }
@@ -114,6 +122,21 @@ package enum MatchedPhrase {
     /// - Parameter field: "name" or "ID".
     package static func unknownLink(kind: String, field: String, value: String) -> String {
       "No such ACL \(kind) with \(field) \(value.goQuoted)"
+    }
+  }
+
+  /// Lines of the agent, the command line and checks that scenarios compare word for word.
+  package enum Output {
+    package static let agentRunning = "Consul agent running!"
+    package static let noNodes = "No nodes match the given query - try expanding your search."
+    package static let serverCertificateWarning = "==> WARNING: Server Certificates grants authority to become a"
+    package static let unknownCipherSuite =
+      "invalid TLS cipher suites: no matching Consul Agent TLS cipher suite found for"
+    package static let ttlExpired = "TTL expired (last output before timeout follows): "
+    package static let proxyCheckNotes = "Built-in proxy will heartbeat this check."
+
+    package static func missingAuthority(for option: String) -> String {
+      "\(option) set but no CA certificates were provided"
     }
   }
 

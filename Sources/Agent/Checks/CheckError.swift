@@ -1,3 +1,5 @@
+import Model
+
 /// Why a check cannot be run as defined.
 package enum CheckError: Error, Equatable, Sendable, CustomStringConvertible {
   /// The definition is invalid (`CheckType.problemText`).
@@ -18,7 +20,7 @@ package enum CheckError: Error, Equatable, Sendable, CustomStringConvertible {
     case .scriptsDisabled(.configurationFile):
       "Scripts are disabled, so this check cannot run. Set enable_local_script_checks to allow those in configuration files"
     case .osServicesUnsupported: "not implemented: OS service checks need systemd, which does not run on this host"
-    case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
+    case .notTTL(let id): MatchedPhrase.notTTLCheck(id)
     }
   }
 }

@@ -72,7 +72,7 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
     case .unknownCheck(let id):
       "\(MatchedPhrase.unknownCheckID) \"\(id)\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     case .noSuchService(let id): "ServiceID \"\(id)\" does not exist"
-    case .notTTL(let id): "CheckID \"\(id)\" does not have associated TTL"
+    case .notTTL(let id): MatchedPhrase.notTTLCheck(id)
     case .scriptsDisabled(let text), .checkUnsupported(let text): text
     case .noSidecarPortLeft(let minimum, let maximum):
       "no sidecar port is free in [\(minimum), \(maximum)]: give sidecar_service a port, or raise ports.sidecar_max_port"

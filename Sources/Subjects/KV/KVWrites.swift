@@ -29,7 +29,7 @@ package struct KVApply: WriteRequest {
     let returnsBool = returnsBool
     return .command(Command(request)) { (result) throws(ServerError) in
       if case .bool(let success) = result { return success }
-      return try result.success(prefix: "") && !returnsBool
+      return try result.success(prefix: MatchedPhrase.applyFailed) && !returnsBool
     }
   }
 

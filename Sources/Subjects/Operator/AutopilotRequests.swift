@@ -17,7 +17,7 @@ package struct AutopilotSetConfiguration: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     .command(command(in: context.datacenter)) { (result) throws(ServerError) in
-      try result.success(prefix: "")
+      try result.success(prefix: MatchedPhrase.applyFailed)
     }
   }
 

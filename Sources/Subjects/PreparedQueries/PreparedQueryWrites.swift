@@ -36,7 +36,7 @@ package struct PreparedQueryApply: WriteRequest {
     request.datacenter = context.datacenter
     let id = query.id
     return .command(Command(request)) { (result) throws(ServerError) in
-      _ = try result.success(prefix: "")
+      _ = try result.success(prefix: MatchedPhrase.applyFailed)
       return id
     }
   }

@@ -31,7 +31,7 @@ package struct SessionCreate: WriteRequest {
     request.session = session
     let id = session.id
     return .command(Command(request)) { (result) throws(ServerError) in
-      _ = try result.success(prefix: "")
+      _ = try result.success(prefix: MatchedPhrase.sessionApplyFailed)
       return id
     }
   }
@@ -68,7 +68,7 @@ package struct SessionDestroy: WriteRequest {
     if id.isEmpty { throw .invalid("the request has no session ID") }
     if context.state.session(id).value == nil { return .immediate(true) }
     return .command(Self.command(id: id, datacenter: context.datacenter)) { (result) throws(ServerError) in
-      try result.success(prefix: "")
+      try result.success(prefix: MatchedPhrase.sessionApplyFailed)
     }
   }
 

@@ -43,7 +43,7 @@ package struct TxnApply: WriteRequest {
     if !rules.errors.isEmpty { return .immediate(TxnOutcome(refused: rules)) }
     return .command(Command(request)) { (result) throws(ServerError) in
       guard let response = result.as(TxnResponse.self) else {
-        if case .failed(let text) = result { throw .rejected(text) }
+        if case .failed(let text) = result { throw .rejected(MatchedPhrase.applyFailed + text) }
         throw .rejected("the transaction's command returned an unexpected result")
       }
       var outcome = TxnOutcome(response)

@@ -47,7 +47,7 @@ package struct ManualVirtualIPAssignment: WriteRequest {
     row.manualIPs = addresses
     return .command(Command(row)) { (result) throws(ServerError) in
       if let outcome = result.as(ManualAddressOutcome.self) { return outcome }
-      _ = try result.success(prefix: "")
+      _ = try result.success(prefix: MatchedPhrase.applyFailed)
       return ManualAddressOutcome()
     }
   }

@@ -36,6 +36,6 @@ struct TTLCountdown: Sendable, Equatable {
     if now < deadline { return .wait(until: deadline) }
     isExpired = true
     if lastOutput.isEmpty { return .expired(output: "TTL expired") }
-    return .expired(output: "TTL expired (last output before timeout follows): \(lastOutput)")
+    return .expired(output: MatchedPhrase.Output.ttlExpired + lastOutput)
   }
 }

@@ -1,3 +1,5 @@
+import Model
+
 extension RuntimeConfiguration {
   package struct TLS: Sendable, Equatable {
     package enum Version: String, Sendable, CaseIterable {
@@ -99,7 +101,7 @@ extension RuntimeConfiguration {
       let names = text.split(separator: ",").map { AddressTemplate.trimmed(String($0)) }
       for name in names where !supportedSuites.contains(name) {
         reader.problem(
-          "\(path): invalid TLS cipher suites: no matching Consul Agent TLS cipher suite found for \(name)")
+          "\(path): \(MatchedPhrase.Output.unknownCipherSuite) \(name)")
       }
       return names.filter { supportedSuites.contains($0) }
     }

@@ -31,11 +31,11 @@ extension RuntimeConfiguration {
     let automatic = autoEncrypt.tls || autoConfig.enabled
     for interface in [tls.internalRPC, tls.grpc, tls.https] {
       if interface.verifyOutgoing, !interface.hasAuthority, !automatic {
-        return .invalid("VerifyOutgoing set but no CA certificates were provided")
+        return .invalid(MatchedPhrase.Output.missingAuthority(for: "VerifyOutgoing"))
       }
       guard interface.verifyIncoming else { continue }
       if !interface.hasAuthority, !automatic {
-        return .invalid("VerifyIncoming set but no CA certificates were provided")
+        return .invalid(MatchedPhrase.Output.missingAuthority(for: "VerifyIncoming"))
       }
       if !interface.hasCertificate, !automatic {
         return .invalid(

@@ -1,4 +1,5 @@
 import ConsulClient
+import Model
 
 /// `consul catalog …`: the catalog of a datacenter.
 enum CatalogCommands {
@@ -80,7 +81,7 @@ enum CatalogCommands {
           ? try await catalog.nodes(options).value : try await catalog.nodes(ofService: service, options).value
       }
       guard !nodes.isEmpty else {
-        invocation.console.err("No nodes match the given query - try expanding your search.")
+        invocation.console.err(MatchedPhrase.Output.noNodes)
         return 0
       }
       invocation.console.out(table(of: nodes, isDetailed: invocation[detailed]))

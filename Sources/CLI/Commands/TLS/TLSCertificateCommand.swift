@@ -1,5 +1,6 @@
 import ConsulClient
 import Glibc
+import Model
 import ProconsulCertificates
 
 /// `consul tls cert create`: a certificate for a server, a client or the command line.
@@ -49,7 +50,7 @@ enum TLSCertificateCommand {
   }
 
   private static let serverWarning = """
-    ==> WARNING: Server Certificates grants authority to become a
+    \(MatchedPhrase.Output.serverCertificateWarning)
         server. Whoever holds this key can read every ACL token and the keys of
         the mesh's CA, so copy it only to the server that it is meant for.
     """

@@ -364,7 +364,6 @@ extension EnvoyVersion {
   /// Why an Envoy of this version is not served; nil if it is.
   var refusal: GRPCStatus? {
     guard self < Self.oldest else { return nil }
-    return GRPCStatus(
-      .invalidArgument, "Envoy \(self) lacks features that the mesh needs; upgrade to \(Self.oldest) or later")
+    return GRPCStatus(.invalidArgument, MatchedPhrase.Recorded.outdatedEnvoy("\(self)"))
   }
 }

@@ -49,7 +49,7 @@ import Testing
     ),
     ("PUT /v1/kv/", 400, "Missing key name"), ("DELETE /v1/kv/?cas=3", 400, "Missing key name"),
     ("GET /v1/kv/?raw", 400, "Missing key name"),
-    ("PUT /v1/kv/a?acquire=none", 500, "invalid session \"none\""),
+    ("PUT /v1/kv/a?acquire=none", 500, "raft apply failed: invalid session \"none\""),
   ])
   func refusals(_ request: String, _ status: Int, _ text: String) throws {
     let response = try Client().call(request, body: "x")
@@ -128,7 +128,7 @@ import Testing
     ),
     ("{\"LockDelay\":\"later\"}", 400, "Request decode failed: time: invalid duration \"later\""),
     ("{\"Node\":\"\"}", 500, "the session has no node: set Node"),
-    ("{\"Node\":\"none\"}", 500, "Missing node registration"),
+    ("{\"Node\":\"none\"}", 500, "apply failed: Missing node registration"),
     ("not json", 400, "Request decode failed: invalid character 'o' in literal null (expecting 'u')"),
     ("[]", 400, "Request decode failed: json: cannot unmarshal array into Go value of type structs.Session"),
     ("{", 400, "Request decode failed: unexpected EOF"), ("  ", 400, "Request decode failed: EOF"),

@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import ProconsulGRPC
 import ProconsulProxySpec
@@ -7,10 +8,10 @@ import Testing
 @testable import ProconsulControlPlane
 
 @Suite struct ProxyPlanTests {
-  @Test func anOutdatedEnvoyIsToldWhichVersionItNeeds() {
+  @Test func anOutdatedEnvoyIsRefused() {
     #expect(
       EnvoyVersion(1, 20, 7).refusal
-        == GRPCStatus(.invalidArgument, "Envoy 1.20.7 lacks features that the mesh needs; upgrade to 1.21.0 or later"))
+        == GRPCStatus(.invalidArgument, MatchedPhrase.Recorded.outdatedEnvoy("1.20.7")))
     #expect(EnvoyVersion(1, 21, 0).refusal == nil)
   }
 

@@ -152,7 +152,7 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
     #expect(request.ops[2].service?.value.service.weights == Weights())
     #expect(request.ops[3].check?.value.check.checkID == "only-a-name")
     #expect(try reply(.transaction(TxnResponse())) == TxnOutcome(TxnResponse()))
-    #expect(throws: ServerError.rejected("no")) { try reply(.failed("no")) }
+    #expect(throws: ServerError.rejected("raft apply failed: no")) { try reply(.failed("no")) }
   }
 
   @Test func readsNeedNoCompleteOperationsAndHaveNoIndex() {

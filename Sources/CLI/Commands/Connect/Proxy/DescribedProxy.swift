@@ -77,7 +77,7 @@ struct DescribedProxy: Sendable {
       "Proxy": ["DestinationServiceName": .string(service.proxy.value.destinationServiceName)],
       "Check": [
         "CheckID": .string(check), "Name": "proxy heartbeat", "TTL": "30s", "Status": "passing",
-        "Notes": "Built-in proxy will heartbeat this check.",
+        "Notes": .string(MatchedPhrase.Output.proxyCheckNotes),
       ],
     ])
   }
