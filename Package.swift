@@ -468,7 +468,7 @@ let unitTests: [Target] = [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulChecks",
       "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec",
       "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulZlib",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport", "ProconsulZlib",
     ]),
   tests(
     "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",

@@ -9,16 +9,16 @@ import ProconsulTelemetry
 
 /// # HTTPAPI
 ///
-/// The HTTP API of an agent: it reads requests, finds their route, checks its permission and calls its handler. The routes of
-/// replicated state come from the subjects. Those here are about the agent itself (`AgentControl`), its own services and checks
-/// (`LocalAgent`), the servers, and the web interface.
+/// An agent's HTTP API: it routes requests, checks their permissions and calls their handlers. Routes for replicated
+/// state come from the subjects. Those in this module cover the agent itself (`AgentControl`), its local services and
+/// checks (`LocalAgent`), the servers, and the web interface.
 ///
 ///     HTTPServer ── APIHandler ── Gate (Router) ── handler ── Backend / LocalAgent / AgentControl
 ///          └────────── ResponseHead + JSONWriter ◂── Exchange ◂──────┘
 extension API {
   /// - Parameters:
-  ///   - cache: shared with the agent's other front ends; nil makes one.
-  ///   - leaves: the same.
+  ///   - cache: shared with the agent's other front ends; nil creates one.
+  ///   - leaves: shared in the same way; nil creates one.
   package convenience init(
     backend: any Backend, resolver: any AuthorizerResolver, control: any AgentControl, local: LocalAgent,
     settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil,

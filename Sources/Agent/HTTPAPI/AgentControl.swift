@@ -5,58 +5,57 @@ import ProconsulProxySpec
 import ProconsulRoutes
 import ProconsulSubjects
 
-/// What the API needs of the agent as a whole: who it is, who else is there, and its life. The composition root gives it.
+/// What the API needs from the agent: its identity, membership and lifecycle. Supplied by the composition root.
 package protocol AgentControl: ACLServers, DatacenterDirectory {
   var nodeName: String { get }
   var isServer: Bool { get }
   var version: AgentVersion { get }
-  /// RPC address of the leader of a datacenter, "" where none is known.
+  /// The RPC address of a datacenter's leader; "" if there is none.
   func leaderAddress(in datacenter: String, on loop: any EventLoop) -> EventLoopFuture<String>
-  /// RPC addresses of the servers of consensus of a datacenter.
+  /// The RPC addresses of a datacenter's Raft peers.
   func peerAddresses(in datacenter: String, on loop: any EventLoop) -> EventLoopFuture<[String]>
 
-  /// The servers of the consensus configuration, as their leader knows them, or with a stale read the server that is asked.
+  /// The Raft configuration, from the leader or, for a stale read, from any server.
   func raftServers(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<[RaftPeer]>
 
   /// The health of the servers, as their leader sees it.
   func autopilotState(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<AutopilotState>
   /// Examines this agent and, with the token, the servers of its datacenter.
   func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis>
-  /// Takes a server out of consensus, by its id or its address.
+  /// Removes a Raft peer by ID or address.
   func removePeer(_ request: RaftRemovePeerRequest, on loop: any EventLoop) -> EventLoopFuture<Void>
-  /// Hands leadership over to a server, or with "" to the one that is furthest along.
+  /// Transfers leadership to a server; "" picks the most up-to-date one.
   func transferLeadership(to id: String, token: String, on loop: any EventLoop) -> EventLoopFuture<Void>
 
-  /// Shows or changes the keys of gossip, of this datacenter's pool alone or with all other pools.
+  /// Lists or changes the gossip keys, in this datacenter's pool or in all pools.
   func keyring(_ request: KeyringRequest, on loop: any EventLoop) -> EventLoopFuture<[KeyringResponse]>
-  /// Has a server of another datacenter send a user event there, which is given as it travels in gossip.
+  /// Asks a server in another datacenter to broadcast a user event. `payload` is in gossip's encoding.
   func fireEvent(
     _ name: String, payload: [UInt8], datacenter: String, token: String, on loop: any EventLoop
   ) -> EventLoopFuture<Void>
 
-  /// The members of the LAN or WAN that this agent knows; nil where it takes no part in one.
+  /// The known LAN or WAN members; nil if this agent is not in that pool.
   func members(wan: Bool) -> [AgentMember]?
   /// `Config`, `DebugConfig`, `Coord`, `Member`, `Stats`, `Meta` and `xDS`, as `/v1/agent/self` shows them.
   func describe(_ writer: inout JSONWriter)
-  /// What the machine is: CPU, memory, disk, operating system.
+  /// The host's CPU, memory, disk and operating system.
   func describeHost(_ writer: inout JSONWriter)
   /// The metrics of the last completed interval.
   func describeMetrics(_ writer: inout JSONWriter)
-  /// Hands the metrics of each interval, as JSON on one line, to `receive` when it is complete, on any thread, until the
-  /// result is cancelled.
+  /// Calls `receive`, on any thread, with each completed interval's metrics as one line of JSON, until cancelled.
   func streamMetrics(_ receive: @escaping @Sendable (String) -> Void) -> any LogSubscription
-  /// The same for Prometheus; nil when the configuration keeps none for it.
+  /// The metrics in Prometheus format; nil if that is not configured.
   var prometheusMetrics: String? { get }
 
   /// The proxies that get their configuration from this agent, sorted by node and id.
   var proxies: [ConnectedProxy] { get }
 
-  /// Takes what a built-in proxy says of itself.
+  /// Records a built-in proxy's status report.
   func note(_ proxy: ConnectedProxy)
-  /// What a proxy of this agent has to do, as soon as its hash differs from the given one, or when the time has passed; nil
-  /// where nothing is known in time. `completion` runs on `loop`.
+  /// A local proxy's configuration, as soon as its hash differs from `hash` or `wait` has elapsed; nil if none is
+  /// available by then. `completion` runs on `loop`.
   ///
-  /// - Parameter unregistered: what the proxy would be registered as, if it is not.
+  /// - Parameter unregistered: the service definition of a proxy that is not registered.
   func snapshot(
     ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
     on loop: any EventLoop,
@@ -65,19 +64,19 @@ package protocol AgentControl: ACLServers, DatacenterDirectory {
 
   /// Joins the cluster of `address`.
   func join(_ address: String, wan: Bool, on loop: any EventLoop) -> EventLoopFuture<Void>
-  /// Marks a failed member as gone, with `prune` for good.
+  /// Marks a failed member as left; `prune` removes it from the member list.
   func forceLeave(_ node: String, wan: Bool, prune: Bool, on loop: any EventLoop) -> EventLoopFuture<Void>
-  /// Leaves the cluster; the agent ends after the answer was sent.
+  /// Leaves the cluster. The agent stops once the response is sent.
   func leave(on loop: any EventLoop) -> EventLoopFuture<Void>
-  /// Reads the configuration again.
+  /// Reloads the configuration.
   func reload(on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Sets one of the agent's own tokens, by its name in the API.
   func setToken(_ kind: AgentTokenKind, _ token: String, on loop: any EventLoop) -> EventLoopFuture<Void>
-  /// Hands log lines of at least that level to `receive`, on any thread, until the result is cancelled.
+  /// Calls `receive`, on any thread, with log lines at `level` or above, until cancelled.
   func monitor(level: String, json: Bool, _ receive: @escaping @Sendable (String) -> Void) -> any LogSubscription
 }
 
-/// Log lines on their way to a client.
+/// A client's subscription to log lines or metrics.
 package protocol LogSubscription: Sendable {
   func cancel()
 }
@@ -90,7 +89,7 @@ package enum AgentTokenKind: String, Sendable, CaseIterable {
   case configFileRegistration = "config_file_service_registration"
   case dns
 
-  /// By the names of the API, old ones included.
+  /// Accepts the API's names, including deprecated ones.
   package init?(path: String) {
     switch path {
     case "default", "acl_token": self = .user
@@ -104,7 +103,7 @@ package enum AgentTokenKind: String, Sendable, CaseIterable {
   }
 }
 
-/// Which build runs.
+/// The running build.
 package struct AgentVersion: Record {
   package var sha = ""
   /// RFC 3339.
@@ -122,7 +121,7 @@ package struct AgentVersion: Record {
   }
 }
 
-/// A server as consensus knows it.
+/// A server in the Raft configuration.
 package struct RaftPeer: Record {
   package var id = ""
   /// The name of its node.
@@ -148,7 +147,7 @@ package struct RaftPeer: Record {
   }
 }
 
-/// A member of the cluster as gossip knows it.
+/// A member of a gossip pool.
 package struct AgentMember: Record {
   package var name = ""
   /// An IP address.

@@ -5,14 +5,14 @@ import ProconsulTelemetry
 
 /// # Routes
 ///
-/// What the routes of the HTTP API are made of: a `Route` names its permission and its handler, which reads a `Request` and
-/// answers through an `Exchange`. This module owns the conventions of the API (parameters, headers, errors, lists). It knows no
-/// subject, and nothing of the agent.
+/// The building blocks of the HTTP API. A `Route` names its permission and its handler, which reads a `Request` and
+/// responds through an `Exchange`. This module implements the API's conventions (parameters, headers, errors, lists)
+/// and depends on neither the subjects nor the agent.
 ///
-/// A request is answered on the event loop that received it: no task, no actor, no intermediate objects. A blocking query keeps
-/// its `Exchange` and nothing else.
+/// A request is handled on the event loop that received it, without tasks or actors. A blocking query retains only its
+/// `Exchange`.
 
-/// What handlers can reach.
+/// The dependencies of handlers.
 package final class API: Sendable {
   package let backend: any Backend
   package let resolver: any AuthorizerResolver
@@ -22,13 +22,13 @@ package final class API: Sendable {
   package let components: Components
   private let replaceableSettings: Replaceable<HTTPSettings>
   package let logger: Logger
-  /// What the servers answered before, for clients that ask for it.
+  /// Serves `?cached` requests.
   package let cache: AgentCache
-  /// What would have been refused, where refusals are only noted.
+  /// Denials recorded under `acl.dry_run`.
   package let dryRun: DryRunLedger?
-  /// Finds the route of a request that somebody asks about.
+  /// Used to explain which permissions a request needs.
   package let router: Router
-  /// Whether every token may do everything: lists then need no filtering.
+  /// Whether ACLs are disabled, so that lists need no filtering.
   package let isOpen: Bool
   package let audit: AuditLog?
   /// Nil admits everything.
@@ -57,7 +57,7 @@ package final class API: Sendable {
 
   package var settings: HTTPSettings { _read { yield replaceableSettings.value } }
 
-  /// For reloads of the configuration: counts from the next request on.
+  /// Applies a reloaded configuration, starting with the next request.
   package func update(_ settings: HTTPSettings) {
     if !settings.hasReloadableValues(of: self.settings) { replaceableSettings.replace(by: settings) }
   }

@@ -5,17 +5,34 @@ import ProconsulRoutes
 
 /// `/v1/connect/ca/` and `/v1/agent/connect/ca/`: the cluster's certificate authority, and the certificates of services.
 extension Endpoints {
-  /// Reading needs the right to write: the configuration may hold credentials of a provider.
-  private static let write = Route.Authorisation.requires { _, _ in .operatorWrite }
-  private static let leaf = Route.Authorisation.requires { _, request in .serviceWrite(request.suffix) }
+  /// Reading also needs write permission: the configuration may contain a provider's credentials.
+  private static let write = Route.Authorization.requires { _, _ in .operatorWrite }
+  private static let leaf = Route.Authorization.requires { _, request in .serviceWrite(request.suffix) }
 
   static let certificateAuthority: [Endpoint] = [
-    Endpoint("/v1/connect/ca/roots", [.metaOnFailure], Route(.get, .open, AuthorityEndpoints.roots)),
     Endpoint(
-      "/v1/connect/ca/configuration", [], Route(.get, write, AuthorityEndpoints.configuration),
-      Route(.put, write, AuthorityEndpoints.configure)),
-    Endpoint("/v1/agent/connect/ca/roots", [], Route(.get, .open, AuthorityEndpoints.agentRoots)),
-    Endpoint("/v1/agent/connect/ca/leaf/", [], Route(.get, leaf, AuthorityEndpoints.leaf)),
+      "/v1/connect/ca/roots", [.metaOnFailure],
+      Route(
+        .get, .open, AuthorityEndpoints.roots,
+        doc: .init("Lists the mesh's root certificates, as JSON or PEM.", parameters: ["pem"]))),
+    Endpoint(
+      "/v1/connect/ca/configuration", [],
+      Route(
+        .get, write, AuthorityEndpoints.configuration,
+        doc: .init("Shows the CA configuration, which may contain credentials.", needs: "operator:write")),
+      Route(
+        .put, write, AuthorityEndpoints.configure,
+        doc: .init("Changes the CA configuration, which may rotate the root.", needs: "operator:write"))),
+    Endpoint(
+      "/v1/agent/connect/ca/roots", [],
+      Route(
+        .get, .open, AuthorityEndpoints.agentRoots, doc: .init("Lists the root certificates from this agent's cache."))),
+    Endpoint(
+      "/v1/agent/connect/ca/leaf/", [],
+      Route(
+        .get, leaf, AuthorityEndpoints.leaf,
+        doc: .init("Returns a service's leaf certificate and private key.", suffix: ":service", needs: "service:write"))
+    ),
   ]
 }
 
@@ -32,7 +49,7 @@ enum AuthorityEndpoints {
     }
   }
 
-  /// The same from the agent's memory, which follows the servers.
+  /// The roots from the agent's cache, which is refreshed in the background.
   static func agentRoots(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var options = request.readOptions(exchange)
     if api.settings.usesCache, options.cache == nil { options.cache = CacheFreshness() }
@@ -56,7 +73,7 @@ enum AuthorityEndpoints {
   static func leaf(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let service = request.suffix
-    if service.isEmpty { throw .server("URI must be either service, agent, server, or kind") }
+    if service.isEmpty { throw .server("The path names no service; use /v1/agent/connect/ca/leaf/SERVICE") }
     let call = api.components.required(LeafCertificates.self).certificate(
       for: service, token: exchange.token, minIndex: options.minIndex, maxTime: options.maxTime, on: exchange.loop
     ) { result in

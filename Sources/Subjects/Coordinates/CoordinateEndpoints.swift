@@ -3,13 +3,27 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulRoutes
 
-/// `/v1/coordinate/`: where nodes lie in the network.
+/// `/v1/coordinate/`: network coordinates.
 extension Endpoints {
   static let coordinates: [Endpoint] = [
-    Endpoint("/v1/coordinate/datacenters", [], Route(.get, .open, Coordinates.datacenters)),
-    Endpoint("/v1/coordinate/nodes", .metaOnFailure, Route(.get, .servers, Coordinates.nodes)),
-    Endpoint("/v1/coordinate/update", [], Route(.put, .servers, Coordinates.update)),
-    Endpoint("/v1/coordinate/node/", .metaOnFailure, Route(.get, .servers, Coordinates.node)),
+    Endpoint(
+      "/v1/coordinate/datacenters", [],
+      Route(
+        .get, .open, Coordinates.datacenters, doc: .init("Lists the WAN coordinates of the servers in each datacenter.")
+      )),
+    Endpoint(
+      "/v1/coordinate/nodes", .metaOnFailure,
+      Route(
+        .get, .servers, Coordinates.nodes,
+        doc: .init("Lists the LAN coordinates of all nodes.", needs: "node:read", parameters: ["segment", "filter"]))),
+    Endpoint(
+      "/v1/coordinate/update", [],
+      Route(.put, .servers, Coordinates.update, doc: .init("Sets a node's coordinate.", needs: "node:write"))),
+    Endpoint(
+      "/v1/coordinate/node/", .metaOnFailure,
+      Route(
+        .get, .servers, Coordinates.node,
+        doc: .init("Shows a node's LAN coordinate.", suffix: ":node", needs: "node:read", parameters: ["segment"]))),
   ]
 }
 
@@ -20,7 +34,7 @@ enum Coordinates {
 
   static func datacenters(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try requireSupport(api)
-    exchange.answer(api.datacenterDirectory.datacenterMaps(on: exchange.loop)) { maps in
+    exchange.respond(api.datacenterDirectory.datacenterMaps(on: exchange.loop)) { maps in
       exchange.json { $0.array(maps) { $1.encodeJSON(&$0) } }
     }
   }
@@ -56,6 +70,6 @@ enum Coordinates {
 }
 
 extension NodeCoordinate {
-  /// Without a wish, all segments do.
+  /// Nil matches every segment.
   fileprivate func isIn(_ segment: String?) -> Bool { segment == nil || segment == self.segment }
 }

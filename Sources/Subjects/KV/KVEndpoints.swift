@@ -10,14 +10,26 @@ extension Endpoints {
   static let kv: [Endpoint] = [
     Endpoint(
       "/v1/kv/", [],
-      Route(.get, .servers(KV.readPermission), KV.get),
-      Route(.put, .servers { _, request in .keyWrite(request.suffix) }, bodyLimit: .value, KV.put),
-      Route(.delete, .servers(KV.deletePermission), KV.delete))
+      Route(
+        .get, .servers(KV.readPermission), KV.get,
+        doc: .init(
+          "Reads a key, or with `recurse` or `keys` everything under a prefix.", suffix: ":key", needs: "key:read",
+          parameters: ["raw", "recurse", "keys", "separator"])),
+      Route(
+        .put, .servers { _, request in .keyWrite(request.suffix) }, bodyLimit: .value, KV.put,
+        doc: .init(
+          "Sets a key to the body, optionally with check-and-set or a lock.", suffix: ":key", needs: "key:write",
+          parameters: ["flags", "cas", "acquire", "release"])),
+      Route(
+        .delete, .servers(KV.deletePermission), KV.delete,
+        doc: .init(
+          "Deletes a key, or with `recurse` everything under a prefix.", suffix: ":key", needs: "key:write",
+          parameters: ["recurse", "cas"])))
   ]
 }
 
 enum KV {
-  /// One key needs its right; lists show what the token may see.
+  /// A single key needs read permission; lists are filtered instead.
   static func readPermission(_ api: API, _ request: borrowing Request) -> Permission? {
     guard request.query.has("keys") || request.query.has("recurse") else { return .keyRead(request.suffix) }
     return api.settings.enableKeyListPolicy ? .keyList(request.suffix) : nil
@@ -44,7 +56,7 @@ enum KV {
     }
   }
 
-  /// The value as it is, with the headers that keep browsers from running it.
+  /// The raw value, with headers that stop browsers from executing it.
   private static func sendRaw(
     _ entry: Row<KVEntry>, _ answer: Answer<Row<KVEntry>?>, _ options: QueryOptions, _ exchange: Exchange
   ) {
@@ -122,10 +134,10 @@ enum KV {
   }
 
   private static func requireKey(_ request: borrowing Request) throws(HTTPError) {
-    if request.suffix.isEmpty { throw .badRequest("Missing key name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no key; use /v1/kv/KEY") }
   }
 
-  /// At most one of `names` may be given. The text lists them the way Go encodes a query.
+  /// Allows at most one of `names`. The message lists them in query-string form.
   private static func refuseConflicts(_ request: borrowing Request, _ names: [String]) throws(HTTPError) {
     let given = names.filter { request.query.has($0) }
     guard given.count > 1 else { return }

@@ -8,13 +8,28 @@ import ProconsulRoutes
 extension Endpoints {
   static let preparedQueries: [Endpoint] = [
     Endpoint(
-      "/v1/query", [.metaOnFailure, .consistency], Route(.get, .servers, PreparedQueries.list),
-      Route(.post, .servers, PreparedQueries.create)),
+      "/v1/query", [.metaOnFailure, .consistency],
+      Route(.get, .servers, PreparedQueries.list, doc: .init("Lists prepared queries.", needs: "query:read")),
+      Route(.post, .servers, PreparedQueries.create, doc: .init("Creates a prepared query.", needs: "query:write"))),
     Endpoint(
-      "/v1/query/", [.metaOnFailure, .consistency], Route(.get, .servers, PreparedQueries.get),
-      Route(.post, .servers, isOffered: false, PreparedQueries.refuse), Route(.put, .servers, PreparedQueries.update),
-      Route(.delete, .servers, PreparedQueries.delete),
-      Route(.options, .open, isOffered: false, PreparedQueries.options)),
+      "/v1/query/", [.metaOnFailure, .consistency],
+      Route(
+        .get, .servers, PreparedQueries.get,
+        doc: .init(
+          "Shows a query. With `/execute` after its ID or name, runs it; with `/explain`, shows it rendered.",
+          suffix: ":id", needs: "query:read to show or explain", parameters: ["near", "limit", "connect", "cached"])),
+      Route(
+        .post, .servers, isOffered: false, PreparedQueries.refuse,
+        doc: .init("Responds with 405 and the methods that the path allows.", suffix: ":id")),
+      Route(
+        .put, .servers, PreparedQueries.update,
+        doc: .init("Updates a prepared query.", suffix: ":id", needs: "query:write")),
+      Route(
+        .delete, .servers, PreparedQueries.delete,
+        doc: .init("Deletes a prepared query.", suffix: ":id", needs: "query:write")),
+      Route(
+        .options, .open, isOffered: false, PreparedQueries.options,
+        doc: .init("Lists the methods that the path allows.", suffix: ":id"))),
   ]
 }
 
@@ -41,7 +56,7 @@ enum PreparedQueries {
   }
 
   static func refuse(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.asksServers()
+    exchange.delegatesToServers()
     var head = ResponseHead(.methodNotAllowed, .text)
     head.headers = [("Allow", Target(request.suffix).allowed)]
     exchange.text(head, "method \(request.method.name) not allowed")
@@ -162,7 +177,7 @@ enum PreparedQueries {
         exchange.json(exchange.head(meta: meta.head)) { found.encodeJSON(&$0, meta) }
       }
     }
-    exchange.asksServers()
+    exchange.delegatesToServers()
     guard read.cache != nil else {
       return api.backend.execute(wanted, read, on: exchange.loop) { result in
         switch result {
@@ -172,9 +187,9 @@ enum PreparedQueries {
       }
     }
     exchange.identified {
-      let rights = (try? api.resolver.authorizer(for: exchange.token))?.identity
-      // What failed is not worth remembering.
-      api.cache.read(ExecutionQuestion(wanted, rights), read, on: exchange.loop, keeps: { (try? $0.get()) != nil }) {
+      let authorizer = (try? api.resolver.authorizer(for: exchange.token))?.identity
+      // Failures are not cached.
+      api.cache.read(ExecutionKey(wanted, authorizer), read, on: exchange.loop, keeps: { (try? $0.get()) != nil }) {
         _, loop, answer in
         api.backend.execute(wanted, read, on: loop, answer)
         return nil
@@ -186,18 +201,18 @@ enum PreparedQueries {
 
   private typealias PreparedQueryOutcome = Result<PreparedQueryResult, PreparedQueryError>
 
-  /// What makes two executions equal.
-  private struct ExecutionQuestion: Hashable, Sendable {
+  /// The cache key of an execution.
+  private struct ExecutionKey: Hashable, Sendable {
     let idOrName: String
     let limit: Int
     let connect: Bool
     let source: QuerySource
     let datacenter: String
-    /// What the one who asks may see: nothing follows such an answer that would tell when that changes.
-    let rights: ObjectIdentifier?
+    /// The caller's authorizer. It is part of the key because these entries are not refreshed when ACLs change.
+    let authorizer: ObjectIdentifier?
 
-    init(_ query: PreparedQueryExecute, _ rights: ObjectIdentifier?) {
-      self.rights = rights
+    init(_ query: PreparedQueryExecute, _ authorizer: ObjectIdentifier?) {
+      self.authorizer = authorizer
       idOrName = query.idOrName
       limit = query.limit
       connect = query.connect
@@ -213,7 +228,7 @@ enum PreparedQueries {
   private static func limit(_ request: borrowing Request) throws(HTTPError) -> Int {
     guard let text = request.query["limit"], !text.isEmpty else { return 0 }
     guard let limit = Int(text) else {
-      throw .server("Bad limit: strconv.Atoi: parsing \(text.goQuoted): invalid syntax")
+      throw .server("?limit \(text.goQuoted) is not an integer; use a number of instances, or 0 for all")
     }
     return limit
   }
@@ -221,7 +236,7 @@ enum PreparedQueries {
   private static func connect(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard let text = request.query["connect"], !text.isEmpty else { return false }
     guard let value = GoBool(text) else {
-      throw .server("Error parsing 'connect' value: strconv.ParseBool: parsing \(text.goQuoted): invalid syntax")
+      throw .server("?connect \(text.goQuoted) is not a boolean; use true or false")
     }
     return value.isTrue
   }

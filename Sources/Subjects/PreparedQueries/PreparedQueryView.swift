@@ -2,9 +2,9 @@ import Model
 import ProconsulKernel
 import ProconsulRoutes
 
-/// Where the answer to a prepared query comes from, which its body tells once more.
+/// Query metadata, which prepared query responses repeat in the body.
 struct PreparedQueryMeta {
-  /// What the headers tell. Results have no index: they cannot be waited for.
+  /// For the headers. Results have no index, so they do not support blocking.
   let head: QueryMeta
   private let consistency: String
   private let isFiltered: Bool

@@ -7,12 +7,29 @@ import ProconsulRoutes
 /// `/v1/session/`: leases that hold locks.
 extension Endpoints {
   static let sessions: [Endpoint] = [
-    Endpoint("/v1/session/create", [], Route(.put, .servers, Sessions.create)),
-    Endpoint("/v1/session/destroy/", [], Route(.put, .servers, Sessions.destroy)),
-    Endpoint("/v1/session/renew/", [], Route(.put, .servers, Sessions.renew)),
-    Endpoint("/v1/session/info/", .metaOnFailure, Route(.get, .servers, Sessions.info)),
-    Endpoint("/v1/session/node/", .metaOnFailure, Route(.get, .servers, Sessions.ofNode)),
-    Endpoint("/v1/session/list", .metaOnFailure, Route(.get, .servers, Sessions.list)),
+    Endpoint(
+      "/v1/session/create", [],
+      Route(.put, .servers, Sessions.create, doc: .init("Creates a session.", needs: "session:write"))),
+    Endpoint(
+      "/v1/session/destroy/", [],
+      Route(
+        .put, .servers, Sessions.destroy,
+        doc: .init("Destroys a session and releases its locks.", suffix: ":id", needs: "session:write"))),
+    Endpoint(
+      "/v1/session/renew/", [],
+      Route(
+        .put, .servers, Sessions.renew, doc: .init("Resets a session's TTL.", suffix: ":id", needs: "session:write"))),
+    Endpoint(
+      "/v1/session/info/", .metaOnFailure,
+      Route(.get, .servers, Sessions.info, doc: .init("Shows a session.", suffix: ":id", needs: "session:read"))),
+    Endpoint(
+      "/v1/session/node/", .metaOnFailure,
+      Route(
+        .get, .servers, Sessions.ofNode,
+        doc: .init("Lists the sessions of a node.", suffix: ":node", needs: "session:read"))),
+    Endpoint(
+      "/v1/session/list", .metaOnFailure,
+      Route(.get, .servers, Sessions.list, doc: .init("Lists all sessions.", needs: "session:read"))),
   ]
 }
 
@@ -53,7 +70,7 @@ enum Sessions {
     if members.names("checks"), !members.names("nodechecks"), session.checks.isEmpty { session.nodeChecks = [] }
   }
 
-  /// Old clients send seconds as a number; delays below a microsecond can be meant in no other way.
+  /// Old clients send a number of seconds, so a value below one microsecond is taken as seconds.
   static func secondsIfSmall(_ delay: GoDuration) -> GoDuration {
     guard delay.nanoseconds < 1000 else { return delay }
     let (product, overflow) = delay.nanoseconds.multipliedReportingOverflow(by: 1_000_000_000)
@@ -61,7 +78,7 @@ enum Sessions {
   }
 
   private static func id(_ request: borrowing Request) throws(HTTPError) -> String {
-    if request.suffix.isEmpty { throw .badRequest("Missing session") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no session; append the session's ID") }
     return request.suffix
   }
 
@@ -86,7 +103,7 @@ enum Sessions {
 
   static func ofNode(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     exchange.read(NodeSessions(node: request.suffix), options) { send($0.value, $0, options, exchange) }
   }
 
@@ -117,7 +134,7 @@ extension Dynamic {
 }
 
 extension DynamicObject {
-  /// Whether a member of that name, in small letters, was given a value.
+  /// Whether a member with this lowercase name has a non-null value.
   fileprivate func names(_ name: String) -> Bool {
     contains { member in
       if case .null = member.value { return false }

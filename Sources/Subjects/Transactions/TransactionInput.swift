@@ -16,7 +16,7 @@ struct TransactionOperation: Record {
     $0.field("Check", \.check)
   }
 
-  /// What the servers are asked to do; nil for an operation that names nothing.
+  /// The operation for the servers; nil if it is empty.
   var op: TxnOp? {
     var op = TxnOp()
     if let kv {
@@ -41,7 +41,7 @@ struct KVOperation: Record {
   var flags: UInt64 = 0
   var index: UInt64 = 0
   var session = ""
-  /// Accepted and not looked at, like all namespaces and partitions here.
+  /// Accepted and ignored.
   var namespace = ""
   var partition = ""
 
@@ -58,7 +58,7 @@ struct KVOperation: Record {
     $0.field("Partition", \.partition)
   }
 
-  /// Whether the operation may make a key.
+  /// Whether the operation can create a key.
   var setsValue: Bool { ["set", "cas", "lock"].contains(verb) }
 
   var op: TxnKVOp {
@@ -111,14 +111,14 @@ struct ServiceOperation: Record {
     op.verb = verb
     op.node = node
     op.service = service.row
-    // Clients that have nothing to say about weights say zero.
+    // Clients send zeros for unset weights.
     if let weights = op.service.weights, weights.passing == 0, weights.warning == 0 { op.service.weights = nil }
     return op
   }
 }
 
-/// A service as the agent shows it, so that what was read there can be written here: what the catalog does not keep is
-/// accepted and not looked at.
+/// A service in the agent API's format, so that clients can write back what they read. Fields that the catalog does not
+/// store are ignored.
 struct ServiceInput: Record {
   var row = NodeService()
   var contentHash = ""
@@ -156,7 +156,7 @@ struct CheckOperation: Record {
   }
 }
 
-/// A check with what the catalog does not keep.
+/// A check, plus fields that are accepted and ignored.
 struct CheckInput: Record {
   var row = HealthCheck()
   var namespace = ""

@@ -7,7 +7,11 @@ import ProconsulRoutes
 /// `/v1/txn`: several operations, all or none.
 extension Endpoints {
   static let transactions: [Endpoint] = [
-    Endpoint("/v1/txn", .ignoresNamespace, Route(.put, .servers, bodyLimit: .transaction, Transactions.put))
+    Endpoint(
+      "/v1/txn", .ignoresNamespace,
+      Route(
+        .put, .servers, bodyLimit: .transaction, Transactions.put,
+        doc: .init("Runs up to 128 KV and catalog operations atomically.", needs: "depends on the operations")))
   ]
 }
 
@@ -18,14 +22,14 @@ enum Transactions {
       checksKeyNames: api.settings.checksKeyNames)
     if body.isWrite {
       exchange.write(TxnApply(body.ops), datacenter: request.datacenter) { outcome in
-        TransactionAnswer(outcome, to: body).send(exchange)
+        TransactionResponse(outcome, to: body).send(exchange)
       }
     } else {
       var options = request.readOptions(exchange)
-      // Transactions cannot be waited for.
+      // Transactions do not support blocking.
       options.minIndex = 0
       exchange.read(TxnRead(body.ops), options) { answer in
-        TransactionAnswer(answer.value, to: body, readAs: answer).send(exchange)
+        TransactionResponse(answer.value, to: body, readAs: answer).send(exchange)
       }
     }
   }
@@ -37,16 +41,16 @@ struct TransactionBody: Sendable {
   static let failure = "Failed to parse body: "
 
   private(set) var ops: [TxnOp] = []
-  /// Where in the request each of them stands: those that do nothing are left out.
-  private(set) var places: [Int] = []
+  /// Each operation's index in the request; empty operations are skipped.
+  private(set) var opIndexes: [Int] = []
 
   /// Whether the operations have to go through the log.
   var isWrite: Bool { ops.contains { $0.isWrite } }
 
   /// - Parameters:
-  ///   - valueLimit: bytes that the value of a key may have.
-  ///   - checksKeyNames: whether keys that are written need a proper name. Others can be read and deleted.
-  /// - Throws: 400 for what is no list of operations, 413 for too much of it.
+  ///   - valueLimit: the maximum size of a KV value, in bytes.
+  ///   - checksKeyNames: whether to validate the names of written keys. Any key can be read or deleted.
+  /// - Throws: 400 for a malformed body, 413 if a limit is exceeded.
   init(_ value: Dynamic, valueLimit: Int, checksKeyNames: Bool = true) throws(HTTPError) {
     let elements: [Dynamic]
     switch value {
@@ -73,7 +77,7 @@ struct TransactionBody: Sendable {
       }
       guard let op = operation.op else { continue }
       ops.append(op)
-      places.append(place)
+      opIndexes.append(place)
     }
   }
 
@@ -96,29 +100,29 @@ struct TransactionBody: Sendable {
     return operations
   }
 
-  /// Text that is not base64 is told as a value of the wrong type, with the reason behind it.
+  /// Invalid base64 is reported as a type mismatch, followed by the reason.
   private static func text(of error: DecodingError) -> String {
     guard case .invalid(let path, let reason) = error, path.hasSuffix(".KV.Value") else { return error.apiText("") }
     return DecodingError.mismatch(path: path, found: "string", expected: "[]uint8").apiText("") + ": " + reason
   }
 }
 
-/// What a client is told of its transaction.
-struct TransactionAnswer {
+/// The response to a transaction.
+struct TransactionResponse {
   private let response: TxnResponse
-  private let places: [Int]
-  /// The first right that was missing.
+  private let opIndexes: [Int]
+  /// The first missing permission.
   private let denied: AccessRefusal?
   private let isFiltered: Bool
-  /// Where a read comes from; nil for writes.
+  /// Query metadata; nil for writes.
   private let read: (index: UInt64, knownLeader: Bool, lastContactMilliseconds: UInt64)?
 
   init(_ outcome: TxnOutcome, to body: TransactionBody, readAs answer: Answer<TxnOutcome>? = nil) {
     response = outcome.response
-    places = body.places
+    opIndexes = body.opIndexes
     denied = outcome.response.errors.lazy.compactMap { AccessRefusal(described: $0.what) }.first
     isFiltered = answer?.isFiltered ?? false
-    // What was refused by its looks never met the state.
+    // A transaction that failed validation never read the state.
     read = answer.map { answer in
       let hasMetState = answer.knownLeader || answer.lastContactMilliseconds > 0
       return (hasMetState ? answer.index : 0, answer.knownLeader, answer.lastContactMilliseconds)
@@ -135,7 +139,7 @@ struct TransactionAnswer {
       head.headers.append(("X-Consul-Knownleader", read.knownLeader ? "true" : "false"))
       head.headers.append(("X-Consul-Lastcontact", String(read.lastContactMilliseconds)))
     }
-    if let right = denied?.header { head.headers.append(("X-Consul-Denied", right)) }
+    if let header = denied?.header { head.headers.append(("X-Consul-Denied", header)) }
     return head
   }
 
@@ -173,9 +177,9 @@ struct TransactionAnswer {
     writer.endObject()
   }
 
-  /// The error with the place that its operation has in the request.
+  /// The error with its operation's index in the request.
   private func inRequest(_ error: TxnError) -> TxnError {
-    guard places.indices.contains(error.opIndex) else { return error }
-    return TxnError(opIndex: places[error.opIndex], what: error.what)
+    guard opIndexes.indices.contains(error.opIndex) else { return error }
+    return TxnError(opIndex: opIndexes[error.opIndex], what: error.what)
   }
 }

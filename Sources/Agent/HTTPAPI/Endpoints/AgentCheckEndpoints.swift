@@ -7,23 +7,57 @@ import ProconsulRoutes
 /// `/v1/agent/check…`: the checks of this agent.
 extension Endpoints {
   static let agentChecks: [Endpoint] = [
-    Endpoint("/v1/agent/checks", [], Route(.get, .asks, AgentChecks.list)),
-    Endpoint("/v1/agent/check/register", [], Route(.put, .asks, AgentChecks.register)),
-    Endpoint("/v1/agent/check/deregister/", .removes, Route(.put, .asks, AgentChecks.deregister)),
-    Endpoint("/v1/agent/check/pass/", [], Route(.put, .asks, AgentChecks.report(.passing))),
-    Endpoint("/v1/agent/check/warn/", [], Route(.put, .asks, AgentChecks.report(.warning))),
-    Endpoint("/v1/agent/check/fail/", [], Route(.put, .asks, AgentChecks.report(.critical))),
-    Endpoint("/v1/agent/check/update/", [], Route(.put, .asks, AgentChecks.update)),
+    Endpoint(
+      "/v1/agent/checks", [],
+      Route(
+        .get, .handler, AgentChecks.list,
+        doc: .init(
+          "Lists the checks registered with this agent.", needs: "service:read or node:read", parameters: ["filter"]))),
+    Endpoint(
+      "/v1/agent/check/register", [],
+      Route(
+        .put, .handler, AgentChecks.register,
+        doc: .init("Registers a check with this agent.", needs: "service:write or node:write"))),
+    Endpoint(
+      "/v1/agent/check/deregister/", .removes,
+      Route(
+        .put, .handler, AgentChecks.deregister,
+        doc: .init("Removes a check from this agent.", suffix: ":id", needs: "service:write or node:write"))),
+    Endpoint(
+      "/v1/agent/check/pass/", [],
+      Route(
+        .put, .handler, AgentChecks.report(.passing),
+        doc: .init(
+          "Sets a TTL check to passing.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
+    Endpoint(
+      "/v1/agent/check/warn/", [],
+      Route(
+        .put, .handler, AgentChecks.report(.warning),
+        doc: .init(
+          "Sets a TTL check to warning.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
+    Endpoint(
+      "/v1/agent/check/fail/", [],
+      Route(
+        .put, .handler, AgentChecks.report(.critical),
+        doc: .init(
+          "Sets a TTL check to critical.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
+    Endpoint(
+      "/v1/agent/check/update/", [],
+      Route(
+        .put, .handler, AgentChecks.update,
+        doc: .init(
+          "Sets the status and output of a TTL check from the body.", suffix: ":id",
+          needs: "service:write or node:write"))),
   ]
 }
 
 enum AgentChecks {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let all = api.local.checks()
-    let visible = Visible(all, exchange.rights) { check in
+    let visible = Visible(all, exchange.permissions) { check in
       check.serviceName.isEmpty ? [.nodeRead(check.node)] : [.serviceRead(check.serviceName)]
     }
-    // Where there is nothing to filter, nobody looks at the filter.
+    // Like Consul, do not validate the filter if there are no checks.
     let filter = all.isEmpty ? FilterParameter<HealthCheck>() : try FilterParameter(request)
     filter.select(from: visible.elements, for: exchange) { found in
       var head = ResponseHead()
@@ -49,17 +83,17 @@ enum AgentChecks {
     } catch {
       throw HTTPError(error)
     }
-    for permission in permissions { try exchange.rights.require(permission) }
+    for permission in permissions { try exchange.permissions.require(permission) }
     api.local.register(registration, token: exchange.token, on: exchange.loop) { exchange.done($0) }
   }
 
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
-    try requireRight(api, id, exchange)
+    try requirePermission(api, id, exchange)
     api.local.deregisterCheck(id, on: exchange.loop) { exchange.done($0) }
   }
 
-  /// The handler for applications that only say how they are.
+  /// The handler for `pass`, `warn` and `fail`.
   static func report(_ status: CheckStatus) -> Route.Handler {
     { (api, request, exchange) throws(HTTPError) in
       try set(status.rawValue, output: request.query["note"] ?? "", api, request, exchange)
@@ -77,7 +111,7 @@ enum AgentChecks {
   private static func set(
     _ status: String, output: String, _ api: API, _ request: borrowing Request, _ exchange: Exchange
   ) throws(HTTPError) {
-    try requireRight(api, request.suffix, exchange)
+    try requirePermission(api, request.suffix, exchange)
     do throws(LocalAgentError) {
       try api.local.updateTTL(check: request.suffix, status: status, output: output, on: exchange.loop) {
         exchange.empty()
@@ -87,14 +121,14 @@ enum AgentChecks {
     }
   }
 
-  private static func requireRight(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
+  private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
     do throws(LocalAgentError) { permission = try api.local.permission(forCheck: id) } catch { throw HTTPError(error) }
-    try exchange.rights.require(permission)
+    try exchange.permissions.require(permission)
   }
 }
 
-/// What an application says of its health.
+/// The body of a TTL check update.
 struct CheckUpdate: Record {
   var status = ""
   var output = ""

@@ -5,33 +5,105 @@ import ProconsulKernel
 import ProconsulProxySpec
 import ProconsulRoutes
 
-/// `/v1/agent/…`: the agent itself, its members and its life.
+/// `/v1/agent/…`: the agent's status, membership and lifecycle.
 extension Endpoints {
-  private static let agentRead = Route.Authorisation.requires { api, _ in .agentRead(api.nodeName) }
-  private static let agentWrite = Route.Authorisation.requires { api, _ in .agentWrite(api.nodeName) }
-  private static let operatorRead = Route.Authorisation.requires { _, _ in .operatorRead }
-  private static let operatorWrite = Route.Authorisation.requires { _, _ in .operatorWrite }
+  private static let agentRead = Route.Authorization.requires { api, _ in .agentRead(api.nodeName) }
+  private static let agentWrite = Route.Authorization.requires { api, _ in .agentWrite(api.nodeName) }
+  private static let operatorRead = Route.Authorization.requires { _, _ in .operatorRead }
+  private static let operatorWrite = Route.Authorization.requires { _, _ in .operatorWrite }
 
   static let agent: [Endpoint] = [
-    Endpoint("/v1/agent/self", [], Route(.get, agentRead, Agent.describe)),
-    Endpoint("/v1/agent/version", [], Route(.get, .open, Agent.version)),
-    Endpoint("/v1/agent/host", [], Route(.get, operatorRead, Agent.host)),
-    Endpoint("/v1/agent/requests", [], Route(.get, agentRead, Operations.requests)),
-    Endpoint("/v1/agent/metrics", [], Route(.get, agentRead, Agent.metrics)),
-    Endpoint("/v1/agent/metrics/stream", [], Route(.get, agentRead, Agent.streamMetrics)),
-    Endpoint("/v1/agent/connect/proxies", [], Route(.get, agentRead, Agent.proxies)),
     Endpoint(
-      "/v1/agent/connect/proxy/", [], Route(.get, .asks, Agent.proxySnapshot), Route(.post, .asks, Agent.proxySnapshot)),
-    Endpoint("/v1/agent/monitor", [], Route(.get, agentRead, AgentMonitor.follow)),
-    Endpoint("/v1/agent/members", [], Route(.get, .asks, Agent.members)),
-    Endpoint("/v1/agent/join/", [], Route(.put, agentWrite, Agent.join)),
-    Endpoint("/v1/agent/leave", [], Route(.put, agentWrite, Agent.leave)),
-    Endpoint("/v1/agent/force-leave/", [], Route(.put, operatorWrite, Agent.forceLeave)),
-    Endpoint("/v1/agent/reload", [], Route(.put, agentWrite, Agent.reload)),
+      "/v1/agent/self", [],
+      Route(
+        .get, agentRead, Agent.describe,
+        doc: .init("Shows this agent's configuration, membership and statistics.", needs: "agent:read"))),
+    Endpoint("/v1/agent/version", [], Route(.get, .open, Agent.version, doc: .init("Shows the version and build."))),
+    Endpoint(
+      "/v1/agent/host", [],
+      Route(
+        .get, operatorRead, Agent.host,
+        doc: .init("Shows the host's CPU, memory, disk and operating system.", needs: "operator:read"))),
+    Endpoint(
+      "/v1/agent/requests", [],
+      Route(
+        .get, agentRead, Operations.requests,
+        doc: .init("Shows the busiest clients and recent slow requests.", needs: "agent:read", isAddition: true))),
+    Endpoint(
+      "/v1/agent/metrics", [],
+      Route(
+        .get, agentRead, Agent.metrics,
+        doc: .init(
+          "Returns metrics as JSON, or with `format=prometheus` for Prometheus.", needs: "agent:read",
+          parameters: ["format"]))),
+    Endpoint(
+      "/v1/agent/metrics/stream", [],
+      Route(
+        .get, agentRead, Agent.streamMetrics,
+        doc: .init("Streams the metrics of each interval as a line of JSON.", needs: "agent:read"))),
+    Endpoint(
+      "/v1/agent/connect/proxies", [],
+      Route(
+        .get, agentRead, Agent.proxies,
+        doc: .init(
+          "Lists the proxies that get their configuration from this agent.", needs: "agent:read",
+          parameters: ["filter"], isAddition: true))),
+    Endpoint(
+      "/v1/agent/connect/proxy/", [],
+      Route(
+        .get, .handler, Agent.proxySnapshot,
+        doc: .init(
+          "Returns a built-in proxy's configuration, including its private key.", suffix: ":id/snapshot",
+          needs: "service:write", parameters: ["hash", "report"], isAddition: true)),
+      Route(
+        .post, .handler, Agent.proxySnapshot,
+        doc: .init(
+          "Returns the configuration for an unregistered proxy that the body describes.", suffix: ":id/snapshot",
+          needs: "service:write", parameters: ["hash", "report"], isAddition: true))),
+    Endpoint(
+      "/v1/agent/monitor", [],
+      Route(
+        .get, agentRead, AgentMonitor.follow,
+        doc: .init("Streams the agent's log.", needs: "agent:read", parameters: ["loglevel", "logjson"]))),
+    Endpoint(
+      "/v1/agent/members", [],
+      Route(
+        .get, .handler, Agent.members,
+        doc: .init(
+          "Lists the members of the LAN or WAN gossip pool.", needs: "node:read", parameters: ["wan", "filter"]))),
+    Endpoint(
+      "/v1/agent/join/", [],
+      Route(
+        .put, agentWrite, Agent.join,
+        doc: .init(
+          "Joins the gossip pool of the agent at an address.", suffix: ":address", needs: "agent:write",
+          parameters: ["wan"]))),
+    Endpoint(
+      "/v1/agent/leave", [],
+      Route(
+        .put, agentWrite, Agent.leave,
+        doc: .init("Leaves the cluster gracefully and stops the agent.", needs: "agent:write"))),
+    Endpoint(
+      "/v1/agent/force-leave/", [],
+      Route(
+        .put, operatorWrite, Agent.forceLeave,
+        doc: .init(
+          "Marks a failed member as left; `prune` removes it entirely.", suffix: ":node", needs: "operator:write",
+          parameters: ["wan", "prune"]))),
+    Endpoint(
+      "/v1/agent/reload", [],
+      Route(.put, agentWrite, Agent.reload, doc: .init("Reloads the configuration.", needs: "agent:write"))),
     Endpoint(
       "/v1/agent/maintenance", [],
-      Route(.put, .requires { api, _ in .nodeWrite(api.nodeName) }, Agent.maintenance)),
-    Endpoint("/v1/agent/token/", [], Route(.put, agentWrite, Agent.setToken)),
+      Route(
+        .put, .requires { api, _ in .nodeWrite(api.nodeName) }, Agent.maintenance,
+        doc: .init(
+          "Turns maintenance mode on or off for this node.", needs: "node:write", parameters: ["enable", "reason"]))),
+    Endpoint(
+      "/v1/agent/token/", [],
+      Route(
+        .put, agentWrite, Agent.setToken,
+        doc: .init("Sets one of the agent's own tokens.", suffix: ":kind", needs: "agent:write"))),
   ]
 }
 
@@ -65,18 +137,18 @@ enum Agent {
     }
   }
 
-  /// `ID/snapshot`: what a proxy has to do, with the key of its certificate.
+  /// `ID/snapshot`: a proxy's configuration, including its private key.
   static func proxySnapshot(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let path = request.suffix
     guard path.hasSuffix("/snapshot") else { throw .notFound("unknown path: \(path)") }
     let id = String(path.dropLast("/snapshot".count))
-    // A proxy that is not registered describes itself. It learns nothing that registering would not tell it.
+    // An unregistered proxy sends its own definition. It learns no more than it would by registering.
     let unregistered = request.method == .post ? try request.decode(NodeService.self) : nil
     if let problem = unregistered.flatMap({ $0.problemText ?? PartLimits.problem($0) }) { throw .badRequest(problem) }
     guard let service = unregistered ?? api.local.service(id) else { throw .notFound("unknown service ID: \(id)") }
     let permission = Permission.serviceWrite(service.representedService ?? service.service)
-    try exchange.rights.require(permission)
-    if service.representedService == nil { throw .notFound("service \(id) is no proxy") }
+    try exchange.permissions.require(permission)
+    if service.representedService == nil { throw .notFound("service \(id) is not a proxy") }
     if let text = request.query["report"] {
       guard let report = try? ProxyReport(json: text.utf8) else { throw .badRequest("the report cannot be read") }
       api.control.note(ConnectedProxy(id: id, of: service, report))
@@ -85,7 +157,7 @@ enum Agent {
       ofProxy: id, unregistered: unregistered, hash: request.query["hash"] ?? "", token: exchange.token,
       wait: BlockingTime.timeout(request.options.maxTime), on: exchange.loop
     ) { found in
-      do throws(HTTPError) { try exchange.rights.require(permission) } catch { return exchange.fail(error) }
+      do throws(HTTPError) { try exchange.permissions.require(permission) } catch { return exchange.fail(error) }
       guard let found else { return exchange.fail(.server("the configuration of \(id) is not known yet")) }
       var head = ResponseHead()
       head.headers = [("X-Consul-Contenthash", found.hash)]
@@ -103,7 +175,7 @@ enum Agent {
     if exchange.isOpen { exchange.onCancel = { subscription.cancel() } } else { subscription.cancel() }
   }
 
-  /// Scrapers of Prometheus say it in one of these ways.
+  /// Whether the parameters or the `Accept` header ask for the Prometheus format.
   private static func wantsPrometheus(_ request: borrowing Request) -> Bool {
     if let format = request.query["format"] { return format == "prometheus" }
     guard let accepted = request.incoming.header("accept")?.lowercased() else { return false }
@@ -114,11 +186,11 @@ enum Agent {
   static func members(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<AgentMember>(request)
     if let segment = request.query["segment"], !segment.isEmpty, segment != "_all" {
-      throw .server("Network segments are not supported in this version of Consul")
+      throw .server("Network segments are not supported; omit ?segment")
     }
-    let rights = exchange.rights
+    let permissions = exchange.permissions
     guard let members = api.control.members(wan: request.isWAN) else { return exchange.json { $0.null() } }
-    let visible = Visible(members, rights) { [.nodeRead($0.name)] }
+    let visible = Visible(members, permissions) { [.nodeRead($0.name)] }
     filter.select(from: visible.elements, for: exchange) { found in
       var head = ResponseHead()
       head.isFiltered = visible.isFiltered
@@ -127,21 +199,21 @@ enum Agent {
   }
 
   static func join(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.answer(api.control.join(request.suffix, wan: request.isWAN, on: exchange.loop))
+    exchange.respond(api.control.join(request.suffix, wan: request.isWAN, on: exchange.loop))
   }
 
   static func leave(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.answer(api.control.leave(on: exchange.loop))
+    exchange.respond(api.control.leave(on: exchange.loop))
   }
 
   static func forceLeave(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.answer(
+    exchange.respond(
       api.control.forceLeave(
         request.suffix, wan: request.query.has("wan"), prune: request.query.has("prune"), on: exchange.loop))
   }
 
   static func reload(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.answer(api.control.reload(on: exchange.loop))
+    exchange.respond(api.control.reload(on: exchange.loop))
   }
 
   static func maintenance(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -155,14 +227,16 @@ enum Agent {
     if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }
     let update = try request.decode(AgentTokenUpdate.self)
     guard let kind = AgentTokenKind(path: request.suffix) else {
-      throw .notFound("Token \"\(request.suffix)\" is unknown")
+      throw .notFound(
+        "The agent has no token called \"\(request.suffix)\"; use one of "
+          + AgentTokenKind.allCases.map(\.rawValue).joined(separator: ", "))
     }
-    exchange.answer(api.control.setToken(kind, update.token, on: exchange.loop))
+    exchange.respond(api.control.setToken(kind, update.token, on: exchange.loop))
   }
 }
 
 extension Request {
-  /// Whether a request is about the pool of servers that spans datacenters.
+  /// Whether the request is about the WAN pool.
   fileprivate var isWAN: Bool { !(query["wan"] ?? "").isEmpty }
 }
 

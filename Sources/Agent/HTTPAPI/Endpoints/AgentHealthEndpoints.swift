@@ -8,8 +8,20 @@ import ProconsulRoutes
 /// `/v1/agent/health/service/`: the health of local services as a status code, for load balancers.
 extension Endpoints {
   static let agentHealth: [Endpoint] = [
-    Endpoint("/v1/agent/health/service/id/", [], Route(.get, .asks, AgentHealth.byID)),
-    Endpoint("/v1/agent/health/service/name/", [], Route(.get, .asks, AgentHealth.byName)),
+    Endpoint(
+      "/v1/agent/health/service/id/", [],
+      Route(
+        .get, .handler, AgentHealth.byID,
+        doc: .init(
+          "Reports a local instance's health as status 200, 429 or 503.", suffix: ":id", needs: "service:read",
+          parameters: ["format"]))),
+    Endpoint(
+      "/v1/agent/health/service/name/", [],
+      Route(
+        .get, .handler, AgentHealth.byName,
+        doc: .init(
+          "Reports the worst health among a service's local instances as status 200, 429 or 503.", suffix: ":service",
+          needs: "service:read", parameters: ["format"]))),
   ]
 }
 
@@ -17,7 +29,7 @@ enum AgentHealth {
   static func byID(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
     if id.isEmpty { throw .server("Missing serviceID") }
-    let rights = exchange.rights
+    let permissions = exchange.permissions
     let isText = isText(request)
     guard let health = api.local.health(serviceID: id) else {
       return notFound("ServiceId \(id) not found", isText: isText, exchange) { writer in
@@ -31,7 +43,7 @@ enum AgentHealth {
         writer.endObject()
       }
     }
-    try rights.require(.serviceRead(health.service.service))
+    try permissions.require(.serviceRead(health.service.service))
     let view = AgentServiceHealth(health: health, datacenter: api.local.datacenter)
     send(health.status, isText: isText, exchange) { view.encodeJSON(&$0) }
   }
@@ -39,7 +51,7 @@ enum AgentHealth {
   static func byName(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let name = request.suffix
     if name.isEmpty { throw .server("Missing service Name") }
-    try exchange.rights.require(.serviceRead(name))
+    try exchange.permissions.require(.serviceRead(name))
     let isText = isText(request)
     let found = api.local.health(serviceName: name)
     guard let worst = found.map(\.status).max() else {

@@ -7,18 +7,44 @@ import ProconsulRoutes
 /// `/v1/agent/service…`: the services of this agent.
 extension Endpoints {
   static let agentServices: [Endpoint] = [
-    Endpoint("/v1/agent/services", [], Route(.get, .asks, AgentServices.list)),
-    Endpoint("/v1/agent/service/", [], Route(.get, .asks, AgentServices.one)),
-    Endpoint("/v1/agent/service/register", [], Route(.put, .asks, AgentServices.register)),
-    Endpoint("/v1/agent/service/deregister/", .removes, Route(.put, .asks, AgentServices.deregister)),
-    Endpoint("/v1/agent/service/maintenance/", [], Route(.put, .asks, AgentServices.maintenance)),
+    Endpoint(
+      "/v1/agent/services", [],
+      Route(
+        .get, .handler, AgentServices.list,
+        doc: .init("Lists the services registered with this agent.", needs: "service:read", parameters: ["filter"]))),
+    Endpoint(
+      "/v1/agent/service/", [],
+      Route(
+        .get, .handler, AgentServices.one,
+        doc: .init(
+          "Shows a local instance; with `hash`, blocks until it changes.", suffix: ":id", needs: "service:read",
+          parameters: ["hash"]))),
+    Endpoint(
+      "/v1/agent/service/register", [],
+      Route(
+        .put, .handler, AgentServices.register,
+        doc: .init(
+          "Registers a service and its checks with this agent.", needs: "service:write",
+          parameters: ["replace-existing-checks"]))),
+    Endpoint(
+      "/v1/agent/service/deregister/", .removes,
+      Route(
+        .put, .handler, AgentServices.deregister,
+        doc: .init("Removes a service and its checks from this agent.", suffix: ":id", needs: "service:write"))),
+    Endpoint(
+      "/v1/agent/service/maintenance/", [],
+      Route(
+        .put, .handler, AgentServices.maintenance,
+        doc: .init(
+          "Turns maintenance mode on or off for a local instance.", suffix: ":id", needs: "service:write",
+          parameters: ["enable", "reason"]))),
   ]
 }
 
 enum AgentServices {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<NodeService>(request)
-    let visible = Visible(api.local.services(), exchange.rights) { [.serviceRead($0.service)] }
+    let visible = Visible(api.local.services(), exchange.permissions) { [.serviceRead($0.service)] }
     filter.select(from: visible.elements, for: exchange) { found in
       let datacenter = api.local.datacenter
       var head = ResponseHead()
@@ -34,7 +60,7 @@ enum AgentServices {
     }
   }
 
-  /// Answers at once, or, when the client says which content it knows, as soon as there is another.
+  /// Responds immediately or, given `?hash`, once the service's content hash differs.
   static func one(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
     let datacenter = api.local.datacenter
@@ -43,7 +69,7 @@ enum AgentServices {
     ) { found in
       guard let found else { return exchange.fail(.notFound("unknown service ID: \(id)")) }
       do throws(HTTPError) {
-        try exchange.rights.require(.serviceRead(found.service.service))
+        try exchange.permissions.require(.serviceRead(found.service.service))
         var head = ResponseHead()
         head.headers = [("X-Consul-Contenthash", found.contentHash)]
         exchange.json(head) {
@@ -67,7 +93,7 @@ enum AgentServices {
     } catch {
       throw HTTPError(error)
     }
-    for permission in api.local.permissions(for: registration) { try exchange.rights.require(permission) }
+    for permission in api.local.permissions(for: registration) { try exchange.permissions.require(permission) }
     let replaces = request.query["replace-existing-checks"].map { $0.isEmpty || GoBool($0)?.isTrue == true } ?? false
     api.local.register(registration, token: exchange.token, replacesChecks: replaces, on: exchange.loop) {
       exchange.done($0)
@@ -76,7 +102,7 @@ enum AgentServices {
 
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
-    try requireRight(api, id, exchange)
+    try requirePermission(api, id, exchange)
     api.local.deregisterService(id, on: exchange.loop) { exchange.done($0) }
   }
 
@@ -84,32 +110,32 @@ enum AgentServices {
     let id = request.suffix
     if id.isEmpty { throw HTTPError(LocalAgentError.serviceIDMissing) }
     let enabled = try request.enableParameter()
-    try requireRight(api, id, exchange)
+    try requirePermission(api, id, exchange)
     api.local.setServiceMaintenance(
       id, enabled, reason: request.query["reason"] ?? "", token: exchange.token, on: exchange.loop
     ) { exchange.done($0) }
   }
 
-  private static func requireRight(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
+  private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
     do throws(LocalAgentError) { permission = try api.local.permission(forService: id) } catch {
       throw HTTPError(error)
     }
-    try exchange.rights.require(permission)
+    try exchange.permissions.require(permission)
   }
 }
 
 extension Request {
-  /// Whether maintenance is to begin or to end.
+  /// Whether to turn maintenance mode on or off.
   func enableParameter() throws(HTTPError) -> Bool {
-    guard let text = query["enable"] else { throw .badRequest("Missing value for enable") }
-    guard let value = GoBool(text) else { throw .badRequest("Invalid value for enable: \"\(text)\"") }
+    guard let text = query["enable"] else { throw .badRequest("?enable is missing; add enable=true or enable=false") }
+    guard let value = GoBool(text) else { throw .badRequest("?enable \"\(text)\" is not a boolean; use true or false") }
     return value.isTrue
   }
 }
 
 extension Exchange {
-  /// Answers a change of local services or checks.
+  /// Responds with the result of a change to local services or checks.
   func done(_ result: Result<Void, LocalAgentError>) {
     switch result {
     case .success: empty()

@@ -3,7 +3,7 @@ import ProconsulKernel
 import ProconsulRoutes
 import ProconsulSubjects
 
-/// `/v1/operator/autopilot/`: how the servers look after themselves.
+/// `/v1/operator/autopilot/`: autopilot's configuration and server health.
 enum AutopilotEndpoints {
   static func configuration(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
@@ -13,7 +13,7 @@ enum AutopilotEndpoints {
   }
 
   static func configure(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let failure = "Error parsing autopilot config: "
+    let failure = "The body is not a valid autopilot configuration: "
     let json = try request.json(failure: failure)
     let configuration: AutopilotConfiguration
     do throws(DecodingError) {
@@ -25,7 +25,7 @@ enum AutopilotEndpoints {
     do throws(HTTPError) {
       expected = try request.unsignedParameter("cas")
     } catch {
-      throw .badRequest("Error parsing cas value: \(error.text)")
+      throw .badRequest(error.text)
     }
     let change = AutopilotSetConfiguration(configuration, expectedIndex: expected)
     exchange.write(change, datacenter: request.datacenter) { exchange.bool($0) }
@@ -33,10 +33,10 @@ enum AutopilotEndpoints {
 
   static func health(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = try leaderOptions(request, exchange)
-    exchange.answer(api.control.autopilotState(options, on: exchange.loop)) { showHealth($0, exchange) }
+    exchange.respond(api.control.autopilotState(options, on: exchange.loop)) { showHealth($0, exchange) }
   }
 
-  /// Only the leader knows how its followers are.
+  /// Only the leader tracks its followers' health.
   private static func leaderOptions(
     _ request: borrowing Request, _ exchange: Exchange
   ) throws(HTTPError) -> QueryOptions {
@@ -48,7 +48,7 @@ enum AutopilotEndpoints {
 
   private static func showHealth(_ state: AutopilotState, _ exchange: Exchange) {
     var head = ResponseHead()
-    // Monitoring that only looks at the status sees it, too.
+    // For monitoring that checks only the status code.
     if !state.isHealthy { head.status = .tooManyRequests }
     exchange.json(head) { writer in
       writer.beginObject()
@@ -64,7 +64,7 @@ enum AutopilotEndpoints {
 
   static func state(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = try leaderOptions(request, exchange)
-    exchange.answer(api.control.autopilotState(options, on: exchange.loop)) { showState($0, exchange) }
+    exchange.respond(api.control.autopilotState(options, on: exchange.loop)) { showState($0, exchange) }
   }
 
   private static func showState(_ state: AutopilotState, _ exchange: Exchange) {
@@ -74,7 +74,7 @@ enum AutopilotEndpoints {
       writer.bool(state.isHealthy)
       writer.member("FailureTolerance")
       writer.integer(state.failureTolerance)
-      // The same without zones.
+      // Equal to the above, because there are no redundancy zones.
       writer.member("OptimisticFailureTolerance")
       writer.integer(state.failureTolerance)
       writer.member("Servers")

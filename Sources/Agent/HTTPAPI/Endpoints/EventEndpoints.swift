@@ -7,8 +7,20 @@ import ProconsulRoutes
 /// `/v1/event/`: user events.
 extension Endpoints {
   static let events: [Endpoint] = [
-    Endpoint("/v1/event/fire/", [], Route(.put, .asks, UserEventEndpoints.fire)),
-    Endpoint("/v1/event/list", [], Route(.get, .asks, UserEventEndpoints.list)),
+    Endpoint(
+      "/v1/event/fire/", [],
+      Route(
+        .put, .handler, UserEventEndpoints.fire,
+        doc: .init(
+          "Broadcasts a user event with the body as its payload.", suffix: ":name", needs: "event:write",
+          parameters: ["node", "service", "tag"]))),
+    Endpoint(
+      "/v1/event/list", [],
+      Route(
+        .get, .handler, UserEventEndpoints.list,
+        doc: .init(
+          "Lists the recent events that this agent received.", needs: "event:read",
+          parameters: ["name", "node", "service", "tag"]))),
   ]
 }
 
@@ -16,26 +28,24 @@ enum UserEventEndpoints {
   static func fire(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var event = UserEvent()
     event.name = request.suffix
-    if event.name.isEmpty { throw .badRequest("Missing name") }
+    if event.name.isEmpty { throw .badRequest("The path names no event; use /v1/event/fire/NAME") }
     event.nodeFilter = request.query["node"] ?? ""
     event.serviceFilter = request.query["service"] ?? ""
     event.tagFilter = request.query["tag"] ?? ""
     event.payload = Bytes(Array(request.body.readableBytesView))
-    // The refusal of an event does not tell what is missing.
-    guard exchange.rights.allows(.eventWrite(event.name)) else {
-      throw HTTPError(.forbidden, MatchedPhrase.permissionDenied)
-    }
+    // As in Consul, this denial does not name the missing permission.
+    guard exchange.permissions.allows(.eventWrite(event.name)) else { throw HTTPError(.forbidden, MatchedPhrase.permissionDenied) }
     let datacenter = request.datacenter
     do throws(UserEventError) {
       if datacenter.isEmpty || datacenter == api.backend.datacenter {
         let sent = try api.local.events.fire(event)
         return exchange.json { sent.encodeJSON(&$0) }
       }
-      // The gossip of other datacenters is not ours: a server there sends the event.
+      // This agent is not in that datacenter's gossip pool, so a server there broadcasts the event.
       let (sent, payload) = try UserEvents.prepare(event)
       let sending = api.control.fireEvent(
         sent.name, payload: payload, datacenter: datacenter, token: exchange.token, on: exchange.loop)
-      exchange.answer(sending) { exchange.json { sent.encodeJSON(&$0) } }
+      exchange.respond(sending) { exchange.json { sent.encodeJSON(&$0) } }
     } catch {
       throw .server(error.description)
     }
@@ -43,19 +53,18 @@ enum UserEventEndpoints {
 
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    let question = EventQuestion(
+    let query = EventQuery(
       events: api.local.events, selection: try EventSelection(request.query), seenIndex: options.minIndex)
-    if options.minIndex == 0 || question.isAnswered(for: exchange.rights) { return question.answer(exchange) }
-    EventWait(question, exchange).start(for: WaitingTime.amount(options.maxTime))
+    if options.minIndex == 0 || query.hasChanged(for: exchange.permissions) { return query.respond(exchange) }
+    EventWait(query, exchange).start(for: WaitingTime.amount(options.maxTime))
   }
 }
 
-/// Which events a client wants to see: those of a name, and those that were sent to such nodes, services and tags as it says.
+/// Selects events by name and by the node, service and tag filters they were fired with.
 private struct EventSelection: Sendable {
-  /// What the filter of an event has to be: the same text, or one that the text describes. Without a filter the event was for
-  /// everybody.
-  private struct Wish: Sendable {
-    /// It is matched against all events that the agent remembers, on an event loop.
+  /// Matches an event's filter literally or as a regular expression. An event without a filter always matches.
+  private struct FilterMatcher: Sendable {
+    /// Limits the pattern's size, because it runs on an event loop against every buffered event.
     static let sizeLimit = 256
 
     let text: String
@@ -66,24 +75,24 @@ private struct EventSelection: Sendable {
 
   /// "" for all.
   private let name: String
-  private let node: Wish?
-  private let service: Wish?
-  private let tag: Wish?
+  private let node: FilterMatcher?
+  private let service: FilterMatcher?
+  private let tag: FilterMatcher?
 
-  /// - Throws: 400 for a description that is no regular expression.
+  /// - Throws: 400 for an invalid regular expression.
   init(_ query: QueryParameters) throws(HTTPError) {
     name = query["name"] ?? ""
-    node = try Self.wish(query, "node")
-    service = try Self.wish(query, "service")
-    tag = try Self.wish(query, "tag")
+    node = try Self.matcher(query, "node")
+    service = try Self.matcher(query, "service")
+    tag = try Self.matcher(query, "tag")
   }
 
-  private static func wish(_ query: QueryParameters, _ filter: String) throws(HTTPError) -> Wish? {
+  private static func matcher(_ query: QueryParameters, _ filter: String) throws(HTTPError) -> FilterMatcher? {
     guard let text = query[filter], !text.isEmpty else { return nil }
     var reason = "expression too large"
     do throws(Pattern.Invalid) {
       let pattern = try Pattern(text)
-      if pattern.size <= Wish.sizeLimit { return Wish(text: text, pattern: pattern) }
+      if pattern.size <= FilterMatcher.sizeLimit { return FilterMatcher(text: text, pattern: pattern) }
     } catch {
       reason = error.reason
     }
@@ -96,77 +105,77 @@ private struct EventSelection: Sendable {
   }
 }
 
-/// What a client wants to know of the events.
-private struct EventQuestion: Sendable {
+/// A client's query for events.
+private struct EventQuery: Sendable {
   let events: UserEvents
   let selection: EventSelection
-  /// The index of the events that the client has.
+  /// The index that the client last saw.
   let seenIndex: UInt64
 
-  private func matching(_ rights: Rights) -> [UserEvent] {
-    events.all.filter { rights.allows(.eventRead($0.name)) && selection.includes($0) }
+  private func matching(_ permissions: TokenPermissions) -> [UserEvent] {
+    events.all.filter { permissions.allows(.eventRead($0.name)) && selection.includes($0) }
   }
 
   private static func index(_ events: [UserEvent]) -> UInt64 {
     max(events.last.map { UserEvent.index(ofID: $0.id) } ?? 0, 1)
   }
 
-  /// Whether the newest event that somebody may see is another one than the client has.
-  func isAnswered(for rights: Rights) -> Bool { Self.index(matching(rights)) != seenIndex }
+  /// Whether the newest visible event differs from the one that the client last saw.
+  func hasChanged(for permissions: TokenPermissions) -> Bool { Self.index(matching(permissions)) != seenIndex }
 
-  func answer(_ exchange: Exchange) {
-    let found = matching(exchange.rights)
+  func respond(_ exchange: Exchange) {
+    let found = matching(exchange.permissions)
     var head = ResponseHead()
     head.headers = [("X-Consul-Index", String(Self.index(found)))]
     exchange.json(head) { $0.array(found) { $1.encodeJSON(&$0) } }
   }
 }
 
-/// A client that waits for another newest event. Everything here runs on the loop of its exchange.
+/// A blocking query for events. Confined to the event loop of its exchange.
 private final class EventWait: @unchecked Sendable {
   // Sendable: observers of the events only hop to the loop.
 
-  private let question: EventQuestion
+  private let query: EventQuery
   private let exchange: Exchange
   private var observer: UInt64?
   private var deadline: Scheduled<Void>?
 
-  init(_ question: EventQuestion, _ exchange: Exchange) {
-    self.question = question
+  init(_ query: EventQuery, _ exchange: Exchange) {
+    self.query = query
     self.exchange = exchange
   }
 
   func start(for time: TimeAmount) {
     let loop = exchange.loop
-    observer = question.events.observe { [weak self] in
+    observer = query.events.observe { [weak self] in
       guard let self else { return }
-      loop.execute { self.look() }
+      loop.execute { self.check() }
     }
     deadline = loop.scheduleTask(in: time) { self.finish() }
     exchange.onCancel = { self.stop() }
-    // An event may have come before the observer was there.
-    look()
+    // An event may have arrived before the observer was registered.
+    check()
   }
 
-  private func look() {
-    if observer != nil, question.isAnswered(for: exchange.rights) { finish() }
+  private func check() {
+    if observer != nil, query.hasChanged(for: exchange.permissions) { finish() }
   }
 
   private func finish() {
     guard observer != nil else { return }
     stop()
-    question.answer(exchange)
+    query.respond(exchange)
   }
 
   private func stop() {
     deadline?.cancel()
     deadline = nil
-    if let observer { question.events.removeObserver(observer) }
+    if let observer { query.events.removeObserver(observer) }
     observer = nil
   }
 }
 
-/// How long a client waits for what does not come out of the state: as for blocking queries.
+/// The wait time and jitter of blocking queries, for data outside the state store.
 private enum WaitingTime {
   static func amount(_ asked: GoDuration) -> TimeAmount {
     let wait = asked <= .zero ? GoDuration.minutes(5) : min(asked, .minutes(10))

@@ -4,26 +4,72 @@ import NIOPosix
 import ProconsulRoutes
 import ProconsulSubjects
 
-/// `/v1/internal/`: nodes and services as the user interface wants them, and the virtual addresses that users choose.
+/// `/v1/internal/`: views for the web interface, and manually assigned virtual IPs.
 extension Endpoints {
   static let internalUI: [Endpoint] = [
-    Endpoint("/v1/internal/ui/nodes", .metaOnFailure, Route(.get, .servers, InternalUI.nodes)),
-    Endpoint("/v1/internal/ui/node/", .metaOnFailure, Route(.get, .servers, InternalUI.node)),
-    Endpoint("/v1/internal/ui/services", .metaOnFailure, Route(.get, .servers, InternalUI.services)),
-    Endpoint("/v1/internal/ui/service-topology/", .metaOnFailure, Route(.get, .servers, InternalUI.topology)),
     Endpoint(
-      "/v1/internal/ui/gateway-services-nodes/", .metaOnFailure, Route(.get, .servers, InternalUI.gatewayServices)),
+      "/v1/internal/ui/nodes", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.nodes,
+        doc: .init("Lists nodes with their services and checks.", needs: "node:read", parameters: ["filter"]))),
     Endpoint(
-      "/v1/internal/ui/gateway-intentions/", .metaOnFailure, Route(.get, .servers, InternalUI.gatewayIntentions)),
+      "/v1/internal/ui/node/", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.node,
+        doc: .init("Shows a node with its services and checks.", suffix: ":node", needs: "node:read"))),
+    Endpoint(
+      "/v1/internal/ui/services", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.services,
+        doc: .init(
+          "Lists services with a summary of their health.", needs: "service:read and node:read", parameters: ["filter"])
+      )),
+    Endpoint(
+      "/v1/internal/ui/service-topology/", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.topology,
+        doc: .init(
+          "Shows a service's upstreams and downstreams.", suffix: ":service", needs: "service:read",
+          parameters: ["kind"]))),
+    Endpoint(
+      "/v1/internal/ui/gateway-services-nodes/", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.gatewayServices,
+        doc: .init("Summarizes the services behind a gateway.", suffix: ":gateway", needs: "service:read"))),
+    Endpoint(
+      "/v1/internal/ui/gateway-intentions/", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.gatewayIntentions,
+        doc: .init("Lists the intentions for the services behind a gateway.", suffix: ":gateway", needs: "service:read")
+      )),
     Endpoint(
       "/v1/internal/ui/metrics-proxy/", [],
-      Route(.get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward)),
-    Endpoint("/v1/internal/ui/catalog-overview", [], Route(.get, .servers, InternalUI.overview)),
-    Endpoint("/v1/internal/ui/exported-services", .metaOnFailure, Route(.get, .servers, InternalUI.exportedServices)),
+      Route(
+        .get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward,
+        doc: .init(
+          "Forwards a query to the configured metrics server.", suffix: ":path",
+          needs: "service:read and node:read on all names"))),
     Endpoint(
-      "/v1/internal/federation-states/mesh-gateways", .metaOnFailure, Route(.get, .servers, InternalUI.meshGateways)),
+      "/v1/internal/ui/catalog-overview", [],
+      Route(
+        .get, .servers, InternalUI.overview,
+        doc: .init(
+          "Counts checks by status for each node, service and check name.", needs: "service:read and node:read"))),
     Endpoint(
-      "/v1/internal/service-virtual-ip", [], Route(.put, .servers { _, _ in .meshWrite }, VirtualAddresses.assign)),
+      "/v1/internal/ui/exported-services", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.exportedServices,
+        doc: .init("Lists exported services for the web interface.", needs: "mesh:read", parameters: ["peer"]))),
+    Endpoint(
+      "/v1/internal/federation-states/mesh-gateways", .metaOnFailure,
+      Route(
+        .get, .servers, InternalUI.meshGateways,
+        doc: .init("Lists the mesh gateways of every datacenter.", needs: "service:read and node:read"))),
+    Endpoint(
+      "/v1/internal/service-virtual-ip", [],
+      Route(
+        .put, .servers { _, _ in .meshWrite }, VirtualAddresses.assign,
+        doc: .init("Assigns virtual IP addresses to a service.", needs: "mesh:write"))),
   ]
 }
 
@@ -40,7 +86,7 @@ enum InternalUI {
 
   static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     exchange.read(NodeDetailsQuery(node: request.suffix), options) { answer in
       guard let found = answer.value else { return exchange.empty(ResponseHead(.notFound, .none)) }
       exchange.json(exchange.head(answer, options)) { found.encodeUI(&$0) }
@@ -72,7 +118,7 @@ enum InternalUI {
     }
   }
 
-  /// Summaries of more rows than an event loop gets through in a millisecond are made off it.
+  /// Large summaries are built on the thread pool, so as not to block the event loop for more than a millisecond.
   private static func summarize<Summary: Sendable>(
     _ rows: Int, on loop: any EventLoop, _ make: @escaping @Sendable () -> Summary,
     then answer: @escaping @Sendable (Summary) -> Void
@@ -96,10 +142,12 @@ enum InternalUI {
 
   static func topology(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
-    guard let kind = request.query["kind"] else { throw .badRequest("Missing service kind") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
+    guard let kind = request.query["kind"] else {
+      throw .badRequest("?kind is missing; add kind= for a service, or kind=ingress-gateway")
+    }
     guard [ServiceKind.typical, ServiceKind.ingressGateway].contains(kind) else {
-      throw .badRequest("Unsupported service kind \(kind.goQuoted)")
+      throw .badRequest("There is no topology for kind \(kind.goQuoted); use an empty kind or ingress-gateway")
     }
     exchange.read(ServiceTopologyGet(request.suffix, kind: kind), options) { answer in
       let topology = UITopology(answer.value)
@@ -109,7 +157,7 @@ enum InternalUI {
 
   static func gatewayServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no gateway; append the gateway's name") }
     exchange.read(GatewayServiceDump(gateway: request.suffix), options) { answer in
       let summaries = UIServiceSummary.summaries(of: answer.value)
       exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
@@ -118,7 +166,7 @@ enum InternalUI {
 
   static func gatewayIntentions(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no gateway; append the gateway's name") }
     exchange.read(GatewayIntentions(gateway: request.suffix), options) { answer in
       exchange.list(exchange.head(answer, options), answer.value.intentions) { $1.encodeJSON(&$0) }
     }
@@ -156,20 +204,20 @@ extension ServiceInstance {
 
 enum VirtualAddresses {
   static func assign(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let wish = try request.decode(VirtualAddressWish.self)
-    let change = ManualVirtualIPAssignment(service: wish.service, addresses: wish.addresses)
+    let body = try request.decode(VirtualAddressRequest.self)
+    let change = ManualVirtualIPAssignment(service: body.service, addresses: body.addresses)
     exchange.write(change, datacenter: request.datacenter) { outcome in exchange.json { outcome.encodeJSON(&$0) } }
   }
 }
 
-/// The virtual addresses that a user wants a service to have.
-struct VirtualAddressWish: Record {
+/// The virtual IPs to assign to a service.
+struct VirtualAddressRequest: Record {
   var service = ""
   var addresses: [String] = []
 
   init() {}
 
-  static let schema = Schema<VirtualAddressWish>("agent.AssignServiceVirtualIPRequest") {
+  static let schema = Schema<VirtualAddressRequest>("agent.AssignServiceVirtualIPRequest") {
     $0.field("Service", \.service)
     $0.field("ManualVIPs", \.addresses)
   }

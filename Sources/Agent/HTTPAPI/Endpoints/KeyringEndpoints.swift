@@ -2,13 +2,13 @@ import Model
 import ProconsulRoutes
 import ProconsulSubjects
 
-/// `/v1/operator/keyring`: the keys that gossip is encrypted with.
+/// `/v1/operator/keyring`: gossip encryption keys.
 enum KeyringEndpoints {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var wish = KeyringRequest(.list, token: exchange.token)
-    wish.relayFactor = try relayFactor(request)
-    wish.localOnly = try localOnly(request)
-    perform(wish, api, exchange) { responses in
+    var keyring = KeyringRequest(.list, token: exchange.token)
+    keyring.relayFactor = try relayFactor(request)
+    keyring.localOnly = try localOnly(request)
+    perform(keyring, api, exchange) { responses in
       exchange.json { $0.array(responses) { $1.encodeJSON(&$0) } }
     }
   }
@@ -29,24 +29,24 @@ enum KeyringEndpoints {
     _ api: API, _ request: borrowing Request, _ exchange: Exchange, _ operation: (String) -> KeyringOperation
   ) throws(HTTPError) {
     let body = try request.decode(KeyringKey.self, DecodingContext(.api))
-    var wish = KeyringRequest(operation(body.key), token: exchange.token)
-    wish.relayFactor = try relayFactor(request)
+    var keyring = KeyringRequest(operation(body.key), token: exchange.token)
+    keyring.relayFactor = try relayFactor(request)
     if try localOnly(request) {
-      throw .badRequest("Invalid use of local-only: local-only can only be set for list requests")
+      throw .badRequest("Key changes always apply to every datacenter; omit ?local-only")
     }
-    perform(wish, api, exchange) { _ in exchange.empty() }
+    perform(keyring, api, exchange) { _ in exchange.empty() }
   }
 
   private static func perform(
     _ request: KeyringRequest, _ api: API, _ exchange: Exchange,
     _ done: @escaping @Sendable ([KeyringResponse]) -> Void
   ) {
-    exchange.answer(api.control.keyring(request, on: exchange.loop)) { responses in
+    exchange.respond(api.control.keyring(request, on: exchange.loop)) { responses in
       if let problem = problem(responses) { exchange.fail(.server(problem)) } else { done(responses) }
     }
   }
 
-  /// Everything that went wrong, pool by pool and member by member; nil if nothing did.
+  /// All errors, by pool and member; nil if there are none.
   private static func problem(_ responses: [KeyringResponse]) -> String? {
     let errors = responses.filter { !$0.error.isEmpty }.flatMap { response in
       let pool = response.isWAN ? "WAN" : "\(response.datacenter) (LAN)"
@@ -57,14 +57,14 @@ enum KeyringEndpoints {
     return head + errors.map { "\n\t* \($0)" }.joined() + "\n\n"
   }
 
-  /// How many members pass an answer on for those that cannot be reached directly.
+  /// How many other members relay each response, in case the direct one is lost.
   private static func relayFactor(_ request: borrowing Request) throws(HTTPError) -> UInt8 {
     guard let text = request.query["relay-factor"], !text.isEmpty else { return 0 }
     guard let factor = Int(text) else {
-      throw .badRequest("Error parsing relay factor: strconv.Atoi: parsing \(text.goQuoted): invalid syntax")
+      throw .badRequest("?relay-factor \(text.goQuoted) is not an integer; use a number from 0 to 5")
     }
     guard (0...5).contains(factor) else {
-      throw .badRequest("Invalid relay-factor: Relay factor must be in range: [0, 5]")
+      throw .badRequest("?relay-factor is out of range; use a number from 0 to 5")
     }
     return UInt8(factor)
   }
@@ -72,7 +72,7 @@ enum KeyringEndpoints {
   private static func localOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard let text = request.query["local-only"], !text.isEmpty else { return false }
     guard let value = GoBool(text) else {
-      throw .badRequest("Error parsing local-only: strconv.ParseBool: parsing \(text.goQuoted): invalid syntax")
+      throw .badRequest("?local-only \(text.goQuoted) is not a boolean; use true or false")
     }
     return value.isTrue
   }

@@ -5,30 +5,80 @@ import ProconsulKernel
 import ProconsulRoutes
 import ProconsulSubjects
 
-/// `/v1/operator/`: the state of the servers, for those who run them.
+/// `/v1/operator/`: inspecting and managing the servers.
 extension Endpoints {
-  private static let read = Route.Authorisation.requires { _, _ in .operatorRead }
-  private static let serversRead = Route.Authorisation.servers { _, _ in .operatorRead }
-  private static let serversWrite = Route.Authorisation.servers { _, _ in .operatorWrite }
-  private static let keyringRead = Route.Authorisation.requires { _, _ in .keyringRead }
-  private static let keyringWrite = Route.Authorisation.requires { _, _ in .keyringWrite }
-  private static let write = Route.Authorisation.requires { _, _ in .operatorWrite }
+  private static let read = Route.Authorization.requires { _, _ in .operatorRead }
+  private static let serversRead = Route.Authorization.servers { _, _ in .operatorRead }
+  private static let serversWrite = Route.Authorization.servers { _, _ in .operatorWrite }
+  private static let keyringRead = Route.Authorization.requires { _, _ in .keyringRead }
+  private static let keyringWrite = Route.Authorization.requires { _, _ in .keyringWrite }
+  private static let write = Route.Authorization.requires { _, _ in .operatorWrite }
 
   static let operations: [Endpoint] = [
-    Endpoint("/v1/operator/raft/configuration", [], Route(.get, read, Operations.raftConfiguration)),
-    Endpoint("/v1/operator/raft/peer", [], Route(.delete, write, Operations.removePeer)),
-    Endpoint("/v1/operator/raft/transfer-leader", [], Route(.post, write, Operations.transferLeader)),
     Endpoint(
-      "/v1/operator/autopilot/configuration", [], Route(.get, serversRead, AutopilotEndpoints.configuration),
-      Route(.put, serversWrite, AutopilotEndpoints.configure)),
-    Endpoint("/v1/operator/autopilot/health", [], Route(.get, read, AutopilotEndpoints.health)),
-    Endpoint("/v1/operator/autopilot/state", [], Route(.get, read, AutopilotEndpoints.state)),
+      "/v1/operator/raft/configuration", [],
+      Route(
+        .get, read, Operations.raftConfiguration,
+        doc: .init("Lists the servers in the Raft configuration.", needs: "operator:read"))),
     Endpoint(
-      "/v1/operator/keyring", [], Route(.get, keyringRead, KeyringEndpoints.list),
-      Route(.post, keyringWrite, KeyringEndpoints.install), Route(.put, keyringWrite, KeyringEndpoints.use),
-      Route(.delete, keyringWrite, KeyringEndpoints.remove)),
-    Endpoint("/v1/operator/diagnose", [], Route(.get, read, Operations.diagnose)),
-    Endpoint("/v1/operator/usage", [.consistency, .metaOnFailure], Route(.get, serversRead, Operations.usage)),
+      "/v1/operator/raft/peer", [],
+      Route(
+        .delete, write, Operations.removePeer,
+        doc: .init(
+          "Removes a server from the Raft configuration.", needs: "operator:write", parameters: ["id", "address"]))),
+    Endpoint(
+      "/v1/operator/raft/transfer-leader", [],
+      Route(
+        .post, write, Operations.transferLeader,
+        doc: .init("Transfers leadership to another server.", needs: "operator:write", parameters: ["id"]))),
+    Endpoint(
+      "/v1/operator/autopilot/configuration", [],
+      Route(
+        .get, serversRead, AutopilotEndpoints.configuration,
+        doc: .init("Shows the autopilot configuration.", needs: "operator:read")),
+      Route(
+        .put, serversWrite, AutopilotEndpoints.configure,
+        doc: .init("Replaces the autopilot configuration.", needs: "operator:write", parameters: ["cas"]))),
+    Endpoint(
+      "/v1/operator/autopilot/health", [],
+      Route(
+        .get, read, AutopilotEndpoints.health,
+        doc: .init("Shows the health of the servers, with status 429 if they are unhealthy.", needs: "operator:read"))),
+    Endpoint(
+      "/v1/operator/autopilot/state", [],
+      Route(
+        .get, read, AutopilotEndpoints.state,
+        doc: .init("Shows autopilot's full view of the servers.", needs: "operator:read"))),
+    Endpoint(
+      "/v1/operator/keyring", [],
+      Route(
+        .get, keyringRead, KeyringEndpoints.list,
+        doc: .init(
+          "Lists the gossip encryption keys and how many members have each.", needs: "keyring:read",
+          parameters: ["relay-factor", "local-only"])),
+      Route(
+        .post, keyringWrite, KeyringEndpoints.install,
+        doc: .init("Installs a gossip key on all members.", needs: "keyring:write", parameters: ["relay-factor"])),
+      Route(
+        .put, keyringWrite, KeyringEndpoints.use,
+        doc: .init(
+          "Makes an installed gossip key the primary one.", needs: "keyring:write", parameters: ["relay-factor"])),
+      Route(
+        .delete, keyringWrite, KeyringEndpoints.remove,
+        doc: .init("Removes a gossip key from all members.", needs: "keyring:write", parameters: ["relay-factor"]))),
+    Endpoint(
+      "/v1/operator/diagnose", [],
+      Route(
+        .get, read, Operations.diagnose,
+        doc: .init(
+          "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
+    Endpoint(
+      "/v1/operator/usage", [.consistency, .metaOnFailure],
+      Route(
+        .get, serversRead, Operations.usage,
+        doc: .init(
+          "Counts nodes, services and instances; with `global`, in every datacenter.", needs: "operator:read",
+          parameters: ["global"]))),
   ]
 }
 
@@ -36,7 +86,7 @@ enum Operations {
   static func raftConfiguration(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var options = request.readOptions(exchange)
     options.minIndex = 0
-    exchange.answer(api.control.raftServers(options, on: exchange.loop)) { servers in
+    exchange.respond(api.control.raftServers(options, on: exchange.loop)) { servers in
       exchange.json { writer in
         writer.beginObject()
         writer.member("Servers")
@@ -52,27 +102,29 @@ enum Operations {
     guard ["", api.backend.datacenter].contains(request.datacenter) else {
       throw .badRequest("Only an agent of datacenter \(request.datacenter.goQuoted) can diagnose it")
     }
-    exchange.answer(api.control.diagnose(token: exchange.token, on: exchange.loop)) { diagnosis in
+    exchange.respond(api.control.diagnose(token: exchange.token, on: exchange.loop)) { diagnosis in
       exchange.json { diagnosis.encodeJSON(&$0) }
     }
   }
 
   static func requests(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.answer(api.ledger.report(on: exchange.loop)) { report in exchange.json { report.encodeJSON(&$0) } }
+    exchange.respond(api.ledger.report(on: exchange.loop)) { report in exchange.json { report.encodeJSON(&$0) } }
   }
 
   static func removePeer(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let (id, address) = (request.query["id"] ?? "", request.query["address"] ?? "")
+    let id = request.query["id"] ?? ""
+    let address = request.query["address"] ?? ""
     if id.isEmpty, address.isEmpty {
-      throw .badRequest("Must specify either ?id with the server's ID or ?address with IP:port of peer to remove")
+      throw .badRequest(
+        "No server is named: add ?id=SERVER_ID or ?address=IP:PORT, as listed by /v1/operator/raft/configuration")
     }
-    if !id.isEmpty, !address.isEmpty { throw .badRequest("Must specify only one of ?id or ?address") }
+    if !id.isEmpty, !address.isEmpty { throw .badRequest("Both ?id and ?address are set; use one of them") }
     var removal = RaftRemovePeerRequest()
     removal.datacenter = request.datacenter
     removal.id = id
     removal.address = address
     removal.token = exchange.token
-    exchange.answer(api.control.removePeer(removal, on: exchange.loop))
+    exchange.respond(api.control.removePeer(removal, on: exchange.loop))
   }
 
   static func transferLeader(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -91,21 +143,21 @@ enum Operations {
     }
   }
 
-  /// Counts of services and instances, of this datacenter whatever the request says, or of all.
+  /// Counts services and instances in this datacenter (`?dc` is ignored), or with `?global` in all.
   static func usage(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var options = request.readOptions(exchange)
     options.datacenter = ""
     guard request.query.has("global") else {
       return count([api.backend.datacenter][...], options, exchange, counted: [])
     }
-    exchange.answer(api.control.datacenters(on: exchange.loop)) { [options] names in
+    exchange.respond(api.control.datacenters(on: exchange.loop)) { [options] names in
       count(names[...], options, exchange, counted: [])
     }
   }
 
   private typealias Counted = (datacenter: String, answer: Answer<UsageQuery.Reply>)
 
-  /// Asks one datacenter after the other.
+  /// Queries the datacenters one at a time.
   private static func count(
     _ names: ArraySlice<String>, _ options: QueryOptions, _ exchange: Exchange, counted: [Counted]
   ) {
@@ -167,7 +219,7 @@ extension QueryOptions.Consistency {
 }
 
 extension Answer {
-  /// The members that answers of some operator endpoints repeat from the headers.
+  /// Query metadata that some operator endpoints repeat in the body.
   fileprivate func encodeMeta(_ writer: inout JSONWriter, _ options: QueryOptions) {
     writer.member("Index")
     writer.integer(index)

@@ -4,15 +4,19 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulRoutes
 
-/// `/v1/snapshot`: the whole state as an archive, and back.
+/// `/v1/snapshot`: saving and restoring the state.
 extension Endpoints {
-  /// A snapshot holds all tokens: whoever gets it, or puts another in its place, may do everything.
-  private static let management = Route.Authorisation.requires { _, _ in .aclWrite }
+  /// A snapshot contains every token, so saving or restoring one grants full access.
+  private static let management = Route.Authorization.requires { _, _ in .aclWrite }
 
   static let snapshots: [Endpoint] = [
     Endpoint(
-      "/v1/snapshot", [], Route(.get, management, Snapshots.save),
-      Route(.put, management, bodyLimit: .snapshot, Snapshots.restore))
+      "/v1/snapshot", [],
+      Route(
+        .get, management, Snapshots.save, doc: .init("Downloads a snapshot of the servers' state.", needs: "acl:write")),
+      Route(
+        .put, management, bodyLimit: .snapshot, Snapshots.restore,
+        doc: .init("Replaces the servers' state with the snapshot in the body.", needs: "acl:write")))
   ]
 }
 
@@ -33,26 +37,26 @@ enum Snapshots {
     }
   }
 
-  /// The first bytes come before the head, so that what cannot be read is told as an error.
+  /// Reads the first chunk before sending the headers, so that a failure can still be reported as an error status.
   private static func send(_ archive: any SnapshotArchiveStream, _ head: ResponseHead, _ exchange: Exchange) {
     archive.next(on: exchange.loop) { result in
       switch result {
       case .failure(let error): exchange.fail(HTTPError(error))
       case .success(let first):
         exchange.beginStream(head, .document)
-        goOn(archive, first, exchange)
+        sendRest(archive, first, exchange)
       }
     }
   }
 
-  private static func goOn(_ archive: any SnapshotArchiveStream, _ bytes: [UInt8]?, _ exchange: Exchange) {
+  private static func sendRest(_ archive: any SnapshotArchiveStream, _ bytes: [UInt8]?, _ exchange: Exchange) {
     guard exchange.isOpen else { return }
     guard let bytes else { return exchange.endStream() }
     exchange.streamPart(ByteBuffer(bytes: bytes)).whenSuccess {
       archive.next(on: exchange.loop) { result in
         switch result {
         case .failure: exchange.abortStream()
-        case .success(let next): goOn(archive, next, exchange)
+        case .success(let next): sendRest(archive, next, exchange)
         }
       }
     }

@@ -23,7 +23,7 @@ struct DirectResponse {
   }
 }
 
-/// A request that was let in. It may still lack its body.
+/// A request that passed the gate. Its body may not have arrived yet.
 struct AdmittedRequest {
   var request: Request
   /// The index of its endpoint.
@@ -32,11 +32,11 @@ struct AdmittedRequest {
   var observer: RequestObserver?
 }
 
-/// Decides, for each request, whether and where it goes in: the rules that hold for all endpoints alike.
+/// Routes each request and enforces the rules that apply to all endpoints.
 final class Gate: Sendable {
   enum Decision {
     case handle(AdmittedRequest)
-    case answer(DirectResponse)
+    case respond(DirectResponse)
     /// The path is malformed: nothing that follows on the connection can be trusted.
     case malformed
   }
@@ -48,7 +48,7 @@ final class Gate: Sendable {
   /// By the index of the endpoint.
   private let calls: [CallCounters?]
 
-  /// - Parameter router: nil finds everything that the API has, and the web interface.
+  /// - Parameter router: nil routes the whole API and the web interface.
   init(api: API, router: Router? = nil) {
     self.api = api
     let router = router ?? Router(Endpoints.all + Endpoints.userInterface(api.settings))
@@ -64,18 +64,18 @@ final class Gate: Sendable {
       let path = head.path.bytes(in: memory)
       let shape = PathShape(path)
       if shape.isMalformed { return .malformed }
-      if shape.needsDecoding, !isReadable(path), !isRemoval(head.method, path) { return .answer(Self.unreadable) }
+      if shape.needsDecoding, !isReadable(path), !isRemoval(head.method, path) { return .respond(Self.unreadable) }
       if shape.needsCleaning {
         let cleaned = RequestPath.clean(PercentEncoding.asciiPath(path))
-        return .answer(redirect(head, memory, to: cleaned))
+        return .respond(redirect(head, memory, to: cleaned))
       }
       switch router.match(path) {
       case .endpoint(let index, let suffix):
         let rest = UnsafeRawBufferPointer(rebasing: path[suffix...])
         return admit(request, memory, index, path: path, suffix: rest)
       case .needsSlash:
-        return .answer(redirect(head, memory, to: PercentEncoding.asciiPath(path) + "/"))
-      case .none: return .answer(StartPage(api).answer(head, path: String(decoding: path, as: UTF8.self)))
+        return .respond(redirect(head, memory, to: PercentEncoding.asciiPath(path) + "/"))
+      case .none: return .respond(StartPage(api).respond(head, path: String(decoding: path, as: UTF8.self)))
       }
     }
   }
@@ -85,8 +85,8 @@ final class Gate: Sendable {
     api.settings.allowsUnprintablePaths || PercentEncoding.decode(path).map(RequestPath.isPrintable) ?? false
   }
 
-  /// Whether a request takes away what its path names. Any name will do then: bodies may give things names that cannot be read,
-  /// and what there is can be removed.
+  /// Whether the request deletes what its path names. Any name is accepted then: a request body can create an object
+  /// with an unprintable name, and it must be possible to delete it.
   private func isRemoval(_ method: HTTPMethod, _ path: UnsafeRawBufferPointer) -> Bool {
     guard case .endpoint(let index, _) = router.match(path) else { return false }
     return method == .delete || router.endpoints[index].traits.contains(.removes)
@@ -101,7 +101,7 @@ final class Gate: Sendable {
   }()
 
   private func redirect(_ head: RequestHead, _ memory: UnsafeRawBufferPointer, to path: String) -> DirectResponse {
-    Redirect.answer(
+    Redirect.respond(
       head.method, .temporaryRedirect, to: path + (head.hasQuery ? "?" + head.query.text(in: memory) : ""))
   }
 
@@ -113,32 +113,32 @@ final class Gate: Sendable {
     let endpoint = router.endpoints[index]
     let settings = api.settings
     if !settings.blockedEndpoints.isEmpty, !endpoint.traits.contains(.outsideAPI), isBlocked(path) {
-      return .answer(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
+      return .respond(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
     }
     // Each `tag` and `node-meta` is compared with each instance.
     if head.hasQuery, head.query.bytes(in: memory).count(where: { $0 == UInt8(ascii: "&") }) >= Self.parametersMax {
-      return .answer(DirectResponse(.badRequest("Too many query parameters, max: \(Self.parametersMax)")))
+      return .respond(DirectResponse(.badRequest("Too many query parameters, max: \(Self.parametersMax)")))
     }
     guard let query = head.hasQuery ? QueryParameters(head.query.bytes(in: memory)) : QueryParameters() else {
-      return .answer(DirectResponse(.server("")))
+      return .respond(DirectResponse(.server("")))
     }
     guard let route = endpoint.route(head.method) else {
-      return .answer(head.method == .options ? allowed(endpoint) : notAllowed(head.method, endpoint))
+      return .respond(head.method == .options ? allowed(endpoint) : notAllowed(head.method, endpoint))
     }
     if !head.method.isSafe, !settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
-      return .answer(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
+      return .respond(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
     }
     if !endpoint.traits.contains(.ignoresNamespace), let refusal = Namespaces.refusal(query, head, memory) {
-      return .answer(DirectResponse(refusal))
+      return .respond(DirectResponse(refusal))
     }
     var options = QueryOptions()
     if !endpoint.traits.contains(.outsideAPI) {
       do throws(HTTPError) {
         options = try QueryOptions(
           query, cacheControl: head.header("cache-control", in: memory)?.text(in: memory),
-          mayBeOld: endpoint.traits.contains(.consistency), settings)
+          allowsDiscoveryStale: endpoint.traits.contains(.consistency), settings)
       } catch {
-        return .answer(DirectResponse(error))
+        return .respond(DirectResponse(error))
       }
     }
     return .handle(
@@ -170,7 +170,7 @@ final class Gate: Sendable {
     return DirectResponse(head: head, body: "method \(method.name) not allowed")
   }
 
-  /// Bytes that the body of a request may have.
+  /// The maximum size of the request body, in bytes.
   func bodyLimit(_ route: Route) -> Int {
     switch route.bodyLimit {
     case .standard: api.settings.bodyLimit
@@ -198,43 +198,49 @@ final class Gate: Sendable {
     for admitted: AdmittedRequest, _ response: ResponseWriter, _ resources: LoopResources
   ) throws(HTTPError) -> Exchange {
     let token = admitted.request.token ?? api.settings.defaultToken()
-    let standing = standing(of: token, for: admitted)
-    var (asked, serversAsk, rights) = (true, false, Rights.unlimited)
-    switch admitted.route.authorisation {
+    let resolvedToken = resolvedToken(of: token, for: admitted)
+    var isChecked = true
+    var serversAuthorize = false
+    var permissions = TokenPermissions.unlimited
+    switch admitted.route.authorization {
     case .open, .requires: break
-    case .asks: asked = false
-    case .servers: (asked, serversAsk) = (false, true)
+    case .handler: isChecked = false
+    case .servers:
+      isChecked = false
+      serversAuthorize = true
     }
-    if let standing {
-      rights = try standing.rights()
-    } else if serversAsk, !api.isOpen {
-      // Whoever asks here all the same gets nothing.
-      rights = Rights(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
+    if let resolvedToken {
+      permissions = try resolvedToken.permissions()
+    } else if serversAuthorize, !api.isOpen {
+      // The servers authorize this route. A handler that checks locally anyway is denied.
+      permissions = TokenPermissions(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
     }
     return Exchange(
-      response, resources, api: api, request: admitted.request, token: token, rights: rights, standing: standing,
-      rightsWereChecked: asked, serversAsk: serversAsk, endpoint: router.endpoints[admitted.endpoint],
+      response, resources, api: api, request: admitted.request, token: token, permissions: permissions,
+      resolvedToken: resolvedToken,
+      permissionsWereChecked: isChecked, serversAuthorize: serversAuthorize,
+      endpoint: router.endpoints[admitted.endpoint],
       duration: admitted.route.duration, calls: calls[admitted.endpoint])
   }
 
-  /// Who asks, where it is this agent that has to know.
-  private func standing(of token: String, for admitted: AdmittedRequest) -> Standing? {
+  /// The request's token, if this agent authorizes the route.
+  private func resolvedToken(of token: String, for admitted: AdmittedRequest) -> ResolvedToken? {
     if api.isOpen { return nil }
-    switch admitted.route.authorisation {
+    switch admitted.route.authorization {
     case .open, .servers: return nil
-    case .requires, .asks: break
+    case .requires, .handler: break
     }
-    return Standing(
+    return ResolvedToken(
       resolver: api.resolver, token: token, unknownToken: admitted.route.unknownToken,
       failsLikeRead: router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure))
   }
 
-  /// The token of a request, if it has to be looked up before the request can go on.
+  /// The request's token, if it must be resolved before the request can continue.
   func unresolvedToken(of admitted: AdmittedRequest) -> String? {
     if api.isOpen { return nil }
-    switch admitted.route.authorisation {
+    switch admitted.route.authorization {
     case .open, .servers: return nil
-    case .requires, .asks: break
+    case .requires, .handler: break
     }
     let token = admitted.request.token ?? api.settings.defaultToken()
     return api.resolver.knows(token) ? nil : token
@@ -243,15 +249,15 @@ final class Gate: Sendable {
   /// The one point through which every request reaches its endpoint.
   func run(_ admitted: inout AdmittedRequest, _ exchange: Exchange) {
     do throws(HTTPError) {
-      if case .requires(let permission) = admitted.route.authorisation {
+      if case .requires(let permission) = admitted.route.authorization {
         if let permission = permission(api, admitted.request) {
-          if let refusal = exchange.rights.refusal(of: permission) { return exchange.failRead(refusal) }
+          if let refusal = exchange.permissions.refusal(of: permission) { return exchange.failRead(refusal) }
           exchange.needs(permission)
         }
       }
       try admitted.route.handler(api, &admitted.request, exchange)
-      // What was changed is told to whoever was allowed to change it.
-      if admitted.request.method.isSafe { exchange.returned(asks: admitted.route.isAsking) }
+      // The result of a write is not authorized again: the client was allowed to make it.
+      if admitted.request.method.isSafe { exchange.returned(authorizesInHandler: admitted.route.isAuthorizedByHandler) }
     } catch {
       if error.isFromRead { exchange.failRead(error) } else { exchange.fail(error) }
     }

@@ -1,10 +1,10 @@
 import ProconsulHTTPServer
 import ProconsulRoutes
 
-/// Answers that send the client elsewhere.
+/// Redirect responses.
 enum Redirect {
-  /// As Go's server words it: a link for people who read it, for GET only.
-  static func answer(_ method: HTTPMethod, _ status: HTTPStatus, to location: String) -> DirectResponse {
+  /// Like Go's HTTP server, includes an HTML link in responses to GET.
+  static func respond(_ method: HTTPMethod, _ status: HTTPStatus, to location: String) -> DirectResponse {
     guard location.utf8.count <= HeadWriter.valueBytesMax else {
       return DirectResponse(.badRequest("The URL is too long to be redirected"))
     }
@@ -15,7 +15,7 @@ enum Redirect {
     return DirectResponse(head: head, body: "<a href=\"\(escaped(location))\">\(status.reason)</a>.\n\n")
   }
 
-  /// Text inside HTML.
+  /// Escapes a string for HTML.
   static func escaped(_ text: String) -> String {
     var result = ""
     for character in text.unicodeScalars {

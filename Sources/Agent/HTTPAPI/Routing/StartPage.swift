@@ -1,32 +1,32 @@
 import ProconsulHTTPServer
 import ProconsulRoutes
 
-/// What lies outside the API: the way to the user interface, and paths that lead nowhere.
+/// Responses outside the API: the redirect to the web interface, and unknown paths.
 struct StartPage {
   private let api: API
 
   init(_ api: API) { self.api = api }
 
-  func answer(_ head: RequestHead, path: String) -> DirectResponse {
+  func respond(_ head: RequestHead, path: String) -> DirectResponse {
     let settings = api.settings
     if path == "/" {
-      if settings.uiEnabled { return Redirect.answer(head.method, .movedPermanently, to: settings.uiPath) }
+      if settings.uiEnabled { return Redirect.respond(head.method, .movedPermanently, to: settings.uiPath) }
       return plain(
         .ok,
-        "Consul Agent: UI disabled. To enable, set ui_config.enabled=true in the agent configuration and restart.")
+        "Consul Agent: the web interface is off. Start the agent with -ui or ui_config.enabled to serve it.")
     }
     if settings.uiEnabled, path == "/robots.txt" { return plain(.ok, "User-agent: *\nDisallow: /\n") }
     return notFound(path)
   }
 
   private func notFound(_ path: String) -> DirectResponse {
-    var answer = plain(
+    var response = plain(
       .notFound,
       path.contains("/v1/")
-        ? "Invalid URL path: not a recognized HTTP API endpoint\n"
-        : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n")
-    answer.head.headers = [("X-Content-Type-Options", "nosniff")]
-    return answer
+        ? "Invalid URL path: the API has no such endpoint; check the spelling\n"
+        : "Invalid URL path: nothing is served here; API paths begin with /v1/\n")
+    response.head.headers = [("X-Content-Type-Options", "nosniff")]
+    return response
   }
 
   private func plain(_ status: HTTPStatus, _ text: String) -> DirectResponse {

@@ -12,7 +12,7 @@ final class APIHandler: RequestHandler {
   let gate: Gate
   let resources: LoopResources
   private let load: LoopLoad?
-  /// The ten seconds in which a refused connection was logged last.
+  /// The ten-second period in which a rejected connection was last logged.
   private let refusalLoggedIn = Atomic<UInt64>(0)
   private static let refusedConnections = MetricsRegistry.shared.counter(
     "overload.refused", [MetricLabel("work", "connections")])
@@ -29,7 +29,7 @@ final class APIHandler: RequestHandler {
     let response = gate.api.audit != nil || Tracer.shared.isEnabled ? observe(request, &decision, response) : response
     switch decision {
     case .malformed: return .reject
-    case .answer(let direct):
+    case .respond(let direct):
       send(direct, response)
       return .respond
     case .handle(let admitted):
@@ -66,7 +66,7 @@ final class APIHandler: RequestHandler {
     let period = MonotonicClock.now() / 10_000_000_000
     guard refusalLoggedIn.exchange(period, ordering: .relaxed) != period else { return }
     gate.api.logger.warning(
-      "refusing connections of a client that has too many; see limits.http_max_conns_per_client",
+      "rejecting connections from a client over its limit; see limits.http_max_conns_per_client",
       metadata: ["from": "\(address)", "limit": "\(limit)"])
   }
 
@@ -77,14 +77,15 @@ final class APIHandler: RequestHandler {
     if case .handle(var admitted) = decision {
       let route = (gate.router.endpoints[admitted.endpoint].path, admitted.request.isBlocking)
       admitted.observer = RequestObserver(request, route: route, gate.api)
-      (response.observer, decision) = (admitted.observer, .handle(admitted))
+      response.observer = admitted.observer
+      decision = .handle(admitted)
     } else {
       response.observer = RequestObserver(request, route: nil, gate.api)
     }
     return response
   }
 
-  /// Runs a request as soon as it is known what its token may do.
+  /// Runs a request once its token is resolved.
   private func resolve(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
     guard let token = gate.unresolvedToken(of: admitted) else { return run(admitted, response) }
     let unresolved = UnresolvedRequest(admitted, response)
@@ -109,7 +110,7 @@ final class APIHandler: RequestHandler {
     if exchange.isOpen { response.deferred(to: exchange) }
   }
 
-  /// Runs a request, or refuses it because of overload. Writes are limited where they wait, on the leader.
+  /// Runs a request, or rejects it under overload. Writes are limited on the leader, where they queue.
   private func admit(_ exchange: Exchange, isDispensable: Bool, _ run: () -> Void) {
     guard isDispensable, let load else { return run() }
     if exchange.admitWatch(), load.run(for: exchange.caller.hashValue, run) { return }
@@ -139,7 +140,7 @@ private final class UnresolvedRequest: PendingResponse, @unchecked Sendable {
 }
 
 extension HTTPServer {
-  /// Serves the API. What `API.update` changes counts for the next request, and on connections that are open, too.
+  /// Serves the API. `API.update` takes effect with the next request, even on open connections.
   ///
   /// - Parameter group: the event loops that connections run on; it outlives the server.
   package convenience init(api: API, group: any EventLoopGroup) {

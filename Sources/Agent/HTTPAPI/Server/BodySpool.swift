@@ -3,13 +3,13 @@ import NIOCore
 import ProconsulHTTPServer
 import ProconsulKernel
 
-/// Writes the body of a request to disk as it comes in, away from the event loop. A small one stays in memory.
+/// Spools a request body to disk, off the event loop. Small bodies stay in memory.
 ///
-/// Used on the loop of its connection only, but for the file, which its queue writes to.
+/// Confined to its connection's event loop, except for the file, which `queue` writes.
 final class BodySpool: BodySink {
-  /// Bytes up to which a body stays in memory.
+  /// The largest body that stays in memory, in bytes.
   static let memoryLimit = 64 << 10
-  /// Bytes that may wait for the disk; beyond, nothing more is read from the client.
+  /// Reading from the client pauses while more than this many bytes wait for the disk.
   static let waitingLimit = 4 << 20
 
   private let folder: String
@@ -47,7 +47,7 @@ final class BodySpool: BodySink {
     let count = bytes.readableBytes
     guard count > 0 else { return }
     waiting += count
-    // The box is opened on the loop only.
+    // Unwrapped only on the loop.
     let owner = NIOLoopBound(self, eventLoop: loop)
     queue.async { [slot, folder, loop] in
       let problem = slot.write(bytes, in: folder)
@@ -61,17 +61,17 @@ final class BodySpool: BodySink {
     onProgress?()
   }
 
-  /// What came, to be called once everything is in its place.
+  /// The complete body. Call it only after all writes have finished.
   func finish() -> SpoolFile { slot.file ?? SpoolFile(Array((small ?? ByteBuffer()).readableBytesView)) }
 }
 
-/// The file of a body: made with the first bytes.
+/// The spool file, created on the first write.
 private final class SpoolSlot: @unchecked Sendable {
   // Sendable: written on one serial queue, and read on the loop after that queue has reported its last work there.
   private(set) var file: SpoolFile?
   private var hasFailed = false
 
-  /// Returns what went wrong.
+  /// Returns the error message, if any.
   func write(_ bytes: ByteBuffer, in folder: String) -> String? {
     if hasFailed { return nil }
     do throws(SpoolFile.Failure) {

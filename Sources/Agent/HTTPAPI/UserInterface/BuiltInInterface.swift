@@ -1,7 +1,7 @@
 import Model
 import ProconsulRoutes
 
-/// Serves the web interface that is part of the program: its script, its styles, and one page for every other path.
+/// Serves the embedded web interface: its assets, and the same page for every other path.
 enum BuiltInInterface {
   private static let policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
@@ -69,6 +69,6 @@ enum BuiltInInterface {
 }
 
 extension UISettings.Asset {
-  /// Checksum and length, with which every gzip file ends (RFC 1952).
+  /// The CRC and length from the gzip trailer (RFC 1952).
   fileprivate var version: String { String(gzip.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 36) }
 }

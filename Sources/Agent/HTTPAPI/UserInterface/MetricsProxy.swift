@@ -3,10 +3,10 @@ import ProconsulAuthentication
 import ProconsulHTTPServer
 import ProconsulRoutes
 
-/// `/v1/internal/ui/metrics-proxy/`: lets the web interface read a metrics server that browsers cannot reach. No header of the
-/// client goes there, and neither does its token.
+/// `/v1/internal/ui/metrics-proxy/`: lets the web interface query a metrics server that browsers cannot reach. The
+/// client's headers and token are not forwarded.
 package struct MetricsProxy: Sendable {
-  /// Bytes of an answer.
+  /// The maximum size of a response, in bytes.
   private static let answerLimit = 8 << 20
 
   private let baseURL: String
@@ -26,13 +26,15 @@ package struct MetricsProxy: Sendable {
 
   static func forward(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     // Metrics name services and nodes, and cannot be filtered by them.
-    try exchange.rights.require(.nodeReadAll)
-    guard let proxy = api.settings.ui.metricsProxy else { throw .notFound("Metrics proxy is not enabled") }
+    try exchange.permissions.require(.nodeReadAll)
+    guard let proxy = api.settings.ui.metricsProxy else {
+      throw .notFound("No metrics server is configured; set ui_config.metrics_proxy.base_url")
+    }
     proxy.transport.perform(try proxy.outbound(request)) { result in
       exchange.loop.execute {
         switch result {
         case .failure(let failure):
-          exchange.fail(HTTPError(HTTPStatus(code: 502), "The metrics server did not answer: \(failure.reason)"))
+          exchange.fail(HTTPError(HTTPStatus(code: 502), "The metrics server did not respond: \(failure.reason)"))
         case .success(let answer):
           var head = ResponseHead(HTTPStatus(code: UInt16(clamping: answer.status)))
           head.headers = [("X-Content-Type-Options", "nosniff")]

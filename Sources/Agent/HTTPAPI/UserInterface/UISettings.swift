@@ -2,7 +2,7 @@ import ProconsulRoutes
 
 /// The built-in web interface, and what `ui_config` says about it.
 package struct UISettings: Sendable {
-  /// A file that is part of the program.
+  /// A file embedded in the binary.
   package struct Asset: @unchecked Sendable {
     // Sendable: the bytes never change and are never freed.
     let plain: UnsafeRawBufferPointer
@@ -44,7 +44,9 @@ extension Endpoints {
     }
     return [
       Endpoint(
-        settings.uiPath, [.outsideAPI, .ignoresNamespace], Route(.get, .open, serve), Route(.head, .open, serve))
+        settings.uiPath, [.outsideAPI, .ignoresNamespace],
+        Route(.get, .open, serve, doc: .init("Serves the web interface.")),
+        Route(.head, .open, serve, doc: .init("Serves the web interface.")))
     ]
   }
 }

@@ -6,8 +6,7 @@ import ProconsulRoutes
   import Glibc
 #endif
 
-/// Files of a directory. Whatever is no file there is a page of the interface itself, which finds out from the path what to
-/// show: it gets the start page.
+/// Serves the files of a directory. Any other path gets `index.html`, because the interface routes in the browser.
 struct UserInterfaceFiles: Sendable {
   let directory: String
 
@@ -23,7 +22,7 @@ struct UserInterfaceFiles: Sendable {
       case .success(.none): exchange.fail(HTTPError(.notFound, "404 page not found\n"))
       case .failure(let error):
         api.logger.error(
-          "a file of the web interface cannot be read", metadata: ["path": "\(path)", "error": "\(error)"])
+          "cannot read a web interface file", metadata: ["path": "\(path)", "error": "\(error)"])
         exchange.fail(.server("the file cannot be read"))
       }
     }
@@ -51,7 +50,7 @@ struct UserInterfaceFiles: Sendable {
     }
   }
 
-  /// By the end of the name; browsers refuse scripts and styles of another type.
+  /// Chosen by file extension. Browsers reject scripts and styles with the wrong type.
   static func contentType(_ path: String) -> String {
     switch path.split(separator: "/").last?.split(separator: ".").last?.lowercased() {
     case "html", "htm": "text/html; charset=utf-8"
@@ -73,9 +72,9 @@ struct UserInterfaceFiles: Sendable {
   }
 }
 
-/// A file that is read piece by piece, so that its size costs no memory. Its methods block.
+/// A file that is read chunk by chunk, so that its size costs no memory. Its methods block.
 private final class FileReader: Sendable {
-  /// Bytes of one piece.
+  /// Bytes of one chunk.
   private static let pieceSize = 256 * 1024
 
   let path: String
@@ -106,7 +105,7 @@ private final class FileReader: Sendable {
 
   deinit { close(descriptor) }
 
-  /// The next piece; empty at the end.
+  /// The next chunk; empty at the end.
   func next() throws -> [UInt8] {
     try [UInt8](unsafeUninitializedCapacity: Self.pieceSize) { buffer, count in
       let result = read(descriptor, buffer.baseAddress, buffer.count)

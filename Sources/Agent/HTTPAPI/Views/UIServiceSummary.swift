@@ -1,14 +1,14 @@
 import Model
 import ProconsulSubjects
 
-/// A service with the health of all its instances in three numbers.
+/// A service with its checks counted by status.
 struct UIServiceSummary: Record {
   var kind = ServiceKind.typical
   var name = ""
   var datacenter = ""
   var tags: [String] = []
   var nodes: [String] = []
-  /// The systems that registered instances from outside, by the `external-source` of their metadata.
+  /// The `external-source` metadata values of the instances.
   var externalSources: [String] = []
   var instanceCount = 0
   var checksPassing = 0
@@ -36,12 +36,12 @@ struct UIServiceSummary: Record {
     $0.field("ConnectNative", \.connectNative)
   }
 
-  /// One summary per service name, in the order of names. The checks of a node count once per service on it, and those of
-  /// proxies also for the service that they stand for.
+  /// One summary per service, sorted by name. A node's checks count once for each service on it; a proxy's checks also
+  /// count for its destination service.
   static func summaries(of instances: [ServiceInstance], datacenter: String) -> [UIServiceSummary] {
     var builders: [String: Builder] = [:]
     for instance in instances {
-      // Fields are read where they lie: a copy of each record would take most of the time.
+      // Read fields in place: copying each record would dominate the run time.
       let own = instance.service.value.service
       builders[own, default: Builder(name: own, datacenter: datacenter)].add(instance)
       guard let name = instance.proxiedService else { continue }
@@ -50,7 +50,7 @@ struct UIServiceSummary: Record {
     return builders.values.map(\.finished).filter { $0.instanceCount > 0 }.sorted { bytewiseLess($0.name, $1.name) }
   }
 
-  /// The same of the services behind a gateway. Those without instances are in no datacenter.
+  /// Summaries of the services behind a gateway. Those without instances have no datacenter.
   static func summaries(of linked: [LinkedInstance]) -> [UIServiceSummary] {
     let instances = linked.compactMap(\.instance)
     let found = summaries(of: instances, datacenter: instances.first?.node.value.datacenter ?? "")
@@ -93,7 +93,7 @@ struct UIServiceSummary: Record {
       add(proxy: instance)
     }
 
-    /// Adds what a proxy says about its service, which is also what every instance says about its own.
+    /// Adds the checks and proxy mode of an instance or of its proxy.
     mutating func add(proxy instance: ServiceInstance) {
       let proxy = instance.service.value.proxy
       if !proxy.isEmptyValue, proxy.value.mode == "transparent" { summary.transparentProxy = true }
@@ -122,7 +122,7 @@ struct UIServiceSummary: Record {
 }
 
 extension ServiceInstance {
-  /// The service that it is a sidecar of.
+  /// The destination service, if this is a sidecar proxy.
   fileprivate var proxiedService: String? {
     service.value.kind == ServiceKind.connectProxy ? service.value.proxy.value.destinationServiceName : nil
   }
@@ -131,7 +131,7 @@ extension ServiceInstance {
 /// A service in the list of all services.
 struct UIServiceListing: Record {
   var summary = UIServiceSummary()
-  /// Whether a proxy stands for the service.
+  /// Whether the service has a sidecar proxy.
   var connectedWithProxy = false
   var connectedWithGateway = false
 
@@ -143,7 +143,7 @@ struct UIServiceListing: Record {
     $0.field("ConnectedWithGateway", \.connectedWithGateway)
   }
 
-  /// - Parameter links: which services stand behind which gateways.
+  /// - Parameter links: the services behind each gateway.
   static func listings(
     of instances: [ServiceInstance], _ links: [GatewayService], datacenter: String
   ) -> [UIServiceListing] {
@@ -161,7 +161,7 @@ struct UIServiceListing: Record {
   }
 }
 
-/// What a gateway leads to.
+/// The number of services behind a gateway.
 struct UIGatewayConfig: Record {
   var associatedServiceCount = 0
 

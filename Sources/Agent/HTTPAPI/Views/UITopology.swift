@@ -1,12 +1,12 @@
 import Model
 import ProconsulSubjects
 
-/// What a service calls and what calls it, as the user interface wants it.
+/// A service's upstreams and downstreams, for the web interface.
 struct UITopology: Record {
   var `protocol` = ""
   var isTransparent = false
-  var upstreams: [UINeighbour] = []
-  var downstreams: [UINeighbour] = []
+  var upstreams: [UINeighbor] = []
+  var downstreams: [UINeighbor] = []
   var isFiltered = false
 
   init() {}
@@ -16,8 +16,8 @@ struct UITopology: Record {
     guard let found = answer.topology else { return }
     self.protocol = found.protocol
     isTransparent = found.isTransparent
-    upstreams = UINeighbour.all(found.upstreams, found.upstreamSources, found.upstreamDecisions)
-    downstreams = UINeighbour.all(found.downstreams, found.downstreamSources, found.downstreamDecisions)
+    upstreams = UINeighbor.all(found.upstreams, found.upstreamSources, found.upstreamDecisions)
+    downstreams = UINeighbor.all(found.downstreams, found.downstreamSources, found.downstreamDecisions)
   }
 
   static let schema = Schema<UITopology>("agent.ServiceTopology") {
@@ -29,10 +29,10 @@ struct UITopology: Record {
   }
 }
 
-/// A service at the other end of a call.
-struct UINeighbour: Record {
+/// An upstream or downstream service.
+struct UINeighbor: Record {
   var summary = UIServiceSummary()
-  /// From what the call is known.
+  /// How the dependency was discovered.
   var source = ""
   var intention = IntentionSummary()
 
@@ -41,20 +41,20 @@ struct UINeighbour: Record {
   /// - Parameter nodes: the instances of the services, and their proxies.
   static func all(
     _ nodes: [CheckServiceNode], _ sources: [String: String], _ decisions: [String: IntentionSummary]
-  ) -> [UINeighbour] {
+  ) -> [UINeighbor] {
     let instances = nodes.compactMap(\.instance)
     return UIServiceSummary.summaries(of: instances, datacenter: instances.first?.node.value.datacenter ?? "")
       .filter { $0.kind != ServiceKind.connectProxy }
       .map { summary in
-        var neighbour = UINeighbour()
-        neighbour.summary = summary
-        neighbour.source = sources[summary.name] ?? ""
-        neighbour.intention = decisions[summary.name] ?? IntentionSummary()
-        return neighbour
+        var neighbor = UINeighbor()
+        neighbor.summary = summary
+        neighbor.source = sources[summary.name] ?? ""
+        neighbor.intention = decisions[summary.name] ?? IntentionSummary()
+        return neighbor
       }
   }
 
-  static let schema = Schema<UINeighbour>("agent.ServiceTopologySummary") {
+  static let schema = Schema<UINeighbor>("agent.ServiceTopologySummary") {
     $0.embed(\.summary)
     $0.field("Source", \.source)
     $0.field("Intention", \.intention)

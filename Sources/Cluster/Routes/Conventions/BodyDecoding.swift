@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 
-/// Bodies as records.
+/// Decoding of request bodies.
 extension Request {
   /// The record in the body.
   ///
@@ -22,7 +22,7 @@ extension Request {
 
   /// The first JSON value of the body; what follows is ignored, as a stream decoder does.
   ///
-  /// - Parameter failure: what the text of an error begins with.
+  /// - Parameter failure: the prefix of error messages.
   package func json(failure: String = "Request decode failed: ") throws(HTTPError) -> Dynamic {
     let result = body.withUnsafeReadableBytes { bytes -> Result<Dynamic, JSONError> in
       do throws(JSONError) { return .success(try Dynamic(firstJSON: bytes)) } catch { return .failure(error) }
@@ -33,7 +33,7 @@ extension Request {
     }
   }
 
-  /// A stream that ends before a value begins is at its end; inside a value, it ends unexpectedly.
+  /// Reports `EOF` for an empty body and `unexpected EOF` for a truncated value, as Go does.
   func streamText(_ error: JSONError) -> String {
     guard error == .unexpectedEnd else { return error.description }
     let isBlank = body.readableBytesView.allSatisfy { [0x20, 0x09, 0x0A, 0x0D].contains($0) }
@@ -42,7 +42,7 @@ extension Request {
 }
 
 extension DecodingError {
-  /// Consul decodes bodies into types without a name, so that paths begin with a dot.
+  /// The message in the format of Go's JSON decoder, with a leading dot in field paths as Consul reports them.
   package func apiText(_ type: String) -> String {
     guard case .mismatch(let path, let found, let expected) = self else { return description }
     if path.isEmpty { return "json: cannot unmarshal \(found) into Go value of type \(type)" }

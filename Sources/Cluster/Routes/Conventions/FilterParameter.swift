@@ -2,10 +2,10 @@ import Model
 import ProconsulKernel
 import Synchronization
 
-/// The `filter` parameter, bound to the type of the answer's elements.
+/// The `filter` parameter, compiled for the response's element type.
 package struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable, Hashable {
   private let text: String
-  /// Nil lets everything through.
+  /// Nil matches everything.
   private let filter: Filter<Element>?
 
   package init() {
@@ -13,7 +13,7 @@ package struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable
     filter = nil
   }
 
-  /// - Throws: the reason in Consul's words, with the status that it gives it.
+  /// - Throws: an error response if the expression is invalid.
   package init(_ request: borrowing Request) throws(HTTPError) {
     guard !request.query.isEmpty, let text = request.query["filter"], !text.isEmpty else {
       self.init()
@@ -36,15 +36,15 @@ package struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable
 
   package var isEmpty: Bool { filter == nil }
 
-  /// Hands on the elements that match: at once if that is little work, otherwise after `FilterThreads` have done it. A filter
-  /// that exceeds its budget fails the request.
+  /// Calls `proceed` with the matching elements. Cheap filters run inline, others on `FilterThreads`. A filter that
+  /// exceeds its budget fails the request.
   package func select<Original: Sendable>(
     from elements: [Original], as transform: @escaping @Sendable (Original) -> Element, for exchange: Exchange,
     then proceed: @escaping @Sendable ([Original]) -> Void
   ) {
     guard let filter else { return proceed(elements) }
     if let found = try? filter.select(from: elements, budget: .inline, transform) { return proceed(found) }
-    exchange.takesSeveralTurns()
+    exchange.beginLongResponse()
     let done: @Sendable (Result<[Original]?, ServerError>) -> Void = { result in
       switch result {
       case .success(let found?): proceed(found)
@@ -52,7 +52,7 @@ package struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable
       case .failure(let error): exchange.failRead(error)
       }
     }
-    // Callers that have left must not leave their work behind.
+    // Skip the work if the client has disconnected.
     let interest = Interest()
     exchange.onCancel = { interest.isGone.store(true, ordering: .relaxed) }
     FilterThreads.run(for: exchange.caller, exchange.api.overload, on: exchange.loop, then: done) {

@@ -1,4 +1,4 @@
-/// A truth value as parameters may spell it.
+/// A boolean in any spelling that Go accepts.
 package struct GoBool: Equatable {
   package let isTrue: Bool
 

@@ -1,6 +1,6 @@
 import ProconsulHTTPServer
 
-/// Namespaces and partitions do not exist here; requests that name one are refused rather than misunderstood.
+/// Namespaces and partitions are not supported. Requests that name one are rejected rather than misinterpreted.
 package enum Namespaces {
   private static let kinds: [(parameter: String, header: StaticString, shown: String, plural: String)] = [
     ("ns", "x-consul-namespace", "X-Consul-Namespace", "Namespaces"),
@@ -12,11 +12,11 @@ package enum Namespaces {
   {
     for kind in kinds {
       if let span = head.header(kind.header, in: memory), span.count > 0 {
-        return .badRequest("Invalid header: \"\(kind.shown)\" - \(kind.plural) are a Consul Enterprise feature")
+        return .badRequest("\(kind.plural) are not supported; remove the \(kind.shown) header")
       }
       if !query.isEmpty, let value = query[kind.parameter], !value.isEmpty {
         return .badRequest(
-          "Invalid query parameter: \"\(kind.parameter)\" - \(kind.plural) are a Consul Enterprise feature")
+          "\(kind.plural) are not supported; remove ?\(kind.parameter)")
       }
     }
     return nil

@@ -2,17 +2,17 @@ import Model
 import ProconsulKernel
 
 extension QueryOptions {
-  /// What the parameters say that all requests share: datacenter, consistency, waiting. The gate reads them before any endpoint
-  /// runs, so that a request which is malformed changes nothing.
+  /// Parses the common parameters: datacenter, consistency and blocking. The gate does this before the handler runs, so
+  /// that a malformed request has no effect.
   ///
-  /// - Parameter mayBeOld: whether the endpoint is one of those that `discovery_max_stale` is about.
-  /// - Throws: 400 for a value that is none, and for wishes that exclude each other.
+  /// - Parameter allowsDiscoveryStale: whether `discovery_max_stale` applies to the endpoint.
+  /// - Throws: 400 for invalid values and conflicting parameters.
   package init(
-    _ query: QueryParameters, cacheControl: String?, mayBeOld: Bool, _ settings: HTTPSettings
+    _ query: QueryParameters, cacheControl: String?, allowsDiscoveryStale: Bool, _ settings: HTTPSettings
   ) throws(HTTPError) {
     self.init()
     maxTime = min(settings.defaultQueryTime, settings.maxQueryTime)
-    let discoveryMaxStale = mayBeOld ? settings.discoveryMaxStale : .zero
+    let discoveryMaxStale = allowsDiscoveryStale ? settings.discoveryMaxStale : .zero
     if query.isEmpty, cacheControl == nil, discoveryMaxStale <= .zero { return }
     // The short name is the older one.
     datacenter = ["datacenter", "dc"].lazy.compactMap { query[$0] }.first { !$0.isEmpty } ?? ""
@@ -29,37 +29,45 @@ extension QueryOptions {
   private mutating func readConsistency(_ query: QueryParameters, _ settings: HTTPSettings) throws(HTTPError) {
     var stale = query.has("stale")
     if let text = query["max_stale"], !text.isEmpty {
-      guard let limit = GoDuration(text) else { throw .badRequest("Invalid max_stale value \"\(text)\"") }
+      guard let limit = GoDuration(text) else {
+        throw .badRequest("?max_stale \"\(text)\" is not a duration; use a value such as 10s")
+      }
       maxStale = limit
       if limit > .zero { stale = true }
     }
     let consistent = query.has("consistent")
     if stale, consistent {
-      throw .badRequest("Cannot specify ?stale with ?consistent, conflicting semantics.")
+      throw .badRequest("A read cannot be both ?stale and ?consistent; remove one of them")
     }
     if consistent, settings.usesCache, query.has("cached") {
-      throw .badRequest("Cannot specify ?cached with ?consistent, conflicting semantics.")
+      throw .badRequest("A read cannot be both ?cached and ?consistent; remove one of them")
     }
-    consistency = stale ? .stale : consistent ? .consistent : .leaseBased
+    if stale {
+      consistency = .stale
+    } else {
+      consistency = consistent ? .consistent : .leaseBased
+    }
   }
 
   private mutating func readWaiting(_ query: QueryParameters, _ settings: HTTPSettings) throws(HTTPError) {
     if let text = query["index"], !text.isEmpty {
       guard text.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let index = UInt64(text) else {
-        throw .badRequest("Invalid index")
+        throw .badRequest("?index is not an unsigned integer; pass the X-Consul-Index of the previous response")
       }
       minIndex = index
     }
     if let text = query["wait"], !text.isEmpty {
-      guard let wait = GoDuration(text), wait >= .zero else { throw .badRequest("Invalid wait time") }
-      // No time at all means the default, too.
+      guard let wait = GoDuration(text), wait >= .zero else {
+        throw .badRequest("?wait is not a valid duration; use a value such as 30s or 5m")
+      }
+      // Zero also means the default.
       if wait > .zero { maxTime = min(wait, settings.maxQueryTime) }
     }
   }
 }
 
 extension Request {
-  /// How a read wants to be answered.
+  /// The query options, including the token.
   package func readOptions(_ exchange: Exchange) -> QueryOptions {
     var options = options
     options.token = exchange.token
@@ -69,24 +77,24 @@ extension Request {
   /// The datacenter that a request is about; "" means the agent's own.
   package var datacenter: String { options.datacenter }
 
-  /// Whether proxies and gateways are to be shown with what config entries add to them.
+  /// Whether to merge config entries into proxies and gateways.
   package var mergesConfiguration: Bool { query.has("merge-central-config") }
 
-  /// The number in a parameter that writes take; nil when the request does not have it.
+  /// An unsigned integer parameter; nil if it is absent.
   ///
-  /// - Throws: in the words of Go's `strconv.ParseUint`, with the status that Consul gives it.
+  /// - Throws: 500 for an invalid number, the status that Consul uses.
   package func unsignedParameter(_ name: String) throws(HTTPError) -> UInt64? {
     guard let text = query[name] else { return nil }
     guard !text.isEmpty, text.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else {
-      throw .server("strconv.ParseUint: parsing \"\(text)\": invalid syntax")
+      throw .server("?\(name) \"\(text)\" is not an unsigned integer; use digits only")
     }
     guard let value = UInt64(text) else {
-      throw .server("strconv.ParseUint: parsing \"\(text)\": value out of range")
+      throw .server("?\(name) \"\(text)\" is too large; it must fit in 64 bits")
     }
     return value
   }
 
-  /// Pairs `name:value` of repeated parameters.
+  /// The `name:value` pairs of all `node-meta` parameters.
   package var nodeMeta: StringMap {
     var meta = StringMap()
     if query.isEmpty { return meta }
@@ -99,10 +107,9 @@ extension Request {
 }
 
 extension CacheFreshness {
-  /// What the `Cache-Control` header of a request says (RFC 9111 section 5.2.1); directives that mean nothing here are
-  /// ignored.
+  /// Parses a request's `Cache-Control` header (RFC 9111 section 5.2.1). Unknown directives are ignored.
   ///
-  /// - Throws: 400 for a number that is none.
+  /// - Throws: 400 for an invalid number.
   package init(cacheControl value: String?) throws(HTTPError) {
     self.init()
     guard let value, !value.isEmpty else { return }
@@ -120,7 +127,7 @@ extension CacheFreshness {
 
   private static func seconds(_ pieces: [Substring]) throws(HTTPError) -> UInt64 {
     guard pieces.count == 2, let seconds = Int(pieces[1].filter({ $0 != " " })), seconds >= 0 else {
-      throw .badRequest("Invalid Cache-Control header.")
+      throw .badRequest("Cache-Control has an invalid number; give max-age and stale-if-error in whole seconds")
     }
     return UInt64(seconds)
   }

@@ -1,8 +1,7 @@
 import Model
 import ProconsulKernel
 
-/// What answers show of nodes and services, with the addresses under which other datacenters reach them
-/// (`translate_wan_addrs`): those tagged `wan`, where there are any.
+/// A value whose addresses can be replaced by their `wan` tagged addresses (`translate_wan_addrs`).
 package protocol WANAddressed {
   var withWANAddresses: Self { get }
 }
@@ -20,7 +19,7 @@ extension Row: WANAddressed where Value: WANAddressed {
 }
 
 extension Exchange {
-  /// The answer as clients here are to see it: what lies in another datacenter by its addresses for others.
+  /// Translates to WAN addresses if the result comes from another datacenter.
   package func shown<Reply>(_ answer: Answer<Reply>, in datacenter: String) -> Answer<Reply> {
     guard api.settings.translatesWANAddresses, !datacenter.isEmpty, datacenter != api.backend.datacenter,
       let value = (answer.value as? any WANAddressed)?.withWANAddresses as? Reply

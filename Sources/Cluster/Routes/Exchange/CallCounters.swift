@@ -1,7 +1,7 @@
 import ProconsulHTTPServer
 import ProconsulTelemetry
 
-/// Counts the requests about the catalog: received, answered, failed.
+/// Counts catalog requests: received, succeeded and failed.
 package struct CallCounters: Sendable {
   package let received: MetricCounter
   private let answered: MetricCounter
@@ -16,7 +16,7 @@ package struct CallCounters: Sendable {
     "/v1/catalog/gateway-services/": "catalog_gateway_services",
   ]
 
-  /// Nil for endpoints that are not counted so.
+  /// Nil for endpoints without such counters.
   package init?(_ endpoint: Endpoint, node: String) {
     guard let name = Self.names[endpoint.path] else { return nil }
     let registry = MetricsRegistry.shared
@@ -35,11 +35,11 @@ package struct CallCounters: Sendable {
   }
 }
 
-/// What the API counts of all requests alike.
+/// Metrics common to all routes.
 enum RouteMetrics {
   static let calls = MetricsRegistry.shared.counter("client.rpc", isHot: true)
 
-  /// The time that requests of one method and path take.
+  /// The latency of requests with this method and path.
   static func duration(_ method: HTTPMethod, _ path: String) -> MetricSample {
     let path = path.drop { $0 == "/" }.replacing("/", with: "_")
     return MetricsRegistry.shared.sample(

@@ -2,34 +2,33 @@ import Model
 import NIOCore
 import ProconsulStore
 
-/// Responses with lists of any length: what does not fit into one piece is encoded, and sent, a piece per turn of the event loop.
+/// List responses. Long ones are encoded and sent one chunk per turn of the event loop.
 extension Exchange {
-  /// Answers with a JSON list.
+  /// Responds with a JSON list.
   package func list<Elements: Sequence>(
     _ head: ResponseHead = ResponseHead(), _ elements: Elements,
     _ write: @escaping (inout JSONWriter, Elements.Element) -> Void
   ) {
-    guard mayAnswer() else { return }
+    guard mayRespond() else { return }
     let list = ListEncoder(elements, write)
     if list.writeNext(&resources.json) { return finish { sendJSON(head, $0) } }
     let response = LongList(self, head, list)
-    takesSeveralTurns()
+    beginLongResponse()
     resources.turns.add { response.sendNext() }
   }
 
-  /// Answers with JSON that shows nothing but the rows of `elements`, so that it need not be encoded again while they stay the
-  /// same.
+  /// Responds with JSON that depends only on the rows of `elements`, so that the encoded body can be cached.
   package func list<Element: CacheableElement>(
     _ head: ResponseHead, _ view: BodyFormat.View, _ elements: [Element],
     _ write: @escaping (inout JSONWriter, Element) -> Void
   ) {
-    guard mayAnswer() else { return }
+    guard mayRespond() else { return }
     let format = BodyFormat(view: view, isPretty: isPretty, acceptsGzip: acceptsGzip && head.isFromAPI)
     let key = BodyCache.Key(format, elements)
     if let cached = resources.cached(key) { return send(head, cached) }
     let list = ListEncoder(elements, isObject: view == .tags, write)
     let body = resources.body(key, elements, list) { [self] in send(head, $0) }
-    if let body { send(head, body) } else { takesSeveralTurns() }
+    if let body { send(head, body) } else { beginLongResponse() }
   }
 
   /// Sends a body of any length, as fast as the client reads it.
@@ -63,8 +62,8 @@ extension Exchange {
 private final class LongList: @unchecked Sendable {
   // Sendable so that completions can carry it: everything here is used on the event loop of the exchange only.
 
-  /// A list of up to so many bytes is sent when it is complete, so that the client gets its length. A longer one is sent while it
-  /// is encoded, and needs no memory but that of a piece.
+  /// Lists up to this many bytes are buffered and sent with a `Content-Length`. Longer ones are streamed, one chunk in
+  /// memory at a time.
   private static let wholeLimit = 16 << 20
 
   private let exchange: Exchange
@@ -74,7 +73,7 @@ private final class LongList: @unchecked Sendable {
   private var body: ByteBuffer
   private var isStreamed = false
 
-  /// - Parameter list: whose first piece is in `resources.json`.
+  /// - Parameter list: whose first chunk is in `resources.json`.
   init(_ exchange: Exchange, _ head: ResponseHead, _ list: ListEncoder) {
     self.exchange = exchange
     self.head = head
@@ -86,7 +85,7 @@ private final class LongList: @unchecked Sendable {
     self.body = body
   }
 
-  /// The list may have been the last to hold the version of the state that it is about.
+  /// The list may hold the last reference to an old version of the state, which is slow to free.
   deinit { Disposal.release(encoder) }
 
   func sendNext() {
@@ -102,9 +101,9 @@ private final class LongList: @unchecked Sendable {
     sendBody(isLast: isLast)
   }
 
-  /// Sends what is encoded, and goes on when the client has read it.
+  /// Sends the encoded bytes, and continues once the client has read them.
   private func sendBody(isLast: Bool) {
-    // A piece may become so small that all of it is still in the compressor.
+    // The compressor may still be buffering the whole chunk.
     if body.readableBytes == 0 { return resources.turns.add { self.sendNext() } }
     let part = body
     body = ByteBuffer()

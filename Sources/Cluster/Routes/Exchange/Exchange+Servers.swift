@@ -2,15 +2,15 @@ import Model
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// Calls of the servers on behalf of a request.
+/// RPCs to the servers on behalf of a request.
 extension Exchange {
-  /// Runs a query, now or when its answer changed, and hands the answer on.
+  /// Runs a query, blocking if requested, and passes on its result.
   package func read<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
     guard isOpen else { return }
     RouteMetrics.calls.increment()
-    asksServers()
+    delegatesToServers()
     let waiting = api.backend.query(query, options, on: loop) { [self] result in
       switch result {
       case .success(let value):
@@ -24,12 +24,12 @@ extension Exchange {
     if isOpen { pending = waiting }
   }
 
-  /// The same through the agent's cache, where the request asks for that.
+  /// Like `read`, but through the agent's cache if the request has `?cached`.
   package func readCached<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
     guard options.cache != nil else { return read(query, options, answer) }
-    asksServers()
+    delegatesToServers()
     identified { [self] in
       follow(
         api.cache.query(query, options, on: loop) { [self] in
@@ -38,13 +38,13 @@ extension Exchange {
     }
   }
 
-  /// Goes on if the token of the request is one. Servers ask that themselves; what memory answers does not reach them.
+  /// Continues if the request's token exists. The servers check this themselves, but cache hits never reach them.
   package func identified(_ proceed: @escaping @Sendable () -> Void) {
-    if !serversAsk || api.isOpen || token.isEmpty { return proceed() }
-    let standing = Standing(resolver: api.resolver, token: token)
+    if !serversAuthorize || api.isOpen || token.isEmpty { return proceed() }
+    let resolvedToken = ResolvedToken(resolver: api.resolver, token: token)
     let decide: @Sendable () -> Void = { [self] in
       do throws(HTTPError) {
-        _ = try standing.rights()
+        _ = try resolvedToken.permissions()
         proceed()
       } catch {
         failRead(error)
@@ -54,15 +54,14 @@ extension Exchange {
     api.resolver.find(token) { [loop] in loop.execute { decide() } }
   }
 
-  /// The health of a service, which a stream of events may keep current on an agent that has no server of its own: through
-  /// the cache where the request asks for that, and for requests that wait.
+  /// Like `readCached`, but on a client agent, blocking queries are served from a streaming subscription.
   package func readFollowed<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
     guard api.cache.views != nil, options.cache == nil, options.minIndex > 0 else {
       return readCached(query, options, answer)
     }
-    asksServers()
+    delegatesToServers()
     follow(
       api.cache.follow(query, options, on: loop) { [self] result in
         switch result {
@@ -72,7 +71,7 @@ extension Exchange {
       })
   }
 
-  /// Hands on what came through the cache, and notes how it came.
+  /// Passes on a result from the cache, and records whether it was a hit.
   package func takeCached<Reply>(
     _ result: Result<CachedAnswer<Reply>, ServerError>, _ answer: (Answer<Reply>) -> Void
   ) {
@@ -84,17 +83,17 @@ extension Exchange {
     }
   }
 
-  /// Gives a call up when the client goes away.
+  /// Cancels the call if the client disconnects.
   package func follow(_ call: (any PendingQuery)?) {
     if isOpen, let call { pending = call }
   }
 
-  /// Sends a change to the servers and hands the result on.
+  /// Sends a write to the servers and passes on its result.
   package func write<Request: WriteRequest>(
     _ request: Request, datacenter: String, _ answer: @escaping @Sendable (Request.Reply) -> Void
   ) {
     RouteMetrics.calls.increment()
-    asksServers()
+    delegatesToServers()
     api.backend.write(request, datacenter: datacenter, token: token, on: loop) { [self] result in
       switch result {
       case .success(let value):
@@ -107,7 +106,7 @@ extension Exchange {
     }
   }
 
-  /// Tells the log which call of the servers was answered.
+  /// Logs a completed RPC at level trace.
   private func traceCall(_ method: String, _ kind: String, _ options: QueryOptions?, isError: Bool) {
     guard LogOutput.shared.wants(.trace) else { return }
     LogOutput.shared.log(
@@ -118,7 +117,7 @@ extension Exchange {
       ])
   }
 
-  /// The headers that tell where an answer came from.
+  /// The query metadata for the response headers.
   package func meta<Reply>(_ answer: Answer<Reply>, _ options: QueryOptions, isStreamed: Bool = false) -> QueryMeta {
     var meta = QueryMeta()
     meta.index = answer.index
@@ -135,7 +134,7 @@ extension Exchange {
     return head
   }
 
-  /// The head of a successful answer, with what it tells of the agent's memory.
+  /// The head of a successful response, including the cache headers.
   package func head(meta: QueryMeta? = nil) -> ResponseHead {
     var head = ResponseHead(.ok, .json, meta: meta)
     switch cacheNote {

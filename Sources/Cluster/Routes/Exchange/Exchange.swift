@@ -12,8 +12,7 @@ enum CacheNote: Equatable {
   case miss
 }
 
-/// A request in progress, and how its response has to look. Endpoints answer it exactly once, immediately or later, always on
-/// `loop`.
+/// A request in progress. Its handler responds exactly once, immediately or later, and always on `loop`.
 package final class Exchange: PendingResponse, @unchecked Sendable {
   // Sendable so that completions of the servers can carry it: they run on `loop` (the contract of `Backend`), and everything
   // here is used on `loop` only.
@@ -24,7 +23,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package let caller: Caller
   /// What follows the path of the endpoint; "" for blocking queries, which are never logged as slow.
   private let suffix: String
-  /// The secret of the request, or the agent's default.
+  /// The request's token, or the agent's default token.
   package var token: String { caller.token }
   /// Whether it counts towards the agent's limit of watches.
   private var isWatch = false
@@ -46,30 +45,31 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   private var hasFailed = false
   /// Whether the response came from the agent's cache, for clients that asked for that.
   private(set) var cacheNote: CacheNote?
-  /// A query that waits for a change, while it does.
+  /// The blocking query in progress, if any.
   package var pending: (any PendingQuery)?
   /// Called when the client disconnects before the response is complete.
   package var onCancel: (() -> Void)?
 
-  /// Nil once the request was answered or the client has disconnected.
+  /// Nil once the request got its response or the client has disconnected.
   private var response: ResponseWriter?
-  private let initialRights: Rights
-  private var rightsWereChecked: Bool
-  /// Who asks, where this agent decides what they may be told; nil where the servers do, or nobody has to.
-  package private(set) var standing: Standing?
-  /// Whether the endpoint has returned without a response: one that comes later depends on what the token allows by then.
+  private let initialPermissions: TokenPermissions
+  private var permissionsWereChecked: Bool
+  /// The token, if this agent authorizes the request; nil if the servers do or no permission is needed.
+  package private(set) var resolvedToken: ResolvedToken?
+  /// Whether the handler returned without responding. A later response is authorized again.
   private var hasReturned = false
   /// Whether the request was ended because its token no longer allows it.
-  private var isWithdrawn = false
+  private var isRevoked = false
   private var streamed: Stream?
-  /// Whether the response is being encoded over several turns: the rights for its content were checked when that began.
+  /// Whether the response is being encoded over several turns. Permissions were checked when encoding began.
   private var isLong = false
-  /// Whether the servers ask what the token may do, whatever is asked of them.
-  package let serversAsk: Bool
+  /// Whether the servers authorize this request.
+  package let serversAuthorize: Bool
 
   package init(
     _ response: ResponseWriter, _ resources: LoopResources, api: API, request: borrowing Request, token: String,
-    rights: Rights, standing: Standing?, rightsWereChecked: Bool, serversAsk: Bool, endpoint: Endpoint,
+    permissions: TokenPermissions, resolvedToken: ResolvedToken?, permissionsWereChecked: Bool, serversAuthorize: Bool,
+    endpoint: Endpoint,
     duration: MetricSample?, calls: CallCounters?
   ) {
     self.response = response
@@ -77,10 +77,10 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     self.api = api
     caller = Caller(
       address: request.incoming.client.address, token: token, method: request.method, route: endpoint.path)
-    initialRights = rights
-    self.standing = standing
-    self.rightsWereChecked = rightsWereChecked
-    self.serversAsk = serversAsk
+    initialPermissions = permissions
+    self.resolvedToken = resolvedToken
+    self.permissionsWereChecked = permissionsWereChecked
+    self.serversAuthorize = serversAuthorize
     isBlocking = request.isBlocking
     suffix = isBlocking ? "" : request.suffix
     isPretty = api.settings.prettyByDefault || request.query.has("pretty")
@@ -96,23 +96,24 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     resources.page?.count(caller, now: start) { $0.requests += 1 }
   }
 
-  /// What the token may do now. A route that does not name its permission has to ask here before it answers, and once more
-  /// when it answers later.
-  package var rights: Rights {
-    rightsWereChecked = true
-    guard hasReturned, let standing else { return initialRights }
-    return (try? standing.rights()) ?? Rights(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
+  /// The token's current permissions. A handler that authorizes its own route must read this before it responds, and
+  /// again before a deferred response.
+  package var permissions: TokenPermissions {
+    permissionsWereChecked = true
+    guard hasReturned, let resolvedToken else { return initialPermissions }
+    return (try? resolvedToken.permissions())
+      ?? TokenPermissions(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
   }
 
-  /// The servers are asked for something, and ask what the token may do.
-  package func asksServers() {
-    if serversAsk { rightsWereChecked = true }
+  /// Records that the request goes to the servers, which check its permissions.
+  package func delegatesToServers() {
+    if serversAuthorize { permissionsWereChecked = true }
   }
 
   /// Whether the response is known and being encoded or sent.
-  private var isAnswering: Bool { isLong || streamed == .document }
+  private var isResponding: Bool { isLong || streamed == .document }
 
-  package var isLongLived: Bool { streamed == .endless || (isBlocking && !isAnswering) }
+  package var isLongLived: Bool { streamed == .endless || (isBlocking && !isResponding) }
 
   /// Whether the request still waits for its response, or for more of it.
   package var isOpen: Bool { response != nil }
@@ -121,16 +122,16 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
 
   // MARK: waiting
 
-  /// The endpoint has returned. If the response comes later, the token is checked again until then.
+  /// Called when the handler returns. The token is rechecked periodically until a deferred response is sent.
   ///
-  /// - Parameter asks: whether the endpoint asks for each thing that it shows.
-  package func returned(asks: Bool) {
+  /// - Parameter authorizesInHandler: whether the handler checks permissions for each element.
+  package func returned(authorizesInHandler: Bool) {
     guard isOpen else { return }
     hasReturned = true
-    if asks, !isLong { rightsWereChecked = false }
-    // Where refusals are only noted, each is noted once.
-    if api.dryRun != nil { standing = nil }
-    if standing != nil { resources.watch(self) }
+    if authorizesInHandler, !isLong { permissionsWereChecked = false }
+    // In a dry run, record each denial only once.
+    if api.dryRun != nil { resolvedToken = nil }
+    if resolvedToken != nil { resources.watch(self) }
   }
 
   /// False for a blocking query beyond the agent's limit.
@@ -141,30 +142,34 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   }
 
   /// Names the permission that the request needs as long as it waits.
-  package func needs(_ permission: Permission) { standing?.permission = permission }
+  package func needs(_ permission: Permission) { resolvedToken?.permission = permission }
 
   /// Ends the request if its token no longer allows it.
-  func recheckRights() { standing?.ifRefused(on: loop) { self.withdraw($0) } }
+  func recheckPermissions() { resolvedToken?.ifDenied(on: loop) { self.revoke($0) } }
 
-  /// Whether the token no longer allows a response that comes later. The client is then told so.
+  /// Whether the token has lost access while the response was deferred. If so, the request is failed.
   var isNoLongerAllowed: Bool {
-    guard hasReturned, !isWithdrawn, let standing, standing.resolver.knows(token), let refusal = standing.refusal()
+    guard hasReturned, !isRevoked, let resolvedToken, resolvedToken.resolver.knows(token),
+      let refusal = resolvedToken.refusal()
     else {
       return false
     }
-    withdraw(refusal)
+    revoke(refusal)
     return true
   }
 
-  private func withdraw(_ refusal: HTTPError) {
-    guard isOpen, !isWithdrawn else { return }
-    isWithdrawn = true
-    let (query, action) = (pending, onCancel)
-    (pending, onCancel) = (nil, nil)
+  private func revoke(_ refusal: HTTPError) {
+    guard isOpen, !isRevoked else { return }
+    isRevoked = true
+    let query = pending
+    let action = onCancel
+    pending = nil
+    onCancel = nil
     query?.cancel()
     action?()
     switch streamed {
-    case nil: refusal.isFromRead ? failRead(refusal) : fail(refusal)
+    case nil where refusal.isFromRead: failRead(refusal)
+    case nil: fail(refusal)
     case .endless: endStream()
     case .document: abortStream()
     }
@@ -172,7 +177,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
 
   // MARK: responses
 
-  /// Answers with JSON.
+  /// Responds with JSON.
   package func json(_ head: ResponseHead = ResponseHead(), _ write: (inout JSONWriter) -> Void) {
     if isNoLongerAllowed { return }
     finish { response in
@@ -195,24 +200,24 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   }
 
   /// Whether the client still waits for a response and its token allows it.
-  func mayAnswer() -> Bool {
+  func mayRespond() -> Bool {
     if isNoLongerAllowed { return false }
-    if !rightsWereChecked { finish { refuse($0) } }
+    if !permissionsWereChecked { finish { refuse($0) } }
     return isOpen
   }
 
   /// The response is being encoded over several turns.
-  func takesSeveralTurns() { isLong = true }
+  func beginLongResponse() { isLong = true }
 
-  package var isWaiting: Bool { !isAnswering && (pending != nil || onCancel != nil) }
+  package var isWaiting: Bool { !isResponding && (pending != nil || onCancel != nil) }
 
-  /// Answers with text or bytes.
+  /// Responds with text or bytes.
   package func bytes(_ head: ResponseHead, _ body: UnsafeRawBufferPointer) {
     if !isNoLongerAllowed { finish { send(head, body, $0) } }
   }
 
   private func send(_ head: ResponseHead, _ body: UnsafeRawBufferPointer, _ response: ResponseWriter) {
-    guard rightsWereChecked else { return refuse(response) }
+    guard permissionsWereChecked else { return refuse(response) }
     if acceptsGzip, head.isFromAPI, body.count >= Gzip.threshold, let compressed = Gzip.compress(body) {
       compressed.withUnsafeBytes { bytes in
         response.send(head.status, bytes) { head.write(to: &$0, api.settings, isCompressed: true) }
@@ -227,16 +232,17 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     text.withUTF8 { bytes(head, UnsafeRawBufferPointer($0)) }
   }
 
-  /// Answers without a body.
+  /// Responds without a body.
   package func empty(_ head: ResponseHead = ResponseHead()) {
     bytes(head, UnsafeRawBufferPointer(start: nil, count: 0))
   }
 
-  /// Answers `true` or `false`.
+  /// Responds `true` or `false`.
   package func bool(_ value: Bool) { json { $0.bool(value) } }
 
   package func fail(_ error: HTTPError, meta: QueryMeta? = nil) {
-    (hasFailed, rightsWereChecked) = (true, true)
+    hasFailed = true
+    permissionsWereChecked = true
     var head = ResponseHead(error.status, .text, meta: meta)
     if let denied = error.denied { head.headers.append(("X-Consul-Denied", denied)) }
     if error.status == .tooManyRequests {
@@ -246,10 +252,10 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     text(head, error.text)
   }
 
-  /// Answers with what went wrong at the servers during a read.
+  /// Fails a read with the servers' error.
   package func failRead(_ error: ServerError) { failRead(HTTPError(error)) }
 
-  /// Answers a failed read, whose reason was found in its request.
+  /// Fails a read because of an error in the request.
   package func failRead(_ error: HTTPError) { fail(error, meta: showsMetaOnFailure ? QueryMeta() : nil) }
 
   package func finish(_ answer: (ResponseWriter) -> Void) {
@@ -271,7 +277,8 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     resources.unwatch(self)
     response = nil
     if isWatch { api.overload?.watchEnded() }
-    let (time, threshold) = (Int64(clamping: MetricClock.now &- start), api.settings.slowThreshold.nanoseconds)
+    let time = Int64(clamping: MetricClock.now &- start)
+    let threshold = api.settings.slowThreshold.nanoseconds
     if time > threshold, threshold > 0, !isBlocking, streamed != .endless {
       resources.page?.count(caller, now: start) { $0.slow += 1 }
       api.ledger.noteSlow(caller, suffix: suffix, took: GoDuration(nanoseconds: time - time % 100_000))
@@ -282,48 +289,48 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   // MARK: streams
 
   package enum Stream {
-    /// News, until one of the two sides ends it.
+    /// Continues until either side closes it.
     case endless
-    /// Something that is worth nothing unless it is whole.
+    /// Useful only if complete.
     case document
   }
 
-  /// Begins an answer that goes out in parts.
+  /// Starts a streamed response.
   ///
-  /// - Parameter size: bytes of all parts; nil if nobody knows.
+  /// - Parameter size: the total length in bytes; nil if unknown.
   package func beginStream(_ head: ResponseHead, _ stream: Stream, size: Int? = nil, isCompressed: Bool = false) {
     if isNoLongerAllowed { return }
-    guard rightsWereChecked else { return finish { refuse($0) } }
+    guard permissionsWereChecked else { return finish { refuse($0) } }
     streamed = stream
     response?.begin(head.status, length: size) { head.write(to: &$0, api.settings, isCompressed: isCompressed) }
   }
 
-  /// Sends a part of it. Parts that the client is too slow for are left out.
+  /// Sends a chunk, or drops it if the client is too slow.
   package func stream(_ text: String) {
     if isNoLongerAllowed { return }
     if let response, response.isWritable { _ = response.write(ByteBuffer(string: text)) }
   }
 
-  /// Sends a part of it and tells when the next may follow.
+  /// Sends a chunk. The future completes when the next may follow.
   package func streamPart(_ part: ByteBuffer) -> EventLoopFuture<Void> {
     if isNoLongerAllowed { return loop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
     return response?.write(part) ?? loop.makeFailedFuture(ChannelError.ioOnClosedChannel)
   }
 
-  /// Ends it as a whole.
+  /// Completes the stream.
   package func endStream() { finish { $0.end() } }
 
-  /// Ends it in a way that tells the client that something is missing.
+  /// Aborts the stream, so that the client sees it is incomplete.
   package func abortStream() { finish { $0.abort() } }
 
-  /// An answer whose endpoint never asked what the token may do must not leave: that would be a hole in the access control.
+  /// Fails closed: a response whose handler never checked permissions must not be sent.
   private func refuse(_ response: ResponseWriter) {
-    api.logger.critical("an endpoint answered without asking for its authorisation")
+    api.logger.critical("a handler responded without checking permissions")
     let head = ResponseHead(.internalServerError, .none)
     response.send(head.status, text: "") { head.write(to: &$0, api.settings) }
   }
 
-  /// The client is gone.
+  /// Called when the client disconnects.
   package func cancel() {
     if isOpen { end() }
     let query = pending

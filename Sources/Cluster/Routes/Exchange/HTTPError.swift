@@ -3,13 +3,13 @@ import ProconsulAuthorization
 import ProconsulHTTPServer
 import ProconsulKernel
 
-/// An answer that is not what was asked for: a status and a text that says why.
+/// An error response: a status and a message.
 package struct HTTPError: Error, Equatable {
   package var status: HTTPStatus
   package var text: String
-  /// The right that was missing, for the header that explains a refusal.
+  /// The missing permission, for the `X-Consul-Denied` header.
   package var denied: String?
-  /// Whether Consul finds this error while it reads, not while it parses: its answer then tells where it read.
+  /// Whether the response carries query metadata headers, as Consul's does for errors that arise during the read.
   package var isFromRead = false
 
   package init(_ status: HTTPStatus, _ text: String, denied: String? = nil) {
@@ -22,7 +22,7 @@ package struct HTTPError: Error, Equatable {
   package static func notFound(_ text: String) -> HTTPError { HTTPError(.notFound, text) }
   package static func server(_ text: String) -> HTTPError { HTTPError(.internalServerError, text) }
 
-  /// The one place that knows which status and text an error of the servers becomes.
+  /// Maps a server error to its status and message.
   package init(_ error: ServerError) {
     switch error {
     case .rateLimited(let elsewhere):
@@ -35,7 +35,7 @@ package struct HTTPError: Error, Equatable {
     }
   }
 
-  /// Whatever went wrong in the agent.
+  /// Maps any error to a response.
   package init(any error: any Error) {
     switch error {
     case let error as HTTPError: self = error
@@ -45,7 +45,7 @@ package struct HTTPError: Error, Equatable {
     }
   }
 
-  /// What a token that lacks a right is told.
+  /// The response to an ACL error.
   package init(_ error: AccessControlError, accessor: String, isAnonymous: Bool) {
     switch error {
     case .notFound: self.init(.forbidden, MatchedPhrase.aclNotFound)

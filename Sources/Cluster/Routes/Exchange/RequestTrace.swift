@@ -2,7 +2,7 @@ import Basics
 import ProconsulHTTPServer
 import ProconsulTelemetry
 
-/// What the log tells of a request, at level debug.
+/// Logs a request at level debug.
 final class RequestTrace {
   private let method: String
   private let url: String
@@ -16,13 +16,13 @@ final class RequestTrace {
     start = MonotonicClock.now()
   }
 
-  /// Tokens must not be read off logs.
+  /// Redacts tokens, which must never appear in logs.
   static func withoutSecret(_ url: String) -> String {
     guard let mark = url.firstIndex(of: "?") else { return pathWithoutSecret(url) }
     return pathWithoutSecret(String(url[..<mark])) + "?" + QueryParameters.withoutSecrets(url[mark...].dropFirst())
   }
 
-  /// Clients of releases before 1.4 name tokens by their secrets, and an address to join may hold those of a cloud.
+  /// Clients older than 1.4 put token secrets in paths, and a cloud auto-join address may contain credentials.
   private static func pathWithoutSecret(_ path: String) -> String {
     let isCloudJoin = path.contains("=") || path.uppercased().contains("%3D")
     let prefixes = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/"] + (isCloudJoin ? ["/v1/agent/join/"] : [])

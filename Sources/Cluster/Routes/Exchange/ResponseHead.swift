@@ -1,6 +1,6 @@
 import ProconsulHTTPServer
 
-/// Where an answer of the servers comes from, as the `X-Consul-…` headers tell it.
+/// Query metadata, sent in the `X-Consul-…` headers.
 package struct QueryMeta: Equatable {
   package enum Consistency: Equatable { case leader, consistent, stale }
 
@@ -9,9 +9,9 @@ package struct QueryMeta: Equatable {
   /// Milliseconds.
   package var lastContact: UInt64 = 0
   package var knownLeader = false
-  /// How the read was made, for the endpoints that tell it.
+  /// The consistency mode, for endpoints that report it.
   package var consistency: Consistency?
-  /// Whether the answer came out of a stream of changes instead of a query.
+  /// Whether the result came from the streaming backend.
   package var isStreamed = false
 
   package init() {}
@@ -29,9 +29,9 @@ package struct ResponseHead {
   package var meta: QueryMeta?
   /// Whether a list leaves out what the token may not see.
   package var isFiltered = false
-  /// Headers that only this answer has.
+  /// Headers that only this response has.
   package var headers: [(name: String, value: String)] = []
-  /// Whether an endpoint of the API answers: then caches and clients get the headers that go with all of those.
+  /// Whether to add the headers common to all API responses.
   package var isFromAPI = true
   /// Whether the configured headers are added.
   package var hasConfiguredHeaders = true

@@ -1,19 +1,19 @@
 import ProconsulAuthorization
 
-/// Elements of an answer that the token may see.
+/// The elements that the token may read.
 package struct Visible<Element> {
   package var elements: [Element]
-  /// Whether some were left out, as far as the reader may know it.
+  /// Whether to tell the client that some were omitted.
   package var isFiltered: Bool
 
-  package init(_ elements: [Element], _ rights: Rights, _ permissions: (Element) -> [Permission]) {
-    if rights.isUnlimited {
+  package init(_ elements: [Element], _ permissions: TokenPermissions, _ required: (Element) -> [Permission]) {
+    if permissions.isUnlimited {
       self.elements = elements
       isFiltered = false
       return
     }
-    self.elements = elements.filter { element in permissions(element).allSatisfy { rights.allows($0) } }
-    isFiltered = self.elements.count < elements.count && !rights.isAnonymous
+    self.elements = elements.filter { element in required(element).allSatisfy { permissions.allows($0) } }
+    isFiltered = self.elements.count < elements.count && !permissions.isAnonymous
   }
 }
 

@@ -6,7 +6,7 @@ import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization
 
-/// Who makes how many requests, and which were slow.
+/// Counts requests per caller and keeps recent slow ones.
 package final class RequestLedger: Sendable {
   /// The counts of one event loop, so that loops do not contend.
   package final class Page: Sendable {
@@ -28,14 +28,16 @@ package final class RequestLedger: Sendable {
       mutating func advance(to now: UInt64) {
         let new = now / Page.period
         guard new > period else { return }
-        (previous, current, period) = (new == period + 1 ? current : [:], [:], new)
+        previous = new == period + 1 ? current : [:]
+        current = [:]
+        period = new
       }
     }
 
     private let state = Mutex(State())
 
     package func count(_ caller: Caller, now: UInt64, _ change: (inout Counts) -> Void) {
-      // No such token exists, and the table must not keep whatever clients send.
+      // No real token is this long, and the table must not retain arbitrary client data.
       guard caller.token.utf8.count <= 256 else { return }
       state.withLock { state in
         state.advance(to: now)
@@ -72,14 +74,19 @@ package final class RequestLedger: Sendable {
     return page
   }
 
-  /// Logs one a second at most: when one request is slow, thousands may be.
+  /// Logs at most once a second: when one request is slow, thousands may be.
   func noteSlow(_ caller: Caller, suffix: String, took duration: GoDuration) {
     Self.slowCount.increment()
     var request = RequestReport.SlowRequest()
-    (request.time, request.duration) = (Timestamp(unixNanoseconds: WallClock.nanoseconds), duration)
-    (request.client, request.method, request.path) = (
-      caller.address, caller.method.name, caller.route + suffix.prefix(256)
-    )
+    request.time = Timestamp(unixNanoseconds: WallClock.nanoseconds)
+    request.duration = duration
+    request.client = caller.address
+    request.method = caller.method.name
+    request.path =
+      caller.route
+      + suffix.prefix(
+        256
+      )
     slow.withLock {
       $0.append((caller, request))
       if $0.count > Self.slowKept { $0.removeFirst() }
@@ -91,7 +98,8 @@ package final class RequestLedger: Sendable {
   }
 
   package func report(on loop: any EventLoop) -> EventLoopFuture<RequestReport> {
-    let (busiest, slow) = (busiest, slow.withLock { Array($0.reversed()) })
+    let busiest = self.busiest
+    let slow = slow.withLock { Array($0.reversed()) }
     let accessors = Set(busiest.map(\.key.token) + slow.map(\.caller.token)).map { token in
       let promise = loop.makePromise(of: (String, String).self)
       resolver.accessor(of: token) { promise.succeed((token, $0)) }
@@ -117,7 +125,9 @@ package final class RequestLedger: Sendable {
     var clients: [Caller: RequestReport.Client] = [:]
     for (caller, counts) in pages.withLock({ $0 }).flatMap({ $0.counts(now: MetricClock.now) }) {
       var client = clients[caller] ?? RequestReport.Client()
-      (client.address, client.method, client.route) = (caller.address, caller.method.name, caller.route)
+      client.address = caller.address
+      client.method = caller.method.name
+      client.route = caller.route
       client.requests += counts.requests
       client.slow += counts.slow
       client.refused += counts.refused

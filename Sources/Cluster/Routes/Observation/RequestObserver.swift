@@ -5,23 +5,24 @@ import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulTelemetry
 
-/// Follows one request for the audit log and for its trace. It sits on the response, so that it also sees what never reaches an
-/// endpoint.
+/// Observes one request for the audit log and tracing. It is attached to the response, so that it also sees requests
+/// that never reach a handler.
 package final class RequestObserver: ResponseObserver {
-  /// Longer answers to writes name nothing that their requests do not.
-  private static let answerBytesMax = 16 << 10
+  /// Longer responses to writes are not audited: they identify nothing that the request does not.
+  private static let responseBytesMax = 16 << 10
 
   package let span: OpenSpan?
   package let audited: AuditedRequest?
   private let method: HTTPMethod
   private let client: String
 
-  /// Nil where nobody wants to know.
+  /// Nil if the request is neither audited nor traced.
   ///
   /// - Parameter route: the path of the endpoint, and whether the request blocks; nil if it was turned away.
   package init?(_ request: IncomingRequest, route: (path: String, isBlocking: Bool)?, _ api: API) {
     guard (route?.path ?? request.path).hasPrefix("/v1/") else { return nil }
-    (method, client) = (request.method, request.client.address)
+    method = request.method
+    client = request.client.address
     span = route.flatMap { route in
       Tracer.shared.serving(
         "\(request.method.name) \(route.path)", beginsTrace: !route.isBlocking, header: request.header)
@@ -55,7 +56,7 @@ package final class RequestObserver: ResponseObserver {
       error: status.code >= 500 ? "\(status.reason)" : nil)
     guard let audited else { return }
     let answer =
-      body.flatMap { $0.count <= Self.answerBytesMax && (!method.isSafe || status != .ok) ? Array($0) : nil } ?? []
+      body.flatMap { $0.count <= Self.responseBytesMax && (!method.isSafe || status != .ok) ? Array($0) : nil } ?? []
     let decision: AuditEvent.Decision =
       switch status {
       case .ok: .allowed

@@ -1,13 +1,12 @@
 import Basics
 
-/// The parameters behind the `?` of a request, in their order.
+/// A request's query parameters, in order.
 package struct QueryParameters: Sendable, Equatable {
   private(set) var pairs: [(name: String, value: String)] = []
 
   package init() {}
 
-  /// Nil for text that is no query: a bad escape, or a semicolon, which once separated parameters and now would be
-  /// understood differently by different programs.
+  /// Nil for an invalid escape or a semicolon, which some programs treat as a separator and others do not.
   package init?(_ bytes: UnsafeRawBufferPointer) {
     for part in bytes.split(separator: UInt8(ascii: "&")) {
       guard let pair = Self.pair(UnsafeRawBufferPointer(rebasing: part)) else { return nil }
@@ -26,8 +25,8 @@ package struct QueryParameters: Sendable, Equatable {
     return (name, value)
   }
 
-  /// The text of a query as logs may show it: as it was written, but for the values of tokens. What a parameter is called is
-  /// read as requests are read, since a name can be written in many ways; what cannot be read is not shown.
+  /// The raw query with token values redacted, for logs. Names are decoded first, since they can be escaped in many
+  /// ways; undecodable parameters are hidden.
   static func withoutSecrets(_ query: Substring) -> String {
     query.split(separator: "&", omittingEmptySubsequences: false).map { part in
       var bytes = part

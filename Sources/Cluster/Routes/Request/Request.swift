@@ -2,17 +2,17 @@ import NIOCore
 import ProconsulHTTPServer
 import ProconsulKernel
 
-/// A complete request. Handlers get it as `inout` and cannot keep it: what a waiting answer needs, they take out first, so
-/// that a blocked connection does not hold the bytes of its request.
+/// A complete request. Handlers get it `inout` and cannot retain it: they copy what a deferred response needs, so that
+/// a blocked connection does not pin the request's bytes.
 package struct Request {
   package let incoming: IncomingRequest
   package let query: QueryParameters
-  /// What the parameters say that all requests share, without the token.
+  /// The common query options, without the token.
   package let options: QueryOptions
   /// What follows the route's prefix, decoded: a key, a name, an id. Empty for routes without one.
   package let suffix: String
   package var body = ByteBuffer()
-  /// The body of a request that went to disk as it came in; `body` is empty then.
+  /// The body, if it was spooled to disk; `body` is then empty.
   package var spooled: SpoolFile?
 
   package init(incoming: IncomingRequest, query: QueryParameters, options: QueryOptions, suffix: String) {
@@ -26,14 +26,14 @@ package struct Request {
 
   package var token: String? { incoming.token(query) }
 
-  /// Whether it waits for a change.
+  /// Whether this is a blocking query.
   package var isBlocking: Bool {
     (method.isSafe && options.minIndex > 0) || ((method.isSafe || method == .post) && !(query["hash"] ?? "").isEmpty)
   }
 }
 
 extension IncomingRequest {
-  /// The secret that the request is made with: parameter, own header, or bearer token, in this order.
+  /// The token from `?token`, `X-Consul-Token` or `Authorization: Bearer`, in that order of precedence.
   package func token(_ query: QueryParameters) -> String? {
     if let token = query["token"], !token.isEmpty { return token }
     if let token = header("x-consul-token"), !token.isEmpty { return token }

@@ -58,8 +58,8 @@ package enum RequestPath {
     return path.hasSuffix("/") && !kept.isEmpty ? cleaned + "/" : cleaned
   }
 
-  /// Whether a decoded path has only characters that leave ink, and spaces: others confuse logs and terminals. A byte that is
-  /// no part of UTF-8 is shown as U+FFFD, which does.
+  /// Whether a decoded path contains only printable characters and spaces; others confuse logs and terminals. Invalid
+  /// UTF-8 counts as printable, since it is shown as U+FFFD.
   package static func isPrintable(_ path: String) -> Bool {
     path.unicodeScalars.allSatisfy { scalar in
       if scalar.isForeignByte { return true }

@@ -6,49 +6,76 @@ import ProconsulTelemetry
 package struct Route: Sendable {
   package typealias Handler = @Sendable (API, inout Request, Exchange) throws(HTTPError) -> Void
 
-  /// Which right a request needs. Every route says it; the gate asks before the handler runs, and an exchange whose right was
-  /// never asked for refuses to answer.
-  package enum Authorisation: Sendable {
-    /// None: facts that everyone may know.
+  /// How a route is authorized. Every route declares this, and an exchange refuses to respond if permissions were never
+  /// checked.
+  package enum Authorization: Sendable {
+    /// No permission is needed.
     case open
-    /// One that the request's path and parameters name. Nil leaves the question to the handler, as `asks` does.
+    /// The gate checks a permission derived from the path and parameters. Nil leaves the check to the handler.
     case requires(@Sendable (API, borrowing Request) -> Permission?)
-    /// The handler asks `Exchange.rights`: per element of a list, or for what the body names.
-    case asks
-    /// The servers ask, where they carry the request out. The closure names what they will ask for, as far as the request's
-    /// line tells it, for those who want it explained.
+    /// The handler checks `Exchange.permissions`, for each list element or for what the body names.
+    case handler
+    /// The servers check when they execute the request. The closure derives the permission from the request line where
+    /// possible, for `/v1/acl/explain`.
     case servers(@Sendable (API, borrowing Request) -> Permission?)
 
-    package static let servers = Authorisation.servers { _, _ in nil }
+    package static let servers = Authorization.servers { _, _ in nil }
   }
 
-  /// How many bytes a body may have.
+  /// The route's entry in docs/reference/http-api.md. A class, because routes are copied for every request.
+  package final class Documentation: Sendable {
+    /// One line.
+    package let summary: String
+    /// Placeholders for what follows a path that ends with a slash, such as `:key`.
+    package let suffix: String
+    /// The permissions that the route needs, such as `key:read`; empty for none.
+    package let needs: String
+    /// The query parameters that the route reads, apart from those that all routes share.
+    package let parameters: [String]
+    /// Whether Consul's community edition lacks the route.
+    package let isAddition: Bool
+
+    package init(
+      _ summary: String, suffix: String = "", needs: String = "", parameters: [String] = [], isAddition: Bool = false
+    ) {
+      self.summary = summary
+      self.suffix = suffix
+      self.needs = needs
+      self.parameters = parameters
+      self.isAddition = isAddition
+    }
+  }
+
+  /// Which size limit applies to the request body.
   package enum BodyLimit: Sendable { case standard, value, transaction, snapshot }
 
-  /// Whether the handler asks for each thing that it shows.
-  package var isAsking: Bool { if case .asks = authorisation { true } else { false } }
+  /// Whether the handler checks permissions itself.
+  package var isAuthorizedByHandler: Bool { if case .handler = authorization { true } else { false } }
 
   package let method: HTTPMethod
-  package let authorisation: Authorisation
+  package let authorization: Authorization
   package let bodyLimit: BodyLimit
-  /// Whether the path's `Allow` header names the method. A route that only refuses in its own words is not offered.
+  /// Whether the method appears in the `Allow` header and the reference. False for routes that only report allowed
+  /// methods.
   package let isOffered: Bool
   package let handler: Handler
-  /// What a request with a token that does not exist gets, where that is not the usual refusal.
+  package let documentation: Documentation
+  /// Replaces the usual error for an unknown token.
   package let unknownToken: HTTPError?
-  /// Where the time that requests take is recorded; known once the route has a path.
+  /// The latency metric; set once the route has a path.
   package fileprivate(set) var duration: MetricSample?
 
   package init(
-    _ method: HTTPMethod, _ authorisation: Authorisation, bodyLimit: BodyLimit = .standard, isOffered: Bool = true,
-    unknownToken: HTTPError? = nil, _ handler: @escaping Handler
+    _ method: HTTPMethod, _ authorization: Authorization, bodyLimit: BodyLimit = .standard, isOffered: Bool = true,
+    unknownToken: HTTPError? = nil, _ handler: @escaping Handler, doc: Documentation
   ) {
     self.unknownToken = unknownToken
     self.method = method
-    self.authorisation = authorisation
+    self.authorization = authorization
     self.bodyLimit = bodyLimit
     self.isOffered = isOffered
     self.handler = handler
+    documentation = doc
   }
 }
 
@@ -59,25 +86,25 @@ package struct Endpoint: Sendable {
 
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// A failed read carries the `X-Consul-…` headers of an answer from nowhere.
+    /// A failed read still carries `X-Consul-…` headers, with default values.
     package static let metaOnFailure = Traits(rawValue: 1 << 0)
-    /// Answers tell how the read was made.
+    /// Responses report the consistency mode.
     package static let consistency = Traits(rawValue: 1 << 1)
-    /// Namespaces and partitions are not looked at.
+    /// Namespace and partition parameters are ignored.
     package static let ignoresNamespace = Traits(rawValue: 1 << 2)
-    /// Not part of the API: `http_config.block_endpoints` is not about it.
+    /// Not part of the API, so `http_config.block_endpoints` does not apply.
     package static let outsideAPI = Traits(rawValue: 1 << 3)
-    /// Takes away what the path names, although its method does not say so.
+    /// Deletes what the path names, although the method is not DELETE.
     package static let removes = Traits(rawValue: 1 << 4)
   }
 
-  /// A path under `/v1/`. One that ends with a slash stands for everything below it.
+  /// A path under `/v1/`. With a trailing slash, it matches everything below it.
   package let path: String
   package let traits: Traits
   package let routes: [Route]
   /// The value of the `Allow` header.
   package let allow: String
-  /// Whether operators need it to see and end an overload, so that it is never refused.
+  /// Whether operators need it to diagnose and end an overload, so that it is never shed.
   package let isEssential: Bool
 
   package init(_ path: String, _ traits: Traits = [], _ routes: Route...) {

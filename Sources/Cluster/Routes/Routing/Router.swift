@@ -1,7 +1,7 @@
 /// Finds the endpoint of a path: a tree of path segments.
 package struct Router: Sendable {
   package enum Match: Equatable {
-    /// The endpoint's index, and where the part of the path begins that its pattern leaves open.
+    /// The endpoint's index, and the offset at which the path's suffix begins.
     case endpoint(Int, suffix: Int)
     /// Only the same path with a slash at the end is an endpoint.
     case needsSlash
@@ -41,7 +41,7 @@ package struct Router: Sendable {
     return nodes.count - 1
   }
 
-  /// Looks a cleaned path up, as it was written: escapes belong to names, not to the structure.
+  /// Looks up a cleaned path without decoding it: an escaped slash is part of a name, not a separator.
   package func match(_ path: UnsafeRawBufferPointer) -> Match {
     guard path.first == UInt8(ascii: "/") else { return .none }
     var best = Match.none

@@ -7,8 +7,8 @@ final class Replaceable<Value: Sendable>: Sendable {
     init(_ value: Value) { self.value = value }
   }
 
-  /// Everything that ever counted: somebody may have just read where the one before lies. So only what differs should
-  /// replace a value.
+  /// Every past version is retained, because a reader may still be using it. So replace the value only when it has
+  /// changed.
   private let versions: Mutex<[Version]>
   private let current: Atomic<Unmanaged<Version>>
 
@@ -19,7 +19,7 @@ final class Replaceable<Value: Sendable>: Sendable {
   }
 
   var value: Value {
-    // Without a copy of all of it for each part that is read.
+    // Avoids copying the whole value to read one field.
     @inline(__always) _read { yield current.load(ordering: .acquiring).takeUnretainedValue().value }
   }
 

@@ -4,8 +4,8 @@ import ProconsulKernel
 import ProconsulRoutes
 import ProconsulStore
 
-/// What `/v1/acl/policy…`, `role…`, `auth-method…` and `binding-rule…` have in common: a collection is listed, and its items
-/// are made, read, changed and deleted by a key in the path.
+/// The handlers shared by policies, roles, auth methods and binding rules: list, and create, read, update and delete by
+/// a key in the path.
 protocol ACLCollection: SendableMetatype {
   associatedtype Item: Record
   associatedtype List: ReadQuery where List.Reply == [Listed]
@@ -17,18 +17,21 @@ protocol ACLCollection: SendableMetatype {
   associatedtype Change: WriteRequest where Change.Reply == Item
   associatedtype Deletion: WriteRequest
 
-  /// An item in sentences, such as `binding rule`.
+  /// The item's name in messages, such as `binding rule`.
   static var noun: String { get }
+  static var plural: String { get }
+  /// The query parameters that narrow a list.
+  static var listParameters: [String] { get }
   /// An item in errors about its body, such as `BindingRule`.
   static var bodyName: String { get }
   /// The key in errors: `ID` or `Name`.
   static var keyName: String { get }
   static func key(of item: Item) -> String
   static func setKey(_ key: String, of item: inout Item)
-  /// Why a key can be nobody's.
+  /// Why a key is invalid; nil if it is valid.
   static func problem(with key: String) -> String?
-  /// Why an item cannot be made with the key that its body gives it.
-  static var refusalOfKey: HTTPError? { get }
+  /// The error if the body of a create request sets the key; nil if that is allowed.
+  static var presetKeyError: HTTPError? { get }
 
   static func list(_ request: borrowing Request) -> List
   static func read(_ key: String) -> Read
@@ -39,9 +42,14 @@ protocol ACLCollection: SendableMetatype {
 }
 
 extension ACLCollection {
+  static var plural: String { noun + "s" }
+  static var article: String { noun.hasPrefix("a") ? "an" : "a" }
+  static var listParameters: [String] { [] }
   static var nothingToDelete: HTTPError { .notFound("Cannot find \(noun) to delete") }
-  static var mismatch: HTTPError { .badRequest("\(bodyName) \(keyName) in URL and payload do not match") }
-  static var refusalOfKey: HTTPError? { mismatch }
+  static var mismatch: HTTPError {
+    .badRequest("The body's \(keyName) does not match the \(noun) in the path; omit it from the body")
+  }
+  static var presetKeyError: HTTPError? { mismatch }
   static func problem(with key: String) -> String? { ACLIdentifiers.problem(key, table: noun) }
 
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -71,7 +79,7 @@ extension ACLCollection {
   static func create(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let item = try ACL.decode(Item.self, request, what: bodyName)
-    if let refusalOfKey, !key(of: item).isEmpty { throw refusalOfKey }
+    if let presetKeyError, !key(of: item).isEmpty { throw presetKeyError }
     write(item, request.datacenter, exchange)
   }
 
@@ -88,7 +96,8 @@ extension ACLCollection {
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     exchange.write(deletion(try key(request)), datacenter: request.datacenter) { reply in
-      isDeleted(reply) ? exchange.bool(true) : exchange.fail(nothingToDelete)
+      guard isDeleted(reply) else { return exchange.fail(nothingToDelete) }
+      exchange.bool(true)
     }
   }
 

@@ -12,11 +12,12 @@ enum ACLPolicies: NamedACLCollection {
   typealias Deletion = PolicyDelete
 
   static let noun = "policy"
+  static let plural = "policies"
   static let bodyName = "Policy"
   static let keyName = "ID"
   static func key(of item: ACLPolicy) -> String { item.id }
   static func setKey(_ key: String, of item: inout ACLPolicy) { item.id = key }
-  static let refusalOfKey: HTTPError? = .badRequest("Cannot specify the ID when creating a new policy")
+  static let presetKeyError: HTTPError? = .badRequest("The servers assign a new policy's ID; omit ID from the body")
 
   static func list(_ request: borrowing Request) -> PolicyList { PolicyList() }
   static func read(_ key: String) -> PolicyRead { PolicyRead(id: key) }
@@ -37,6 +38,7 @@ enum ACLRoles: NamedACLCollection {
   typealias Deletion = RoleDelete
 
   static let noun = "role"
+  static let listParameters = ["policy"]
   static let bodyName = "Role"
   static let keyName = "ID"
   static func key(of item: ACLRole) -> String { item.id }
@@ -66,7 +68,7 @@ enum ACLAuthMethods: ACLCollection {
   static func key(of item: ACLAuthMethod) -> String { item.name }
   static func setKey(_ key: String, of item: inout ACLAuthMethod) { item.name = key }
   static func problem(with key: String) -> String? { nil }
-  static let refusalOfKey: HTTPError? = nil
+  static let presetKeyError: HTTPError? = nil
 
   static func list(_ request: borrowing Request) -> AuthMethodList { AuthMethodList() }
   static func read(_ key: String) -> AuthMethodRead { AuthMethodRead(name: key) }
@@ -86,6 +88,7 @@ enum ACLBindingRules: ACLCollection {
   typealias Deletion = BindingRuleDelete
 
   static let noun = "binding rule"
+  static let listParameters = ["authmethod"]
   static let bodyName = "BindingRule"
   static let keyName = "ID"
   static func key(of item: ACLBindingRule) -> String { item.id }

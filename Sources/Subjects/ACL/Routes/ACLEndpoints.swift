@@ -5,26 +5,65 @@ import ProconsulRoutes
 
 /// `/v1/acl/`: tokens, policies, roles and what belongs to them.
 extension Endpoints {
-  private static let read = Route.Authorisation.requires { _, _ in .aclRead }
-  private static let write = Route.Authorisation.requires { _, _ in .aclWrite }
+  private static let read = Route.Authorization.requires { _, _ in .aclRead }
+  private static let write = Route.Authorization.requires { _, _ in .aclWrite }
 
   static let accessControl: [Endpoint] =
     [
-      Endpoint("/v1/acl/bootstrap", [], Route(.put, .open, ACL.bootstrap)),
-      Endpoint("/v1/acl/replication", [], Route(.get, .open, ACL.replication)),
-      Endpoint("/v1/internal/acl/authorize", [], Route(.post, .asks, ACLAuthorize.authorize)),
-      Endpoint("/v1/acl/explain", [], Route(.post, .asks, ACLExplain.explain)),
-      Endpoint("/v1/acl/dry-run", [], Route(.get, read, ACLDryRun.list)),
+      Endpoint(
+        "/v1/acl/bootstrap", [],
+        Route(.put, .open, ACL.bootstrap, doc: .init("Creates the first management token; works only once."))),
+      Endpoint(
+        "/v1/acl/replication", [],
+        Route(
+          .get, .open, ACL.replication, doc: .init("Shows the status of ACL replication from the primary datacenter."))),
+      Endpoint(
+        "/v1/internal/acl/authorize", [],
+        Route(
+          .post, .handler, ACLAuthorize.authorize, doc: .init("Checks up to 64 permissions for the request's token."))),
+      Endpoint(
+        "/v1/acl/explain", [],
+        Route(
+          .post, .handler, ACLExplain.explain,
+          doc: .init(
+            "Explains why a token has or lacks a permission.", needs: "acl:read to name a token by its accessor",
+            isAddition: true))),
+      Endpoint(
+        "/v1/acl/dry-run", [],
+        Route(
+          .get, read, ACLDryRun.list,
+          doc: .init(
+            "Lists the requests that would have been denied without `acl.dry_run`.", needs: "acl:read", isAddition: true
+          ))),
     ] + tokens + policies + roles + templates + authMethods + logins
 
   private static let tokens: [Endpoint] = [
-    Endpoint("/v1/acl/tokens", .metaOnFailure, Route(.get, read, ACLTokens.list)),
-    Endpoint("/v1/acl/token", [], Route(.put, write, ACLTokens.create)),
-    Endpoint("/v1/acl/token/self", .metaOnFailure, Route(.get, .open, ACLTokens.readSelf)),
     Endpoint(
-      "/v1/acl/token/", .metaOnFailure, Route(.get, read, ACLTokens.read),
-      Route(.put, write, ACLTokens.update),
-      Route(.delete, write, unknownToken: ACLTokens.nothingToDelete, ACLTokens.delete)),
+      "/v1/acl/tokens", .metaOnFailure,
+      Route(
+        .get, read, ACLTokens.list,
+        doc: .init(
+          "Lists tokens, narrowed by at most one parameter.", needs: "acl:read",
+          parameters: ["policy", "role", "servicename", "authmethod"]))),
+    Endpoint(
+      "/v1/acl/token", [], Route(.put, write, ACLTokens.create, doc: .init("Creates a token.", needs: "acl:write"))),
+    Endpoint(
+      "/v1/acl/token/self", .metaOnFailure,
+      Route(.get, .open, ACLTokens.readSelf, doc: .init("Shows the request's own token."))),
+    Endpoint(
+      "/v1/acl/token/", .metaOnFailure,
+      Route(
+        .get, read, ACLTokens.read,
+        doc: .init(
+          "Shows a token; with `expanded`, also its policies and roles.", suffix: ":accessor", needs: "acl:read",
+          parameters: ["expanded"])),
+      Route(
+        .put, write, ACLTokens.update,
+        doc: .init(
+          "Updates a token, or copies it if the path ends in `/clone`.", suffix: ":accessor", needs: "acl:write")),
+      Route(
+        .delete, write, unknownToken: ACLTokens.nothingToDelete, ACLTokens.delete,
+        doc: .init("Deletes a token.", suffix: ":accessor", needs: "acl:write"))),
   ]
 
   private static let policies =
@@ -41,34 +80,76 @@ extension Endpoints {
     _ items: Items.Type, _ all: String, _ one: String
   ) -> [Endpoint] {
     [
-      Endpoint(all, .metaOnFailure, Route(.get, read, Items.list)),
-      Endpoint(one, [], Route(.put, write, Items.create)),
       Endpoint(
-        "\(one)/", .metaOnFailure, Route(.get, read, Items.read), Route(.put, write, Items.update),
-        Route(.delete, write, unknownToken: Items.nothingToDelete, Items.delete)),
+        all, .metaOnFailure,
+        Route(
+          .get, read, Items.list,
+          doc: .init("Lists all \(Items.plural).", needs: "acl:read", parameters: Items.listParameters))),
+      Endpoint(
+        one, [],
+        Route(.put, write, Items.create, doc: .init("Creates \(Items.article) \(Items.noun).", needs: "acl:write"))),
+      Endpoint(
+        "\(one)/", .metaOnFailure,
+        Route(
+          .get, read, Items.read,
+          doc: .init(
+            "Shows \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:read")),
+        Route(
+          .put, write, Items.update,
+          doc: .init(
+            "Updates \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write")),
+        Route(
+          .delete, write, unknownToken: Items.nothingToDelete, Items.delete,
+          doc: .init(
+            "Deletes \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write"))),
     ]
   }
 
   private static func byName<Items: NamedACLCollection>(_ items: Items.Type, _ path: String) -> Endpoint {
-    Endpoint(path, .metaOnFailure, Route(.get, read, Items.readByName))
+    Endpoint(
+      path, .metaOnFailure,
+      Route(
+        .get, read, Items.readByName,
+        doc: .init("Shows \(Items.article) \(Items.noun) by name.", suffix: ":name", needs: "acl:read")))
   }
 
   private static let logins: [Endpoint] = [
-    Endpoint("/v1/acl/login", [], Route(.post, .open, ACLLogin.login)),
-    Endpoint("/v1/acl/logout", [], Route(.post, .open, ACLLogin.logout)),
-    Endpoint("/v1/acl/oidc/auth-url", [], Route(.post, .open, ACLLogin.authURL)),
-    Endpoint("/v1/acl/oidc/callback", [], Route(.post, .open, ACLLogin.callback)),
+    Endpoint(
+      "/v1/acl/login", [],
+      Route(.post, .open, ACLLogin.login, doc: .init("Exchanges an auth method's bearer token for an ACL token."))),
+    Endpoint(
+      "/v1/acl/logout", [],
+      Route(.post, .open, ACLLogin.logout, doc: .init("Deletes the request's token, which must come from a login."))),
+    Endpoint(
+      "/v1/acl/oidc/auth-url", [],
+      Route(
+        .post, .open, ACLLogin.authURL,
+        doc: .init("Starts an OIDC login and returns the provider's URL.", isAddition: true))),
+    Endpoint(
+      "/v1/acl/oidc/callback", [],
+      Route(
+        .post, .open, ACLLogin.callback, doc: .init("Completes an OIDC login and returns a token.", isAddition: true))),
   ]
 
   private static let templates: [Endpoint] = [
-    Endpoint("/v1/acl/templated-policies", [], Route(.get, read, ACLTemplates.list)),
-    Endpoint("/v1/acl/templated-policy/name/", [], Route(.get, read, ACLTemplates.readByName)),
-    Endpoint("/v1/acl/templated-policy/preview/", [], Route(.post, read, ACLTemplates.preview)),
+    Endpoint(
+      "/v1/acl/templated-policies", [],
+      Route(.get, read, ACLTemplates.list, doc: .init("Lists the policy templates.", needs: "acl:read"))),
+    Endpoint(
+      "/v1/acl/templated-policy/name/", [],
+      Route(
+        .get, read, ACLTemplates.readByName, doc: .init("Shows a policy template.", suffix: ":name", needs: "acl:read"))
+    ),
+    Endpoint(
+      "/v1/acl/templated-policy/preview/", [],
+      Route(
+        .post, read, ACLTemplates.preview,
+        doc: .init("Renders a policy template with the variables in the body.", suffix: ":name", needs: "acl:read"))),
   ]
 }
 
 enum ACL {
-  /// Everything below `/v1/acl/` is there only with access control.
+  /// All of `/v1/acl/` requires ACLs to be enabled.
   static func requireEnabled(_ api: API) throws(HTTPError) {
     if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }
   }
@@ -84,14 +165,14 @@ enum ACL {
     do throws(DecodingError) {
       return try Value(from: json, DecodingContext(.api, refusesUnknown: true))
     } catch {
-      if case .unknownField(_, let name) = error, let edition = enterprise(name) {
-        throw .badRequest("\(failure)\(error) - \(edition) are a Consul Enterprise feature")
+      if case .unknownField(_, let name) = error, let feature = unsupportedFeature(name) {
+        throw .badRequest("\(failure)\(error). \(feature) are not supported; remove the field")
       }
       throw .badRequest(failure + error.apiText(Value.schema.name))
     }
   }
 
-  private static func enterprise(_ field: String) -> String? {
+  private static func unsupportedFeature(_ field: String) -> String? {
     switch field.lowercased() {
     case "namespace": "Namespaces"
     case "partition": "Partitions"
@@ -106,7 +187,7 @@ enum ACL {
     exchange.write(ACLBootstrap(secret: body.bootstrapSecret), datacenter: request.datacenter) { token in
       exchange.json { writer in
         writer.beginObject()
-        // The name that the secret had in the first releases.
+        // The secret's field name in early releases.
         writer.member("ID")
         token.secretID.encodeJSON(&writer, [])
         token.encodeJSONMembers(&writer)
@@ -115,19 +196,19 @@ enum ACL {
     }
   }
 
-  /// How far a datacenter has followed the primary. Only its leader knows.
+  /// The status of ACL replication, which only the leader knows.
   static func replication(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try requireEnabled(api)
     var options = request.readOptions(exchange)
     options.minIndex = 0
     options.consistency = .leaseBased
-    exchange.answer(api.aclServers.replicationStatus(options, on: exchange.loop)) { status in
+    exchange.respond(api.aclServers.replicationStatus(options, on: exchange.loop)) { status in
       exchange.json { status.encodeJSON(&$0) }
     }
   }
 }
 
-/// What a bootstrap may be given.
+/// The optional body of a bootstrap request.
 struct ACLBootstrapBody: Record {
   var bootstrapSecret = Secret()
 

@@ -10,34 +10,34 @@ import ProconsulRoutes
 enum ACLExplain {
   static func explain(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
-    let question = try ACL.decode(ExplainQuestion.self, request, what: "Request")
+    let question = try ACL.decode(ExplainRequest.self, request, what: "Request")
     let permissions = try permissions(question, api, exchange)
     if !question.secretID.isEmpty {
-      _ = exchange.rights
+      _ = exchange.permissions
       return find(question.secretID.revealed, permissions, exchange)
     }
     if question.accessorID.isEmpty {
-      // About the own token everyone may ask.
-      _ = exchange.rights
+      // Any token may ask about itself.
+      _ = exchange.permissions
       return find(exchange.token, permissions, exchange)
     }
-    try exchange.rights.require(.aclRead)
+    try exchange.permissions.require(.aclRead)
     var options = QueryOptions()
     options.token = exchange.token
     exchange.read(TokenRead(.accessor(question.accessorID), datacenter: api.backend.datacenter), options) { answer in
       guard let found = answer.value else {
         return exchange.fail(HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist))
       }
-      // Its secret may be hidden from who asks; what it comes to is not.
+      // The caller may not see the token's secret, but may see its permissions.
       let fallback: CompiledRules.Fallback = api.settings.defaultPolicy == "allow" ? .allow : .deny
       show(found.authorizer(fallback: fallback, in: api.backend.datacenter), permissions, exchange)
     }
   }
 
   private static func permissions(
-    _ question: ExplainQuestion, _ api: API, _ exchange: Exchange
+    _ question: ExplainRequest, _ api: API, _ exchange: Exchange
   ) throws(HTTPError) -> [Permission] {
-    if !question.request.isEmpty { return try RequestRights.of(question.request, api) }
+    if !question.request.isEmpty { return try RequestPermissions.of(question.request, api) }
     do throws(PermissionError) {
       return [
         try Permission(resource: question.resource, access: question.access, name: question.segment)
@@ -47,7 +47,7 @@ enum ACLExplain {
     }
   }
 
-  /// Answers as soon as it is known what the token may do.
+  /// Responds once the token is resolved.
   private static func find(_ token: String, _ permissions: [Permission], _ exchange: Exchange) {
     let resolver = exchange.api.resolver
     if resolver.knows(token) { return answer(token, permissions, exchange) }
@@ -67,7 +67,7 @@ enum ACLExplain {
       return exchange.fail(HTTPError(error, accessor: "", isAnonymous: ACLToken.isAnonymous(secret: token)))
     }
     guard let authorizer = found as? PolicyAuthorizer else {
-      return exchange.fail(.server("the rights of this token do not come from rules"))
+      return exchange.fail(.server("this token's permissions do not come from policy rules"))
     }
     show(authorizer, permissions, exchange)
   }
@@ -89,12 +89,12 @@ enum ACLExplain {
   }
 }
 
-/// What somebody wants to have explained.
-private struct ExplainQuestion: Record {
-  /// The token by its accessor, by its secret or, without either, that of the request.
+/// The body of an explain request.
+private struct ExplainRequest: Record {
+  /// The token, by accessor or by secret. If both are empty, the request's own token.
   var accessorID = ""
   var secretID = Secret()
-  /// `GET /v1/kv/a`; without it, the right.
+  /// A request line such as `GET /v1/kv/a`. If empty, the following fields name a permission.
   var request = ""
   var resource = ""
   var access = ""
@@ -102,7 +102,7 @@ private struct ExplainQuestion: Record {
 
   init() {}
 
-  static let schema = Schema<ExplainQuestion>("api.ExplainRequest") {
+  static let schema = Schema<ExplainRequest>("api.ExplainRequest") {
     $0.field("AccessorID", \.accessorID)
     $0.field("SecretID", \.secretID)
     $0.field("Request", \.request)
@@ -148,8 +148,8 @@ extension Explanation {
   }
 }
 
-/// Which rights a request asks for, as far as its line tells it.
-enum RequestRights {
+/// The permissions that a request needs, as far as its request line determines them.
+enum RequestPermissions {
   /// - Parameter line: `GET /v1/kv/a?recurse`
   static func of(_ line: String, _ api: API) throws(HTTPError) -> [Permission] {
     let words = line.split(separator: " ", maxSplits: 1)
@@ -172,19 +172,20 @@ enum RequestRights {
       let route = api.router.endpoints[index].route(head.method)
     else { throw .badRequest("no such endpoint: \(line.goQuoted)") }
     let request = Request(incoming: incoming, query: query, options: QueryOptions(), suffix: found.1)
-    switch route.authorisation {
+    switch route.authorization {
     case .open: return [.open]
     case .requires(let permission), .servers(let permission):
       if let needed = permission(api, request) { return [needed] }
-    case .asks: break
+    case .handler: break
     }
     let path = api.router.endpoints[index].path
-    if let rights = usual(head.method, path, found.1, node: api.nodeName) { return rights }
+    if let permissions = usual(head.method, path, found.1, node: api.nodeName) { return permissions }
     throw .badRequest(
-      "what \(name) \(path) needs depends on more than its line: ask for a resource and an access instead")
+      "what \(name) \(path) needs depends on more than the request line: ask about a resource and an access level instead"
+    )
   }
 
-  /// What routes ask for that ask for each thing they show, or for what their body names.
+  /// The usual permissions of routes that check each element, or what their body names.
   private static func usual(_ method: HTTPMethod, _ path: String, _ name: String, node: String) -> [Permission]? {
     switch path {
     case "/v1/kv/": [.keyRead(name)]
@@ -207,7 +208,7 @@ enum RequestRights {
   }
 }
 
-/// `/v1/acl/dry-run`: what would have been refused.
+/// `/v1/acl/dry-run`: the requests that would have been denied.
 enum ACLDryRun {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)

@@ -2,8 +2,8 @@ import Model
 import NIOCore
 import ProconsulRoutes
 
-/// `/v1/acl/login`, `/v1/acl/logout` and `/v1/acl/oidc/…`: to a token of the cluster and away from it. Nobody needs a right for
-/// that: an auth method decides who gets what.
+/// `/v1/acl/login`, `/v1/acl/logout` and `/v1/acl/oidc/…`. These need no permission: the auth method decides who gets a
+/// token.
 enum ACLLogin {
   static func login(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
@@ -18,7 +18,7 @@ enum ACLLogin {
     exchange.write(Logout(Secret(exchange.token)), datacenter: request.datacenter) { _ in exchange.bool(true) }
   }
 
-  /// Where the browser is to go for a login.
+  /// Returns the provider URL at which the browser logs in.
   static func authURL(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let body = try ACL.decode(ACLOIDCAuthURLBody.self, request, what: "Failed to decode request body")
@@ -34,7 +34,7 @@ enum ACLLogin {
     }
   }
 
-  /// What the browser came back with.
+  /// Exchanges the authorization code for a token.
   static func callback(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let body = try ACL.decode(ACLOIDCCallbackBody.self, request, what: "Failed to decode request body")

@@ -3,9 +3,9 @@ import NIOCore
 import ProconsulKernel
 import ProconsulRoutes
 
-/// Questions about ACLs that servers answer from more than their state.
+/// ACL queries that need more than the state store.
 package protocol ACLServers: Sendable {
-  /// How far a datacenter's access control has followed the primary, as its leader tells it.
+  /// A datacenter's ACL replication status, from its leader.
   func replicationStatus(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<ACLReplicationStatus>
   /// What the token of a request may do in another datacenter.
   func authorize(

@@ -21,9 +21,9 @@ enum ACLTemplates {
   static func readByName(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let name = request.suffix
-    if name.isEmpty { throw .badRequest("Missing templated policy Name") }
+    if name.isEmpty { throw .badRequest("The path names no template; see /v1/acl/templated-policies") }
     guard let template = PolicyTemplate.named(name) else {
-      throw .badRequest("Invalid templated policy Name: \(name)")
+      throw .badRequest("There is no template \(name.goQuoted); see /v1/acl/templated-policies")
     }
     exchange.json { template.encodeJSON(&$0) }
   }
@@ -31,14 +31,14 @@ enum ACLTemplates {
   static func preview(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let name = request.suffix
-    if name.isEmpty { throw .badRequest("Missing templated policy Name") }
+    if name.isEmpty { throw .badRequest("The path names no template; see /v1/acl/templated-policies") }
     let variables = try ACL.decode(
       ACLTemplatedPolicyVariables.self, request, what: "Failed to decode request body")
     guard let template = PolicyTemplate.named(name) else {
-      throw .badRequest("templated policy \(name.goQuoted) does not exist")
+      throw .badRequest("There is no template \(name.goQuoted); see /v1/acl/templated-policies")
     }
     if let problem = TemplateRules.nameProblem(template, variables) {
-      throw .badRequest("validation error for templated policy: \(name.goQuoted): \(problem)")
+      throw .badRequest("The variables do not fit template \(name.goQuoted): \(problem)")
     }
     let policy = template.policy(variables, datacenters: [])
     exchange.json { policy.encodeJSON(&$0) }
@@ -60,13 +60,13 @@ extension PolicyTemplate {
 
 /// `/v1/internal/acl/authorize`: what the token of the request may do.
 enum ACLAuthorize {
-  /// Questions of one request.
+  /// The maximum number of permissions in one request.
   private static let limit = 64
 
   static func authorize(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let options = request.readOptions(exchange)
-    let rights = exchange.rights
+    let permissions = exchange.permissions
     let json = try request.json(failure: "Failed to decode request body: ")
     let questions: [ACLQuestion]
     do throws(DecodingError) {
@@ -75,7 +75,7 @@ enum ACLAuthorize {
       throw .badRequest("Failed to decode request body: \(error.apiText("[]structs.ACLAuthorizationRequest"))")
     }
     if questions.count > Self.limit {
-      throw .badRequest("Refusing to process more than \(Self.limit) authorizations at once")
+      throw .badRequest("Too many permissions to check; send at most \(Self.limit) in one request")
     }
     if !options.datacenter.isEmpty, options.datacenter != api.backend.datacenter {
       return ask(questions, options, api, exchange)
@@ -85,7 +85,7 @@ enum ACLAuthorize {
       do throws(PermissionError) {
         let permission = try Permission(
           resource: question.resource, access: question.access, name: question.segment)
-        answers.append((question, rights.allows(permission)))
+        answers.append((question, permissions.allows(permission)))
       } catch {
         throw .badRequest(error.description)
       }
@@ -103,20 +103,22 @@ enum ACLAuthorize {
 }
 
 extension ACLAuthorize {
-  /// Another datacenter may see the same token in another way.
+  /// The token may have different permissions in another datacenter.
   private static func ask(_ questions: [ACLQuestion], _ options: QueryOptions, _ api: API, _ exchange: Exchange) {
     let requests = questions.map { question in
       var request = ACLAuthorizationRequest()
-      (request.resource, request.segment, request.access) = (question.resource, question.segment, question.access)
+      request.resource = question.resource
+      request.segment = question.segment
+      request.access = question.access
       return request
     }
-    exchange.answer(api.aclServers.authorize(requests, options, on: exchange.loop)) { answers in
+    exchange.respond(api.aclServers.authorize(requests, options, on: exchange.loop)) { answers in
       exchange.json { writer in writer.array(answers) { $1.encodeJSON(&$0) } }
     }
   }
 }
 
-/// A right that somebody asks about.
+/// A permission to check.
 struct ACLQuestion: Record {
   var resource = ""
   var segment = ""

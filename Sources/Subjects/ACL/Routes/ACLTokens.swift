@@ -26,7 +26,7 @@ enum ACLTokens {
       request.query[name].flatMap { $0.isEmpty ? nil : (name, $0) }
     }
     guard given.count <= 1 else {
-      throw failedRead("can only filter by one of policy, role, serviceName, or methodName at a time")
+      throw failedRead("Token filters cannot be combined; keep one of ?policy, ?role, ?servicename and ?authmethod")
     }
     guard let (name, value) = given.first else { return .all }
     switch name {
@@ -66,7 +66,7 @@ enum ACLTokens {
     }
   }
 
-  /// The token of the request itself. No right is needed: whoever has the secret has the token.
+  /// The request's own token. No permission is needed, since the caller already has its secret.
   static func readSelf(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let options = request.readOptions(exchange)
@@ -101,7 +101,7 @@ enum ACLTokens {
     }
     var token = try ACL.decode(ACLToken.self, request, what: "Token")
     if !token.accessorID.isEmpty, token.accessorID != suffix {
-      throw .badRequest("Token Accessor ID in URL and payload do not match")
+      throw .badRequest("The body's AccessorID differs from the one in the path; omit it from the body")
     }
     token.accessorID = suffix
     exchange.write(TokenSet(token, creates: false), datacenter: request.datacenter) { token in
@@ -112,8 +112,8 @@ enum ACLTokens {
   private static func clone(
     _ accessor: String, _ request: borrowing Request, _ exchange: Exchange
   ) throws(HTTPError) {
-    let wishes = try ACL.decode(ACLToken.self, request, what: "Token")
-    let copy = TokenClone(accessor: accessor, description: wishes.description)
+    let body = try ACL.decode(ACLToken.self, request, what: "Token")
+    let copy = TokenClone(accessor: accessor, description: body.description)
     exchange.write(copy, datacenter: request.datacenter) { token in
       guard let token else { return exchange.fail(missing) }
       exchange.json { token.encodeJSON(&$0) }
@@ -124,12 +124,13 @@ enum ACLTokens {
     try ACL.requireEnabled(api)
     let removal = TokenDelete(accessor: try accessor(request), requester: Secret(exchange.token))
     exchange.write(removal, datacenter: request.datacenter) { found in
-      found ? exchange.bool(true) : exchange.fail(nothingToDelete)
+      guard found else { return exchange.fail(nothingToDelete) }
+      exchange.bool(true)
     }
   }
 }
 
-/// A token with all that it comes to, and what else decides about a request with it.
+/// A token with its effective policies and roles, and the agent's ACL defaults.
 private struct ExpandedToken {
   let token: ACLToken
   let policies: [ACLPolicy]

@@ -9,16 +9,66 @@ extension Endpoints {
   private static let read: Endpoint.Traits = [.consistency, .metaOnFailure]
 
   static let catalog: [Endpoint] = [
-    Endpoint("/v1/catalog/register", [], Route(.put, .servers, Catalog.register)),
-    Endpoint("/v1/catalog/deregister", [], Route(.put, .servers, Catalog.deregister)),
-    Endpoint("/v1/catalog/datacenters", [], Route(.get, .open, Catalog.datacenters)),
-    Endpoint("/v1/catalog/nodes", read, Route(.get, .servers, Catalog.nodes)),
-    Endpoint("/v1/catalog/services", read, Route(.get, .servers, Catalog.services)),
-    Endpoint("/v1/catalog/service/", read, Route(.get, .servers, Catalog.service)),
-    Endpoint("/v1/catalog/connect/", read, Route(.get, .servers, Catalog.connect)),
-    Endpoint("/v1/catalog/node/", read, Route(.get, .servers, Catalog.node)),
-    Endpoint("/v1/catalog/node-services/", read, Route(.get, .servers, Catalog.nodeServices)),
-    Endpoint("/v1/catalog/gateway-services/", read, Route(.get, .servers, Catalog.gatewayServices)),
+    Endpoint(
+      "/v1/catalog/register", [],
+      Route(
+        .put, .servers, Catalog.register,
+        doc: .init("Writes a node, service or check directly to the catalog.", needs: "node:write, service:write"))),
+    Endpoint(
+      "/v1/catalog/deregister", [],
+      Route(
+        .put, .servers, Catalog.deregister,
+        doc: .init("Removes a node, service or check from the catalog.", needs: "node:write or service:write"))),
+    Endpoint(
+      "/v1/catalog/datacenters", [],
+      Route(.get, .open, Catalog.datacenters, doc: .init("Lists the known datacenters.", parameters: ["cached"]))),
+    Endpoint(
+      "/v1/catalog/nodes", read,
+      Route(
+        .get, .servers, Catalog.nodes,
+        doc: .init("Lists nodes.", needs: "node:read", parameters: ["near", "node-meta", "filter"]))),
+    Endpoint(
+      "/v1/catalog/services", read,
+      Route(
+        .get, .servers, Catalog.services,
+        doc: .init(
+          "Lists service names with their tags.", needs: "service:read", parameters: ["node-meta", "filter", "cached"]))
+    ),
+    Endpoint(
+      "/v1/catalog/service/", read,
+      Route(
+        .get, .servers, Catalog.service,
+        doc: .init(
+          "Lists the instances of a service.", suffix: ":service", needs: "service:read and node:read",
+          parameters: ["tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/catalog/connect/", read,
+      Route(
+        .get, .servers, Catalog.connect,
+        doc: .init(
+          "Lists the proxies and mesh-native instances of a service.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/catalog/node/", read,
+      Route(
+        .get, .servers, Catalog.node,
+        doc: .init(
+          "Shows a node with its services, keyed by ID.", suffix: ":node", needs: "node:read and service:read",
+          parameters: ["merge-central-config", "filter"]))),
+    Endpoint(
+      "/v1/catalog/node-services/", read,
+      Route(
+        .get, .servers, Catalog.nodeServices,
+        doc: .init(
+          "Shows a node with its services as a list.", suffix: ":node", needs: "node:read and service:read",
+          parameters: ["merge-central-config", "filter"]))),
+    Endpoint(
+      "/v1/catalog/gateway-services/", read,
+      Route(
+        .get, .servers, Catalog.gatewayServices,
+        doc: .init(
+          "Lists the services behind an ingress or terminating gateway.", suffix: ":gateway", needs: "service:read"))),
   ]
 }
 
@@ -43,7 +93,7 @@ enum Catalog {
       exchange.json(exchange.head()) { $0.array(names) { $0.string($1) } }
     }
     let directory = api.datacenterDirectory
-    guard options.cache != nil else { return exchange.answer(directory.datacenters(on: exchange.loop), send) }
+    guard options.cache != nil else { return exchange.respond(directory.datacenters(on: exchange.loop), send) }
     api.cache.read("Catalog.ListDatacenters", options, on: exchange.loop) { _, loop, answer in
       directory.datacenters(on: loop).whenComplete { result in
         answer(result.map { Answer(value: $0, index: 1) }.mapError { $0 as? ServerError ?? .rejected("\($0)") })
@@ -94,7 +144,7 @@ enum Catalog {
     _ request: borrowing Request, _ exchange: Exchange, connect: Bool
   ) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
     let filter = try FilterParameter<ServiceNode>(request)
     let service = request.suffix
     let tags = request.query.all("tag")
@@ -148,7 +198,7 @@ enum Catalog {
     _ encode: @escaping @Sendable (ShownNode?, inout JSONWriter) -> Void
   ) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     let filter = try FilterParameter<NodeService>(request)
     var query = CatalogNodeServices(node: request.suffix)
     query.mergesConfiguration = request.mergesConfiguration
@@ -162,11 +212,11 @@ enum Catalog {
     }
   }
 
-  /// A node with those of its services that are to be shown.
+  /// A node with the services that passed the filter.
   private struct ShownNode {
     let node: Row<Node>
     let services: [Row<NodeService>]
-    /// Whether it has any, shown or not: no list and an empty list look different.
+    /// Whether it had any before filtering: the response distinguishes `null` from `[]`.
     let hasServices: Bool
   }
 
@@ -174,7 +224,7 @@ enum Catalog {
 
   static func gatewayServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing gateway name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no gateway; append the gateway's name") }
     exchange.read(CatalogGatewayServices(gateway: request.suffix), options) { answer in
       exchange.json(exchange.head(answer, options)) { $0.array(answer.value) { $1.encodeJSON(&$0) } }
     }

@@ -9,12 +9,50 @@ extension Endpoints {
   private static let read: Endpoint.Traits = [.consistency, .metaOnFailure]
 
   static let health: [Endpoint] = [
-    Endpoint("/v1/health/node/", read, Route(.get, .servers, Health.node)),
-    Endpoint("/v1/health/checks/", read, Route(.get, .servers, Health.checks)),
-    Endpoint("/v1/health/state/", read, Route(.get, .servers, Health.state)),
-    Endpoint("/v1/health/service/", .consistency, Route(.get, .servers, Health.service)),
-    Endpoint("/v1/health/connect/", .consistency, Route(.get, .servers, Health.connect)),
-    Endpoint("/v1/health/ingress/", .consistency, Route(.get, .servers, Health.ingress)),
+    Endpoint(
+      "/v1/health/node/", read,
+      Route(
+        .get, .servers, Health.node,
+        doc: .init(
+          "Lists the checks of a node.", suffix: ":node", needs: "node:read, service:read", parameters: ["filter"]))),
+    Endpoint(
+      "/v1/health/checks/", read,
+      Route(
+        .get, .servers, Health.checks,
+        doc: .init(
+          "Lists the checks of a service.", suffix: ":service", needs: "service:read and node:read",
+          parameters: ["near", "node-meta", "filter"]))),
+    Endpoint(
+      "/v1/health/state/", read,
+      Route(
+        .get, .servers, Health.state,
+        doc: .init(
+          "Lists the checks in a state, or all for `any`.", suffix: ":state", needs: "node:read, service:read",
+          parameters: ["near", "node-meta", "filter"]))),
+    Endpoint(
+      "/v1/health/service/", .consistency,
+      Route(
+        .get, .servers, Health.service,
+        doc: .init(
+          "Lists the instances of a service with their nodes and checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/health/connect/", .consistency,
+      Route(
+        .get, .servers, Health.connect,
+        doc: .init(
+          "Lists the proxies and mesh-native instances of a service with their checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/health/ingress/", .consistency,
+      Route(
+        .get, .servers, Health.ingress,
+        doc: .init(
+          "Lists the ingress gateways for a service with their checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
   ]
 }
 
@@ -23,20 +61,20 @@ enum Health {
 
   static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing node name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     try sendChecks(HealthNodeChecks(node: request.suffix), options, request, exchange)
   }
 
   static func checks(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
     let query = HealthServiceChecks(service: request.suffix, selection: request.selection(api))
     try sendChecks(query, options, request, exchange)
   }
 
   static func state(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing check state") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no state; append passing, warning, critical or any") }
     let query = HealthChecksInState(status: request.suffix, selection: request.selection(api))
     try sendChecks(query, options, request, exchange)
   }
@@ -62,7 +100,7 @@ enum Health {
     try instances(request, exchange, connect: true)
   }
 
-  /// The ingress gateways that lead to a service.
+  /// The ingress gateways for a service.
   static func ingress(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try instances(request, exchange, ingress: true)
   }
@@ -71,7 +109,7 @@ enum Health {
     _ request: borrowing Request, _ exchange: Exchange, connect: Bool = false, ingress: Bool = false
   ) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    if request.suffix.isEmpty { throw .badRequest("Missing service name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
     let onlyPassing = try passingOnly(request)
     let filter = try FilterParameter<HealthEntry>(request)
     var query = HealthServiceNodes(
@@ -80,7 +118,7 @@ enum Health {
     query.ingress = ingress
     query.peer = request.query["peer"] ?? ""
     query.mergesConfiguration = request.mergesConfiguration
-    // A server's own state is as current as any stream: there, it only shows in a header.
+    // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
       exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && !connect && !ingress
       && query.peer.isEmpty && (options.minIndex > 0 || options.cache != nil)
@@ -99,7 +137,7 @@ enum Health {
   private static func passingOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard !request.query.isEmpty, let text = request.query["passing"] else { return false }
     if text.isEmpty { return true }
-    guard let value = GoBool(text) else { throw .badRequest("Invalid value for ?passing") }
+    guard let value = GoBool(text) else { throw .badRequest("?passing is not a boolean; use true, false or no value") }
     return value.isTrue
   }
 }

@@ -1,6 +1,6 @@
 import Model
 
-/// An instance with its node and checks, as filters look into it: `Node`, `Service` and `Checks`.
+/// An instance as filter expressions see it: `Node`, `Service` and `Checks`.
 package struct HealthEntry: Filterable {
   let instance: ServiceInstance
 

@@ -1,8 +1,8 @@
 import ProconsulRoutes
 
-/// The `near` parameter: the node whose neighbours come first.
+/// The `near` parameter, which sorts by distance from a node.
 extension Request {
-  /// The address that the client really has, if a proxy told it.
+  /// The client's address, from `X-Forwarded-For` if present.
   var sourceAddress: String {
     guard let forwarded = incoming.header("x-forwarded-for"), let first = forwarded.split(separator: ",").first else {
       return incoming.client.address
@@ -10,7 +10,7 @@ extension Request {
     return String(first.filter { $0 != " " })
   }
 
-  /// The nodes that the request selects, and which of them come first.
+  /// The request's node filter and sort order.
   func selection(_ api: API) -> NodeSelection {
     guard !query.isEmpty else { return NodeSelection() }
     let near = query["near"] ?? ""

@@ -1,6 +1,6 @@
 import Model
 
-/// Rows as the user interface gets them: a list of tags that is empty is `null`.
+/// Encodings for the web interface, in which empty tag lists are `null`.
 extension NodeService {
   package func encodeJSONWithNullTags(_ writer: inout JSONWriter) { UINodeService(service: self).encodeJSON(&writer) }
 }

@@ -12,9 +12,9 @@ extension Node: WANAddressed {
 extension NodeService: WANAddressed {
   package var withWANAddresses: NodeService {
     var service = self
-    guard let place = taggedAddresses["wan"], !place.address.isEmpty else { return service }
-    service.address = place.address
-    if place.port > 0 { service.port = place.port }
+    guard let wan = taggedAddresses["wan"], !wan.address.isEmpty else { return service }
+    service.address = wan.address
+    if wan.port > 0 { service.port = wan.port }
     return service
   }
 }

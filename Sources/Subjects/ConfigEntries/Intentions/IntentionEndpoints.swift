@@ -8,18 +8,60 @@ import ProconsulRoutes
 extension Endpoints {
   static let intentions: [Endpoint] = [
     Endpoint(
-      "/v1/connect/intentions", [.metaOnFailure], Route(.get, .servers, Intentions.list),
-      Route(.post, .servers, Intentions.create)),
+      "/v1/connect/intentions", [.metaOnFailure],
+      Route(
+        .get, .servers, Intentions.list,
+        doc: .init("Lists intentions.", needs: "intention:read", parameters: ["filter"])),
+      Route(
+        .post, .servers, Intentions.create,
+        doc: .init("Creates an intention with an ID, for older clients.", needs: "intention:write"))),
     Endpoint(
-      "/v1/connect/intentions/match", [.metaOnFailure, .consistency], Route(.get, .servers, Intentions.match)),
-    Endpoint("/v1/connect/intentions/check", [], Route(.get, .servers, Intentions.check)),
+      "/v1/connect/intentions/match", [.metaOnFailure, .consistency],
+      Route(
+        .get, .servers, Intentions.match,
+        doc: .init(
+          "Lists the intentions that apply to a source or destination, by precedence.", needs: "intention:read",
+          parameters: ["by", "name", "cached"]))),
     Endpoint(
-      "/v1/connect/intentions/exact", [], Route(.get, .servers, Intentions.readExact),
-      Route(.put, .servers, Intentions.upsert), Route(.delete, .servers, Intentions.deleteExact)),
+      "/v1/connect/intentions/check", [],
+      Route(
+        .get, .servers, Intentions.check,
+        doc: .init(
+          "Reports whether a source may connect to a destination.", needs: "service:read",
+          parameters: ["source", "destination", "source-type"]))),
     Endpoint(
-      "/v1/connect/intentions/", [], Route(.get, .servers, Intentions.readByID),
-      Route(.put, .servers, Intentions.update), Route(.delete, .servers, Intentions.deleteByID)),
-    Endpoint("/v1/agent/connect/authorize", [], Route(.post, .asks, Intentions.authorize)),
+      "/v1/connect/intentions/exact", [],
+      Route(
+        .get, .servers, Intentions.readExact,
+        doc: .init(
+          "Shows the intention between two services.", needs: "intention:read", parameters: ["source", "destination"])),
+      Route(
+        .put, .servers, Intentions.upsert,
+        doc: .init(
+          "Creates or replaces the intention between two services.", needs: "intention:write",
+          parameters: ["source", "destination"])),
+      Route(
+        .delete, .servers, Intentions.deleteExact,
+        doc: .init(
+          "Deletes the intention between two services.", needs: "intention:write",
+          parameters: ["source", "destination"]))),
+    Endpoint(
+      "/v1/connect/intentions/", [],
+      Route(
+        .get, .servers, Intentions.readByID,
+        doc: .init("Shows an intention by ID, for older clients.", suffix: ":id", needs: "intention:read")),
+      Route(
+        .put, .servers, Intentions.update,
+        doc: .init("Updates an intention by ID, for older clients.", suffix: ":id", needs: "intention:write")),
+      Route(
+        .delete, .servers, Intentions.deleteByID,
+        doc: .init("Deletes an intention by ID, for older clients.", suffix: ":id", needs: "intention:write"))),
+    Endpoint(
+      "/v1/agent/connect/authorize", [],
+      Route(
+        .post, .handler, Intentions.authorize,
+        doc: .init("Decides whether a client certificate's identity may connect to a service.", needs: "service:write"))
+    ),
   ]
 }
 
@@ -38,13 +80,13 @@ enum Intentions {
 
   static func match(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    guard let by = request.query["by"] else { throw .server("required query parameter 'by' not set") }
+    guard let by = request.query["by"] else { throw .server("?by is missing; add by=source or by=destination") }
     guard let side = IntentionSide(rawValue: by) else {
-      throw .server("'by' parameter must be one of 'source' or 'destination'")
+      throw .server("Unknown value for ?by; use by=source or by=destination")
     }
     var names: [String] = []
     for text in request.query.all("name") { names.append(try end(text, of: "name")) }
-    if names.isEmpty { throw .server("required query parameter 'name' not set") }
+    if names.isEmpty { throw .server("?name is missing; add name=SERVICE") }
     let services = names
     exchange.readCached(IntentionMatch(services, as: side), options) { answer in
       let found = Dictionary(zip(services, answer.value), uniquingKeysWith: { first, _ in first })
@@ -57,7 +99,7 @@ enum Intentions {
     options.minIndex = 0
     let (source, destination) = try ends(request)
     if let type = request.query["source-type"], !["", "consul"].contains(type) {
-      throw .server("unsupported SourceType: \"\(type)\"")
+      throw .server("Unknown ?source-type \"\(type)\"; omit it or use consul")
     }
     exchange.read(IntentionCheck(source: source, destination: destination), options) { answer in
       exchange.json { writer in
@@ -69,7 +111,7 @@ enum Intentions {
     }
   }
 
-  // MARK: By the ends
+  // MARK: By source and destination
 
   static func readExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
@@ -88,11 +130,13 @@ enum Intentions {
 
   static func deleteExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var intention = Intention()
-    (intention.sourceName, intention.destinationName) = try ends(request)
+    let (source, destination) = try ends(request)
+    intention.sourceName = source
+    intention.destinationName = destination
     exchange.write(IntentionApply(.delete, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
   }
 
-  // MARK: By id, as older clients do it
+  // MARK: By ID, for older clients
 
   static func create(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     write(.create, try request.decode(Intention.self), request.datacenter, exchange)
@@ -137,25 +181,25 @@ enum Intentions {
   // MARK: Names
 
   private static func ends(_ request: borrowing Request) throws(HTTPError) -> (source: String, destination: String) {
-    guard let source = request.query["source"] else { throw .server("required query parameter 'source' not set") }
+    guard let source = request.query["source"] else { throw .server("?source is missing; add source=SERVICE") }
     guard let destination = request.query["destination"] else {
-      throw .server("required query parameter 'destination' not set")
+      throw .server("?destination is missing; add destination=SERVICE")
     }
     return (try end(source, of: "source"), try end(destination, of: "destination"))
   }
 
-  /// The service of `[[partition/]namespace/]service`: there is one partition and one namespace, whatever they are called.
+  /// The service in `[[partition/]namespace/]service`. The partition and namespace are ignored.
   private static func end(_ text: String, of parameter: String) throws(HTTPError) -> String {
     let problem = "\(parameter) \"\(text)\" is invalid: "
-    if text.hasPrefix("peer:") { throw .server(problem + "cannot specify a peer here") }
+    if text.hasPrefix("peer:") { throw .server(problem + "peers are not supported; name a local service") }
     let parts = text.split(separator: "/", omittingEmptySubsequences: false)
-    if parts.count > 3 { throw .server(problem + "input can contain at most two '/'") }
+    if parts.count > 3 { throw .server(problem + "it has too many slashes; use SERVICE or NAMESPACE/SERVICE") }
     return String(parts.last ?? "")
   }
 
   // MARK: Decisions for proxies
 
-  /// What a proxy of an instance asks about somebody who wants to connect.
+  /// A proxy's request to authorize an incoming connection.
   private struct AuthorizeRequest: Record {
     var target = ""
     var clientCertURI = ""
@@ -170,15 +214,15 @@ enum Intentions {
 
   static func authorize(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let asked = try request.decode(AuthorizeRequest.self)
-    if asked.target.isEmpty { throw .badRequest("Target service must be specified") }
+    if asked.target.isEmpty { throw .badRequest("Target is empty; set it to the destination service") }
     guard let identity = SPIFFEIdentity(uri: asked.clientCertURI) else {
-      throw .badRequest("ClientCertURI not a valid Connect identifier")
+      throw .badRequest("ClientCertURI is not a SPIFFE ID of the mesh; send the URI SAN of the client's certificate")
     }
-    // There is one namespace: a service of another one is none of those that intentions are about.
+    // Only the default namespace exists, so intentions never apply to services in another.
     guard case .service("default", _, let source) = identity.kind else {
-      throw .badRequest("ClientCertURI not a valid Service identifier")
+      throw .badRequest("ClientCertURI does not identify a service in the default namespace")
     }
-    try exchange.rights.require(.serviceWrite(asked.target))
+    try exchange.permissions.require(.serviceWrite(asked.target))
     var options = request.readOptions(exchange)
     options.minIndex = 0
     if api.settings.usesCache { options.cache = CacheFreshness() }

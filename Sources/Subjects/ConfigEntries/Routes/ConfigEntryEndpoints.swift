@@ -7,10 +7,22 @@ import ProconsulRoutes
 /// `/v1/config`: config entries.
 extension Endpoints {
   static let configEntries: [Endpoint] = [
-    Endpoint("/v1/config", [.metaOnFailure], Route(.put, .servers, ConfigEntries.apply)),
     Endpoint(
-      "/v1/config/", [.metaOnFailure], Route(.get, .servers, ConfigEntries.read),
-      Route(.delete, .servers, ConfigEntries.delete)),
+      "/v1/config", [.metaOnFailure],
+      Route(
+        .put, .servers, ConfigEntries.apply,
+        doc: .init("Creates or replaces a config entry.", needs: "depends on the kind", parameters: ["cas"]))),
+    Endpoint(
+      "/v1/config/", [.metaOnFailure],
+      Route(
+        .get, .servers, ConfigEntries.read,
+        doc: .init(
+          "Shows a config entry; without a name, lists those of a kind; without a kind, all.", suffix: ":kind/:name",
+          needs: "depends on the kind", parameters: ["filter"])),
+      Route(
+        .delete, .servers, ConfigEntries.delete,
+        doc: .init("Deletes a config entry.", suffix: ":kind/:name", needs: "depends on the kind", parameters: ["cas"]))
+    ),
   ]
 }
 
@@ -71,7 +83,7 @@ enum ConfigEntries {
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let (kindName, name) = target(request)
-    guard let name else { throw .notFound("Must provide both a kind and name to delete") }
+    guard let name else { throw .notFound("The path names no config entry; use /v1/config/KIND/NAME") }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
       throw .badRequest("invalid config entry kind: \(kindName)")
     }
@@ -86,12 +98,12 @@ enum ConfigEntries {
   }
 }
 
-/// The `filter` of a list of config entries: what it may name depends on their kind.
+/// The `filter` for a list of config entries. Its selectors depend on the kind.
 enum ConfigEntryFilter {
-  /// Hands on the entries that match.
+  /// Passes on the matching entries.
   typealias Selection = @Sendable ([ConfigEntry], _ then: @escaping @Sendable ([ConfigEntry]) -> Void) -> Void
 
-  /// - Throws: the reason in Consul's words.
+  /// - Throws: an error response if the expression is invalid.
   static func make(_ expression: String, _ kind: ConfigEntryKind, for exchange: Exchange) throws(HTTPError) -> Selection
   {
     if expression.isEmpty { return { entries, proceed in proceed(entries) } }

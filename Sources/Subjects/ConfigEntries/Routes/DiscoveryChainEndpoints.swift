@@ -2,13 +2,26 @@ import Model
 import ProconsulMeshRules
 import ProconsulRoutes
 
-/// `/v1/discovery-chain/` and `/v1/exported-services`: what the mesh makes of config entries.
+/// `/v1/discovery-chain/` and `/v1/exported-services`: views derived from config entries.
 extension Endpoints {
   static let discoveryChain: [Endpoint] = [
     Endpoint(
-      "/v1/discovery-chain/", [.metaOnFailure, .consistency], Route(.get, .servers, DiscoveryChains.get),
-      Route(.post, .servers, DiscoveryChains.getWithOverrides)),
-    Endpoint("/v1/exported-services", [], Route(.get, .servers, DiscoveryChains.sharedServices)),
+      "/v1/discovery-chain/", [.metaOnFailure, .consistency],
+      Route(
+        .get, .servers, DiscoveryChains.get,
+        doc: .init(
+          "Shows a service's compiled discovery chain.", suffix: ":service", needs: "service:read",
+          parameters: ["compile-dc", "cached"])),
+      Route(
+        .post, .servers, DiscoveryChains.getWithOverrides,
+        doc: .init(
+          "Compiles a discovery chain with the overrides in the body.", suffix: ":service", needs: "service:read",
+          parameters: ["compile-dc", "cached"]))),
+    Endpoint(
+      "/v1/exported-services", [],
+      Route(
+        .get, .servers, DiscoveryChains.sharedServices,
+        doc: .init("Lists exported services with their consumers.", needs: "mesh:read", parameters: ["filter"]))),
   ]
 }
 
@@ -18,7 +31,7 @@ enum DiscoveryChains {
   }
 
   static func getWithOverrides(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    if request.suffix.isEmpty { throw .badRequest("Missing chain name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
     let failure = "Request decoding failed: "
     let body = try request.json(failure: failure)
     let overrides: DiscoveryChainOverrides
@@ -28,7 +41,7 @@ enum DiscoveryChains {
       throw .badRequest(failure + Self.report(error))
     }
     guard ["", "none", "local", "remote", "default"].contains(overrides.meshGateway.mode) else {
-      throw .badRequest("Invalid OverrideMeshGateway.Mode parameter")
+      throw .badRequest("Unknown OverrideMeshGateway.Mode; use none, local or remote")
     }
     try send(overrides, request, exchange)
   }
@@ -41,7 +54,7 @@ enum DiscoveryChains {
   private static func send(
     _ overrides: DiscoveryChainOverrides, _ request: borrowing Request, _ exchange: Exchange
   ) throws(HTTPError) {
-    if request.suffix.isEmpty { throw .badRequest("Missing chain name") }
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
     let options = request.readOptions(exchange)
     let query = DiscoveryChainGet(
       request.suffix, evaluateIn: request.query["compile-dc"] ?? "", overrides: overrides)

@@ -1,71 +1,107 @@
-/// A metric exposed to Prometheus from the start, with its help text.
+/// The name, type and meaning of a metric: the source of Prometheus help texts and of the reference page.
 struct MetricDefinition: Sendable {
+  enum Unit: String, Sendable { case count, milliseconds, seconds, bytes, ratio, boolean, index }
+
   var kind: MetricKind
+  /// Without the prefix. `<kind>` and the like stand for a part that varies.
   var name: String
   var help: String
+  var unit: Unit
+  var labels: [String]
+  /// Whether the agent exposes it from the start. The others appear when the code that records them first runs.
+  var isDeclared = true
 
-  static func counter(_ name: String, _ help: String) -> MetricDefinition {
-    MetricDefinition(kind: .counter, name: name, help: help)
+  static func counter(_ name: String, _ help: String, unit: Unit = .count, labels: [String] = []) -> Self {
+    Self(kind: .counter, name: name, help: help, unit: unit, labels: labels)
   }
 
-  static func sample(_ name: String, _ help: String) -> MetricDefinition {
-    MetricDefinition(kind: .sample, name: name, help: help)
+  static func sample(_ name: String, _ help: String, unit: Unit = .milliseconds, labels: [String] = []) -> Self {
+    Self(kind: .sample, name: name, help: help, unit: unit, labels: labels)
   }
 
-  static func gauge(_ name: String, _ help: String) -> MetricDefinition {
-    MetricDefinition(kind: .gauge, name: name, help: help)
+  static func gauge(_ name: String, _ help: String, unit: Unit = .count, labels: [String] = []) -> Self {
+    Self(kind: .gauge, name: name, help: help, unit: unit, labels: labels)
   }
 
-  /// All of them. Other metrics are exposed once they have a value.
-  static let all =
-    agent + catalog + clientAPI + consensus + stateMachine + rpc + state + accessControl + mesh + log + replication
+  /// Every metric of an agent, by section of the reference page.
+  static let sections: [(title: String, metrics: [MetricDefinition])] = [
+    ("Agent", agent + undeclared(agentDetails)),
+    ("Requests to the servers", clientAPI),
+    ("Catalog, KV, sessions and prepared queries", catalog + undeclared(catalogDetails)),
+    ("Size of the state", state),
+    ("RPC and gRPC", rpc + undeclared(rpcDetails)),
+    ("Raft and the leader", consensus + undeclared(consensusDetails)),
+    ("Raft log", log),
+    ("State machine", stateMachine + undeclared(stateMachineDetails)),
+    ("Gossip", undeclared(gossip)),
+    ("Access control", accessControl),
+    ("Service mesh", mesh + undeclared(meshDetails)),
+    ("Replication", replication),
+  ]
+
+  /// The metrics that are exposed from the start.
+  static let all = sections.flatMap(\.metrics).filter(\.isDeclared)
+
+  private static func undeclared(_ definitions: [MetricDefinition]) -> [MetricDefinition] {
+    definitions.map { definition in
+      var definition = definition
+      definition.isDeclared = false
+      return definition
+    }
+  }
 
   private static let agent: [MetricDefinition] = [
-    .sample("acl.ResolveToken", "Milliseconds until it is known what a token may do."),
-    .sample("api.http", "Milliseconds from a request of the HTTP API to its answer, by method and path."),
-    .counter("cache.bypass", "Requests that the cache could not be asked for."),
-    .gauge("cache.entries_count", "Answers that the agent remembers for clients that ask for cached ones."),
-    .counter("cache.evict_expired", "Remembered answers that were forgotten because nobody asked for them."),
-    .counter("cache.fetch_error", "Answers that could not be fetched for the cache."),
-    .counter("cache.fetch_success", "Answers that were fetched for the cache."),
-    .gauge("agent.tls.cert.expiry", "Seconds until the agent's certificate expires."),
+    .sample("acl.ResolveToken", "Milliseconds to resolve a token that was not cached."),
+    .sample("api.http", "Milliseconds to respond to an HTTP API request.", labels: ["method", "path"]),
+    .counter("cache.bypass", "Always 0; exists for dashboards made for Consul."),
+    .gauge("cache.entries_count", "Entries in the agent's cache."),
+    .counter("cache.evict_expired", "Cache entries evicted because they were not used."),
+    .counter("cache.fetch_error", "Failed fetches for the cache."),
+    .counter("cache.fetch_success", "Successful fetches for the cache.", labels: ["result_not_modified"]),
+    .gauge("agent.tls.cert.expiry", "Seconds until the agent's certificate expires.", unit: .seconds),
     .counter("api.http.slow", "Requests that took longer than `telemetry.slow_request_threshold`."),
     .counter("audit.dropped", "Events that could not be written to the audit log."),
-    .counter("log.dropped", "Log lines that standard output, the log file or syslog did not take in time."),
-    .gauge("version", "1, labelled with the version that runs."),
-    .counter("acl.blocked.check.registration", "Checks that the catalog refused for want of a right."),
-    .counter("acl.blocked.check.deregistration", "Removals of checks that the catalog refused for want of a right."),
-    .counter("acl.blocked.node.registration", "Nodes that the catalog refused for want of a right."),
-    .counter("acl.blocked.service.registration", "Services that the catalog refused for want of a right."),
-    .counter(
-      "acl.blocked.service.deregistration", "Removals of services that the catalog refused for want of a right."),
+    .counter("log.dropped", "Log lines dropped because standard output, the log file or syslog was too slow."),
+    .gauge("version", "Always 1; the labels give the running version.", labels: ["version", "pre_release"]),
+    .counter("acl.blocked.check.registration", "Check registrations blocked by ACLs."),
+    .counter("acl.blocked.check.deregistration", "Check deregistrations blocked by ACLs."),
+    .counter("acl.blocked.node.registration", "Node registrations blocked by ACLs."),
+    .counter("acl.blocked.service.registration", "Service registrations blocked by ACLs."),
+    .counter("acl.blocked.service.deregistration", "Service deregistrations blocked by ACLs."),
   ]
 
   private static let catalog: [MetricDefinition] = [
-    .sample("catalog.register", "Milliseconds until a registration is in the catalog."),
-    .sample("catalog.deregister", "Milliseconds until a registration is out of the catalog."),
-    .counter("catalog.service.query", "Reads of the instances of a service."),
-    .counter("catalog.service.query-tag", "Reads of the instances of a service that have a tag."),
-    .counter("catalog.service.query-tags", "Reads of the instances of a service that have some tags."),
-    .counter("catalog.service.not-found", "Reads of the instances of a service that found none."),
-    .counter("catalog.connect.query", "Reads of the mesh instances of a service."),
-    .counter("catalog.connect.query-tag", "Reads of the mesh instances of a service that have a tag."),
-    .counter("catalog.connect.query-tags", "Reads of the mesh instances of a service that have some tags."),
-    .counter("catalog.connect.not-found", "Reads of the mesh instances of a service that found none."),
-    .sample("kvs.apply", "Milliseconds until a change of a key is done."),
-    .sample("session.apply", "Milliseconds until a session is made or ended."),
-    .sample("session.renew", "Milliseconds that the renewal of a session takes."),
-    .gauge("session_ttl.active", "Sessions whose time runs."),
-    .sample("session_ttl.invalidate", "Milliseconds until a session that was not renewed is ended."),
-    .sample("txn.apply", "Milliseconds until a transaction is done."),
-    .sample("txn.read", "Milliseconds that a transaction takes that only reads."),
-    .sample("prepared-query.apply", "Milliseconds until a change of a prepared query is done."),
-    .sample("prepared-query.execute", "Milliseconds that running a prepared query takes."),
-    .sample("prepared-query.execute_remote", "Milliseconds that running a prepared query of another datacenter takes."),
-    .sample("prepared-query.explain", "Milliseconds that explaining a prepared query takes."),
+    .sample("catalog.register", "Milliseconds to commit a registration."),
+    .sample("catalog.deregister", "Milliseconds to commit a deregistration."),
+    .counter("catalog.service.query", "Reads of the instances of a service.", labels: ["service"]),
+    .counter(
+      "catalog.service.query-tag", "Reads of the instances of a service filtered by one tag.", labels: ["service"]),
+    .counter(
+      "catalog.service.query-tags", "Reads of the instances of a service filtered by several tags.", labels: ["service"]
+    ),
+    .counter("catalog.service.not-found", "Reads of the instances of a service that found none.", labels: ["service"]),
+    .counter("catalog.connect.query", "Reads of the mesh instances of a service.", labels: ["service"]),
+    .counter(
+      "catalog.connect.query-tag", "Reads of the mesh instances of a service filtered by one tag.", labels: ["service"]),
+    .counter(
+      "catalog.connect.query-tags", "Reads of the mesh instances of a service filtered by several tags.",
+      labels: ["service"]),
+    .counter(
+      "catalog.connect.not-found", "Reads of the mesh instances of a service that found none.", labels: ["service"]),
+    .sample("kvs.apply", "Milliseconds to commit a KV write."),
+    .sample("session.apply", "Milliseconds to create or destroy a session."),
+    .sample("session.renew", "Milliseconds to renew a session."),
+    .gauge("session_ttl.active", "Sessions with a running TTL."),
+    .sample("session_ttl.invalidate", "Milliseconds to invalidate an expired session."),
+    .sample("txn.apply", "Milliseconds to commit a transaction."),
+    .sample("txn.read", "Milliseconds to run a read-only transaction."),
+    .sample("prepared-query.apply", "Milliseconds to commit a change to a prepared query."),
+    .sample("prepared-query.execute", "Milliseconds to execute a prepared query."),
+    .sample("prepared-query.execute_remote", "Milliseconds to execute a prepared query for another datacenter."),
+    .sample("prepared-query.explain", "Milliseconds to explain a prepared query."),
   ]
 
-  /// The catalog requests with a counter each.
+  /// The catalog requests that are counted separately.
   static let catalogRequests = [
     "catalog_register", "catalog_deregister", "catalog_datacenters", "catalog_nodes", "catalog_services",
     "catalog_service_nodes", "catalog_node_services", "catalog_node_service_list", "catalog_gateway_services",
@@ -75,106 +111,114 @@ struct MetricDefinition: Sendable {
     catalogRequests.flatMap { request -> [MetricDefinition] in
       let name = request.split(separator: "_", maxSplits: 1).joined(separator: " ")
       return [
-        .counter("client.api.\(request)", "Requests \(name) that this agent received."),
-        .counter("client.api.success.\(request)", "Requests \(name) that this agent answered."),
-        .counter("client.rpc.error.\(request)", "Requests \(name) that the servers did not answer."),
+        .counter("client.api.\(request)", "Calls of \(name) received.", labels: ["node"]),
+        .counter("client.api.success.\(request)", "Calls of \(name) that succeeded.", labels: ["node"]),
+        .counter("client.rpc.error.\(request)", "Calls of \(name) that failed.", labels: ["node"]),
       ]
     } + [
-      .counter("client.api.error.catalog_service_nodes", "Requests for the instances of a service that failed."),
-      .counter("client.rpc", "Requests of this agent to the servers."),
-      .counter("client.rpc.exceeded", "Requests to the servers that this agent's own limit held back."),
-      .counter("client.rpc.failed", "Requests to the servers that failed."),
+      .counter(
+        "client.api.error.catalog_service_nodes", "Requests for the instances of a service that failed.",
+        labels: ["node"]),
+      .counter("client.rpc", "RPCs from this agent to the servers."),
+      .counter("client.rpc.exceeded", "RPCs rejected by this agent's own rate limit."),
+      .counter("client.rpc.failed", "RPCs to the servers that failed."),
     ]
 
   private static let consensus: [MetricDefinition] = [
-    .counter("raft.apply", "Commands given to consensus."),
-    .sample("raft.commitTime", "Milliseconds from a command's arrival in the log to its application."),
-    .gauge("raft.applied_index", "Index of the last log entry that was applied."),
-    .gauge("raft.last_index", "Index of the last entry of the log."),
-    .gauge("raft.leader.oldestLogAge", "Milliseconds since the oldest entry of the log was written."),
-    .sample("raft.leader.lastContact", "Milliseconds since the leader heard of its followers."),
-    .counter("raft.state.candidate", "Elections that this server began."),
+    .counter("raft.apply", "Commands submitted to Raft."),
+    .sample("raft.commitTime", "Milliseconds from appending a command to applying it."),
+    .gauge("raft.applied_index", "Index of the last log entry that was applied.", unit: .index),
+    .gauge("raft.last_index", "Index of the last entry of the log.", unit: .index),
+    .gauge(
+      "raft.leader.oldestLogAge", "Milliseconds since the oldest entry of the log was written.", unit: .milliseconds),
+    .sample("raft.leader.lastContact", "Milliseconds since the leader last heard from each follower."),
+    .counter("raft.state.candidate", "Elections that this server started."),
     .counter("raft.state.leader", "Times that this server became the leader."),
     .counter("raft.state.follower", "Times that this server became a follower."),
-    .counter("raft.transition.heartbeat_timeout", "Times that this follower gave up on its leader."),
-    .counter("raft.verify_leader", "Consistent reads that had the leadership confirmed."),
+    .counter("raft.transition.heartbeat_timeout", "Times that this follower timed out waiting for its leader."),
+    .counter("raft.verify_leader", "Leadership checks for consistent reads."),
     .sample("raft.rpc.installSnapshot", "Milliseconds to install a snapshot from the leader."),
     .sample("raft.snapshot.persist", "Milliseconds to write a snapshot to disk."),
-    .gauge("raft.fsm.lastRestoreDuration", "Milliseconds that the last restore of a snapshot took."),
-    .sample("raft.thread.main.saturation", "Share of its time in which the consensus thread works, 0 to 1."),
-    .sample("raft.thread.fsm.saturation", "Share of its time in which the state machine's thread works, 0 to 1."),
-    .gauge("server.isLeader", "1 on the leader, else 0."),
-    .gauge("autopilot.healthy", "1 if all servers are healthy, else 0."),
-    .gauge("autopilot.failure_tolerance", "Servers that may fail while the others can still decide."),
-    .sample("leader.barrier", "Milliseconds that a new leader waits for what its predecessors left."),
-    .sample("leader.reconcile", "Milliseconds that comparing the members with the catalog takes."),
-    .sample("leader.reconcileMember", "Milliseconds that comparing one member with the catalog takes."),
-    .sample("leader.reapTombstones", "Milliseconds that forgetting old tombstones takes."),
+    .gauge(
+      "raft.fsm.lastRestoreDuration", "Milliseconds that the last restore of a snapshot took.", unit: .milliseconds),
+    .sample("raft.thread.main.saturation", "Fraction of time that the Raft thread is busy.", unit: .ratio),
+    .sample("raft.thread.fsm.saturation", "Fraction of time that the state machine thread is busy.", unit: .ratio),
+    .gauge("server.isLeader", "1 on the leader, else 0.", unit: .boolean),
+    .gauge("autopilot.healthy", "1 if all servers are healthy, else 0.", unit: .boolean),
+    .gauge("autopilot.failure_tolerance", "Servers that can fail without loss of quorum."),
+    .sample("leader.barrier", "Milliseconds that a new leader waits for earlier entries to be applied."),
+    .sample("leader.reconcile", "Milliseconds to reconcile all members with the catalog."),
+    .sample("leader.reconcileMember", "Milliseconds to reconcile one member with the catalog."),
+    .sample("leader.reapTombstones", "Milliseconds to remove old tombstones."),
   ]
 
   private static let stateMachine: [MetricDefinition] = [
-    .sample("fsm.register", "Milliseconds that applying a registration takes."),
-    .sample("fsm.deregister", "Milliseconds that applying the end of a registration takes."),
-    .sample("fsm.kvs", "Milliseconds that applying a change of a key takes, by operation."),
-    .sample("fsm.session", "Milliseconds that applying a change of a session takes, by operation."),
-    .sample("fsm.tombstone", "Milliseconds that applying a removal of tombstones takes, by operation."),
-    .sample("fsm.coordinate.batch-update", "Milliseconds that applying a batch of coordinates takes."),
-    .sample("fsm.txn", "Milliseconds that applying a transaction takes."),
-    .sample("fsm.autopilot", "Milliseconds that applying a configuration of autopilot takes."),
-    .sample("fsm.prepared-query", "Milliseconds that applying a change of a prepared query takes, by operation."),
-    .sample("fsm.acl", "Milliseconds to apply a legacy ACL, by operation."),
-    .sample("fsm.acl.token", "Milliseconds to apply a change of tokens, by operation."),
-    .sample("fsm.acl.policy", "Milliseconds to apply a change of policies, by operation."),
-    .sample("fsm.acl.authmethod", "Milliseconds to apply a change of auth methods, by operation."),
-    .sample("fsm.acl.bindingrule", "Milliseconds to apply a change of binding rules, by operation."),
-    .sample("fsm.ca", "Milliseconds to apply a change of the certificate authority, by operation."),
-    .sample("fsm.ca.leaf", "Milliseconds to apply the issue of a leaf certificate, by operation."),
-    .sample("fsm.intention", "Milliseconds to apply a change of an intention, by operation."),
-    .sample("fsm.system_metadata", "Milliseconds to apply a change of system metadata, by operation."),
-    .sample("fsm.persist", "Milliseconds that writing a snapshot takes."),
+    .sample("fsm.register", "Milliseconds to apply a registration."),
+    .sample("fsm.deregister", "Milliseconds to apply a deregistration."),
+    .sample("fsm.kvs", "Milliseconds to apply a change to a key.", labels: ["op"]),
+    .sample("fsm.session", "Milliseconds to apply a change to a session.", labels: ["op"]),
+    .sample("fsm.tombstone", "Milliseconds to apply a removal of tombstones.", labels: ["op"]),
+    .sample("fsm.coordinate.batch-update", "Milliseconds to apply a batch of coordinates."),
+    .sample("fsm.txn", "Milliseconds to apply a transaction."),
+    .sample("fsm.autopilot", "Milliseconds to apply an autopilot configuration."),
+    .sample("fsm.prepared-query", "Milliseconds to apply a change to a prepared query.", labels: ["op"]),
+    .sample("fsm.acl", "Milliseconds to apply a legacy ACL.", labels: ["op"]),
+    .sample("fsm.acl.token", "Milliseconds to apply a change to tokens.", labels: ["op"]),
+    .sample("fsm.acl.policy", "Milliseconds to apply a change to policies.", labels: ["op"]),
+    .sample("fsm.acl.authmethod", "Milliseconds to apply a change to auth methods.", labels: ["op"]),
+    .sample("fsm.acl.bindingrule", "Milliseconds to apply a change to binding rules.", labels: ["op"]),
+    .sample("fsm.ca", "Milliseconds to apply a change to the certificate authority.", labels: ["op"]),
+    .sample("fsm.ca.leaf", "Milliseconds to apply the issue of a leaf certificate.", labels: ["op"]),
+    .sample("fsm.intention", "Milliseconds to apply a change to an intention.", labels: ["op"]),
+    .sample("fsm.system_metadata", "Milliseconds to apply a change to system metadata.", labels: ["op"]),
+    .sample("fsm.persist", "Milliseconds to write a snapshot."),
   ]
 
   private static let rpc: [MetricDefinition] = [
     .counter("rpc.query", "Reads that this server received."),
-    .gauge("rpc.queries_blocking", "Reads that wait for a change."),
-    .gauge("grpc.server.streams", "Open gRPC streams that this agent serves."),
-    .sample("rpc.consistentRead", "Milliseconds until the leader knows that it still leads."),
+    .gauge("rpc.queries_blocking", "Blocking queries in progress."),
+    .gauge("grpc.server.streams", "Open gRPC streams that this agent serves.", labels: ["server_type"]),
+    .sample("rpc.consistentRead", "Milliseconds to confirm leadership for a consistent read."),
     .counter("rpc.request", "Requests that this server received from other agents."),
-    .counter("rpc.request_error", "Requests of other agents that this server answered with an error."),
+    .counter("rpc.request_error", "Requests from other agents that failed."),
     .counter("rpc.accept_conn", "Connections that this server accepted."),
-    .counter("rpc.cross-dc", "Reads that this server sent to other datacenters."),
-    .counter("rpc.rate_limit.exceeded", "Requests above a rate of `limits.request_limits`."),
-    .counter("rpc.rate_limit.log_dropped", "Log lines about such requests that were left out."),
+    .counter("rpc.cross-dc", "Reads forwarded to other datacenters.", labels: ["datacenter"]),
+    .counter(
+      "rpc.rate_limit.exceeded", "Requests that exceeded `limits.request_limits`.",
+      labels: ["limit_type", "op", "mode"]),
+    .counter("rpc.rate_limit.log_dropped", "Always 0; exists for dashboards made for Consul."),
     .counter("rpc.raft_handoff", "Raft connections that this server accepted."),
-    .gauge("grpc.server.connections", "Open gRPC connections to this agent."),
-    .counter("grpc.server.connection.count", "gRPC connections that this agent accepted."),
-    .counter("grpc.server.request.count", "gRPC calls that this agent received."),
-    .counter("grpc.server.stream.count", "gRPC streams that this agent began to serve."),
-    .gauge("grpc.client.connections", "Open gRPC connections to servers."),
-    .counter("grpc.client.connection.count", "gRPC connections that this agent opened."),
-    .counter("grpc.client.request.count", "gRPC calls that this agent made."),
+    .gauge("grpc.server.connections", "Open gRPC connections to this agent.", labels: ["server_type"]),
+    .counter("grpc.server.connection.count", "gRPC connections that this agent accepted.", labels: ["server_type"]),
+    .counter("grpc.server.request.count", "gRPC calls that this agent received.", labels: ["server_type"]),
+    .counter("grpc.server.stream.count", "gRPC streams that this agent accepted.", labels: ["server_type"]),
+    .gauge("grpc.client.connections", "Open gRPC connections to servers.", labels: ["server_type"]),
+    .counter("grpc.client.connection.count", "gRPC connections that this agent opened.", labels: ["server_type"]),
+    .counter("grpc.client.request.count", "gRPC calls that this agent made.", labels: ["server_type"]),
   ]
 
   private static let state: [MetricDefinition] = [
-    .gauge("state.nodes", "Nodes in the catalog."),
-    .gauge("state.services", "Names of services in the catalog."),
-    .gauge("state.service_instances", "Instances of services in the catalog."),
-    .gauge("state.connect_instances", "Instances in the mesh, by kind."),
-    .gauge("state.billable_service_instances", "Instances that are neither proxies nor servers of the cluster."),
-    .gauge("state.kv_entries", "Keys in the store."),
-    .gauge("state.config_entries", "Configuration entries, by kind."),
-    .gauge("members.clients", "Client agents among the members."),
-    .gauge("members.servers", "Servers among the members."),
+    .gauge("state.nodes", "Nodes in the catalog.", labels: ["datacenter"]),
+    .gauge("state.services", "Distinct service names in the catalog.", labels: ["datacenter"]),
+    .gauge("state.service_instances", "Instances of services in the catalog.", labels: ["datacenter"]),
+    .gauge("state.connect_instances", "Instances in the mesh.", labels: ["datacenter", "kind"]),
+    .gauge(
+      "state.billable_service_instances", "Instances that are neither proxies nor servers of the cluster.",
+      labels: ["datacenter"]),
+    .gauge("state.kv_entries", "Keys in the store.", labels: ["datacenter"]),
+    .gauge("state.config_entries", "Config entries.", labels: ["datacenter", "kind"]),
+    .gauge("members.clients", "Client agents among the members.", labels: ["datacenter"]),
+    .gauge("members.servers", "Servers among the members.", labels: ["datacenter"]),
   ]
 
   private static let accessControl: [MetricDefinition] =
     [
       ("token", "a token"), ("policy", "a policy"), ("role", "a role"), ("authmethod", "an auth method"),
       ("bindingrule", "a binding rule"),
-    ].flatMap { name, words -> [MetricDefinition] in
+    ].flatMap { name, noun -> [MetricDefinition] in
       [
-        .sample("acl.\(name).upsert", "Milliseconds to write \(words)."),
-        .sample("acl.\(name).delete", "Milliseconds to delete \(words)."),
+        .sample("acl.\(name).upsert", "Milliseconds to write \(noun)."),
+        .sample("acl.\(name).delete", "Milliseconds to delete \(noun)."),
       ]
     } + [
       .sample("acl.token.clone", "Milliseconds to clone a token."),
@@ -191,13 +235,14 @@ struct MetricDefinition: Sendable {
     .sample("federation_state.list", "Milliseconds to list the federation states."),
     .sample("federation_state.list_mesh_gateways", "Milliseconds to list the mesh gateways of all datacenters."),
     .gauge("leaf-certs.entries_count", "Leaf certificates that this agent keeps valid."),
-    .gauge("mesh.active-root-ca.expiry", "Seconds until the root certificate of the mesh expires."),
-    .gauge("mesh.active-signing-ca.expiry", "Seconds until the certificate that signs leaves expires."),
-    .gauge("mesh.proxies.closed", "Proxies of this agent that have closed a part which they cannot enforce."),
-    .gauge("xds.server.streams", "Connected Envoys."),
+    .gauge("mesh.active-root-ca.expiry", "Seconds until the root certificate of the mesh expires.", unit: .seconds),
+    .gauge("mesh.active-signing-ca.expiry", "Seconds until the certificate that signs leaves expires.", unit: .seconds),
+    .gauge(
+      "mesh.proxies.closed", "Proxies of this agent that have failed closed on configuration they cannot enforce."),
+    .gauge("xds.server.streams", "Connected Envoys.", labels: ["version"]),
     .gauge("xds.server.streamsUnauthenticated", "Connected Envoys without a token."),
     .gauge("xds.server.idealStreamsMax", "This server's share of the datacenter's Envoys."),
-    .counter("xds.server.streamDrained", "Envoys that were sent to another server."),
+    .counter("xds.server.streamDrained", "Envoys disconnected to rebalance them to another server."),
     .sample("xds.server.streamStart", "Milliseconds until a new Envoy gets its first configuration."),
   ]
 
@@ -205,13 +250,13 @@ struct MetricDefinition: Sendable {
     .sample("raft.wal.write", "Milliseconds to write a batch of the log and sync it to disk."),
     .counter("raft.wal.log_appends", "Batches written to the log."),
     .counter("raft.wal.log_entries_written", "Entries written to the log."),
-    .counter("raft.wal.log_entry_bytes_written", "Bytes of entries written to the log."),
+    .counter("raft.wal.log_entry_bytes_written", "Bytes of entries written to the log.", unit: .bytes),
     .counter("raft.wal.log_entries_read", "Entries read from the log."),
-    .counter("raft.wal.log_entry_bytes_read", "Bytes of entries read from the log."),
+    .counter("raft.wal.log_entry_bytes_read", "Bytes of entries read from the log.", unit: .bytes),
     .counter("raft.wal.head_truncations", "Old entries removed after a snapshot."),
-    .counter("raft.wal.tail_truncations", "Uncommitted entries removed for those of a new leader."),
-    .counter("raft.wal.segment_rotations", "Segments of the log that were begun."),
-    .gauge("raft.wal.last_segment_age_seconds", "Seconds that the previous segment took to fill."),
+    .counter("raft.wal.tail_truncations", "Uncommitted entries replaced by a new leader's."),
+    .counter("raft.wal.segment_rotations", "Log segments started."),
+    .gauge("raft.wal.last_segment_age_seconds", "Seconds that the previous segment took to fill.", unit: .seconds),
     .counter("raft.wal.stable_gets", "Reads of the stored term and vote."),
     .counter("raft.wal.stable_sets", "Writes of the term and vote."),
   ]
@@ -220,8 +265,104 @@ struct MetricDefinition: Sendable {
     ["acl-policies", "acl-roles", "acl-tokens", "config-entries", "federation-state"].flatMap {
       name -> [MetricDefinition] in
       [
-        .gauge("leader.replication.\(name).status", "1 if the last round of replication succeeded, else 0."),
-        .gauge("leader.replication.\(name).index", "Index of the primary datacenter that was replicated last."),
+        .gauge(
+          "leader.replication.\(name).status", "1 if the last round of replication succeeded, else 0.", unit: .boolean),
+        .gauge(
+          "leader.replication.\(name).index", "Index of the primary datacenter that was replicated last.", unit: .index),
       ]
     }
+
+  private static let agentDetails: [MetricDefinition] = [
+    .counter("cache.hit", "Requests served from the cache."),
+    .counter("cache.miss", "Requests that the cache had to fetch from the servers."),
+    .sample("dns.domain_query", "Milliseconds to answer a DNS query for the cluster's domain.", labels: ["node"]),
+    .sample("dns.ptr_query", "Milliseconds to answer a reverse DNS query.", labels: ["node"]),
+    .counter("dns.stale_queries", "DNS lookups answered by a server that had not heard from the leader for 5 s."),
+    .counter("overload.refused", "Requests and connections rejected because of overload.", labels: ["work"]),
+    .gauge("runtime.alloc_bytes", "Bytes of private resident memory.", unit: .bytes),
+    .gauge("runtime.sys_bytes", "Bytes of the data segment.", unit: .bytes),
+    .gauge("runtime.num_goroutines", "Threads of the process."),
+    .counter("tracing.spans.dropped", "Spans that could not be exported in time."),
+  ]
+
+  private static let catalogDetails: [MetricDefinition] = [
+    .gauge(
+      "catalog.service.count", "Instances of a service that are not critical. Reported by the leader.",
+      labels: ["service"])
+  ]
+
+  private static let rpcDetails: [MetricDefinition] = [
+    .sample(
+      "rpc.server.call", "Milliseconds to serve an RPC. Blocked unless `telemetry.prefix_filter` allows it.",
+      labels: ["method", "rpc_type", "leader", "errored"]),
+    .gauge("grpc.client.streams", "Open gRPC streams to servers.", labels: ["server_type"]),
+    .counter("grpc.client.stream.count", "gRPC streams that this agent opened.", labels: ["server_type"]),
+  ]
+
+  private static let consensusDetails: [MetricDefinition] = [
+    .gauge("raft.leader", "1 on the leader, else 0.", unit: .boolean),
+    .gauge("raft.peers", "Servers in the Raft configuration."),
+    .counter("raft.barrier", "Barriers issued by this server as a new leader."),
+    .gauge("raft.commitNumLogs", "Entries in the last committed batch."),
+    .sample("raft.fsm.apply", "Milliseconds to apply committed entries."),
+    .sample("raft.fsm.enqueue", "Milliseconds to hand committed entries to the state machine."),
+    .counter("raft.fsm.refused", "Invalid log entries that were skipped."),
+    .sample("raft.fsm.restore", "Milliseconds to restore the state from a snapshot."),
+    .sample("raft.leader.dispatchLog", "Milliseconds for the leader to write a batch of entries."),
+    .gauge("raft.leader.dispatchNumLogs", "Entries in the last batch that the leader wrote."),
+    .sample(
+      "raft.replication.appendEntries.rpc", "Milliseconds for a follower to acknowledge entries.", labels: ["peer_id"]),
+    .sample(
+      "raft.replication.heartbeat", "Milliseconds for a follower to acknowledge a heartbeat.", labels: ["peer_id"]),
+    .sample(
+      "raft.replication.installSnapshot", "Milliseconds for a follower to acknowledge a snapshot.", labels: ["peer_id"]),
+    .sample("raft.rpc.appendEntries", "Milliseconds to handle an AppendEntries request."),
+    .sample("raft.rpc.appendEntries.storeLogs", "Milliseconds to store entries from the leader."),
+    .sample("raft.rpc.processHeartbeat", "Milliseconds to handle a heartbeat."),
+    .sample("raft.rpc.requestVote", "Milliseconds to handle a vote request."),
+    .sample("raft.snapshot.create", "Milliseconds to capture the state for a snapshot."),
+  ]
+
+  private static let stateMachineDetails: [MetricDefinition] = [
+    .sample("fsm.acl.role", "Milliseconds to apply a change to roles.", labels: ["op"]),
+    .sample("fsm.config_entry.<kind>", "Milliseconds to apply a change to a config entry.", labels: ["op"]),
+    .sample(
+      "fsm.federation_state.<datacenter>", "Milliseconds to apply a change to a federation state.", labels: ["op"]),
+  ]
+
+  private static let meshDetails: [MetricDefinition] = [
+    .sample("config_entry.apply", "Milliseconds to write a config entry."),
+    .sample("config_entry.delete", "Milliseconds to delete a config entry."),
+  ]
+
+  private static let gossip: [MetricDefinition] = [
+    .counter("memberlist.degraded.probe", "Probes slowed down by this agent's own poor health.", labels: ["network"]),
+    .counter("memberlist.degraded.timeout", "Members declared dead with few confirmations.", labels: ["network"]),
+    .sample("memberlist.gossip", "Milliseconds for a round of gossip.", labels: ["network"]),
+    .gauge("memberlist.health.score", "This agent's Lifeguard score; 0 is healthy.", labels: ["network"]),
+    .counter("memberlist.msg.alive", "New announcements that a member is alive.", labels: ["network"]),
+    .counter("memberlist.msg.dead", "Members that were declared dead or left.", labels: ["network"]),
+    .counter("memberlist.msg.suspect", "Members that came under suspicion.", labels: ["network"]),
+    .gauge("memberlist.node.instances", "Known members in each state.", labels: ["network", "node_state"]),
+    .sample("memberlist.probeNode", "Milliseconds to probe a member.", labels: ["network"]),
+    .sample("memberlist.pushPullNode", "Milliseconds for a full state exchange with a member.", labels: ["network"]),
+    .sample(
+      "memberlist.queue.broadcasts", "Membership messages waiting to be gossiped.", unit: .count, labels: ["network"]),
+    .counter("memberlist.tcp.accept", "TCP connections accepted from other members.", labels: ["network"]),
+    .counter("memberlist.tcp.connect", "TCP connections opened to other members.", labels: ["network"]),
+    .counter("memberlist.tcp.sent", "Bytes of gossip sent over TCP.", unit: .bytes, labels: ["network"]),
+    .counter("memberlist.udp.received", "Bytes of gossip received over UDP.", unit: .bytes, labels: ["network"]),
+    .counter("memberlist.udp.sent", "Bytes of gossip sent over UDP.", unit: .bytes, labels: ["network"]),
+    .counter("serf.events", "User events received.", labels: ["network"]),
+    .counter("serf.events.consul:new-leader", "Announcements of a new leader.", labels: ["network"]),
+    .counter("serf.member.failed", "Members that failed.", labels: ["network"]),
+    .counter("serf.member.flap", "Members that came back soon after failing.", labels: ["network"]),
+    .counter("serf.member.join", "Members that joined or came back.", labels: ["network"]),
+    .counter("serf.member.left", "Members that left.", labels: ["network"]),
+    .counter("serf.member.update", "Members that announced new tags or a new address.", labels: ["network"]),
+    .counter("serf.queries", "Gossip queries received.", labels: ["network"]),
+    .sample("serf.queue.Event", "User events waiting to be gossiped.", unit: .count, labels: ["network"]),
+    .sample("serf.queue.Intent", "Join and leave intents waiting to be gossiped.", unit: .count, labels: ["network"]),
+    .sample("serf.queue.Query", "Queries waiting to be gossiped.", unit: .count, labels: ["network"]),
+  ]
 }

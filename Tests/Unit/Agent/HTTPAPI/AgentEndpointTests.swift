@@ -41,11 +41,13 @@ import Testing
     client.loop.advanceTime(by: .seconds(20))
     #expect(try client.response()?["X-Consul-ContentHash"] == hash)
     #expect(try client.call("GET /v1/agent/service/web?hash=other&wait=20s").status == 200)
-    #expect(try client.call("GET /v1/agent/service/web?hash=x&wait=nonsense").body == "Invalid wait time")
+    #expect(
+      try client.call("GET /v1/agent/service/web?hash=x&wait=nonsense").body
+        == "?wait is not a valid duration; use a value such as 30s or 5m")
   }
 
   @Test(arguments: [
-    ("/v1/agent/service/register", "{}", 400, "Missing service name"),
+    ("/v1/agent/service/register", "{}", 400, "The path names no service; append the service's name"),
     ("/v1/agent/service/register", "", 400, "Request decode failed: EOF"),
     (
       "/v1/agent/service/register", "{\"Name\":\"x\",\"Port\":\"80\"}", 400,
@@ -74,8 +76,8 @@ import Testing
       "Unknown check ID \"\". GET /v1/agent/checks lists this agent's IDs, which may differ from the names."
     ),
     ("/v1/agent/service/maintenance/?enable=true", "", 400, "Missing service ID"),
-    ("/v1/agent/service/maintenance/web", "", 400, "Missing value for enable"),
-    ("/v1/agent/maintenance?enable=", "", 400, "Invalid value for enable: \"\""),
+    ("/v1/agent/service/maintenance/web", "", 400, "?enable is missing; add enable=true or enable=false"),
+    ("/v1/agent/maintenance?enable=", "", 400, "?enable \"\" is not a boolean; use true or false"),
     ("/v1/agent/token/default", "{\"Token\":\"x\"}", 401, "ACL support disabled"),
     ("/v1/agent/force-leave/absent", "", 500, "agent: No node found with name 'absent'"),
   ])
@@ -158,7 +160,9 @@ import Testing
     }
     #expect(try client.call("PUT /v1/agent/token/acl_agent_token", body: "{\"Token\":\"t\"}").status == 200)
     #expect(
-      try client.call("PUT /v1/agent/token/nonsense", body: "{\"Token\":\"t\"}").body == "Token \"nonsense\" is unknown"
+      try client.call("PUT /v1/agent/token/nonsense", body: "{\"Token\":\"t\"}").body
+        == "The agent has no token called \"nonsense\"; use one of "
+        + "default, agent, agent_recovery, replication, config_file_service_registration, dns"
     )
     #expect(
       client.control.calls == [

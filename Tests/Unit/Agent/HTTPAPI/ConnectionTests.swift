@@ -144,7 +144,9 @@ import Testing
     #expect(try client.read() == "b\r\nfirst line\n\r\n")
     _ = try client.channel.finish()
     #expect(client.control.cancelledSubscriptions == 1)
-    #expect(try Client().call("GET /v1/agent/monitor?loglevel=nonsense").body == "Unknown log level: nonsense")
+    #expect(
+      try Client().call("GET /v1/agent/monitor?loglevel=nonsense").body
+        == "Unknown log level \"nonsense\"; use trace, debug, info, warn or error")
   }
 
   @Test(arguments: 0..<8)

@@ -21,33 +21,50 @@ import Testing
     }
   }
 
-  static let notAnEndpoint = "Invalid URL path: not a recognized HTTP API endpoint\n"
-  static let notTheAPI = "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n"
-  static let ns = "Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature"
+  static let notAnEndpoint = "Invalid URL path: the API has no such endpoint; check the spelling\n"
+  static let notTheAPI = "Invalid URL path: nothing is served here; API paths begin with /v1/\n"
+  static let ns = "Namespaces are not supported; remove ?ns"
 
   static let cases = [
-    Case("GET /v1/kv/a?index=abc", 400, "Invalid index"), Case("GET /v1/kv/a?index=-1", 400, "Invalid index"),
-    Case("GET /v1/kv/a?index=+1", 400, "Invalid index"),
-    Case("GET /v1/kv/a?index=18446744073709551616", 400, "Invalid index"),
-    Case("GET /v1/kv/a?wait=10", 400, "Invalid wait time"), Case("GET /v1/kv/a?wait=1d", 400, "Invalid wait time"),
-    Case("GET /v1/kv/a?wait=-1s", 400, "Invalid wait time"),
-    Case("GET /v1/kv/a?max_stale=tomorrow", 400, "Invalid max_stale value \"tomorrow\""),
     Case(
-      "GET /v1/kv/a?stale&consistent", 400, "Cannot specify ?stale with ?consistent, conflicting semantics."),
+      "GET /v1/kv/a?index=abc", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
+    Case(
+      "GET /v1/kv/a?index=-1", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
+    Case(
+      "GET /v1/kv/a?index=+1", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
+    Case(
+      "GET /v1/kv/a?index=18446744073709551616", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
+    Case("GET /v1/kv/a?wait=10", 400, "?wait is not a valid duration; use a value such as 30s or 5m"),
+    Case("GET /v1/kv/a?wait=1d", 400, "?wait is not a valid duration; use a value such as 30s or 5m"),
+    Case("GET /v1/kv/a?wait=-1s", 400, "?wait is not a valid duration; use a value such as 30s or 5m"),
+    Case("GET /v1/kv/a?max_stale=tomorrow", 400, "?max_stale \"tomorrow\" is not a duration; use a value such as 10s"),
+    Case(
+      "GET /v1/kv/a?stale&consistent", 400, "A read cannot be both ?stale and ?consistent; remove one of them"),
     Case(
       "GET /v1/kv/a?max_stale=10s&consistent", 400,
-      "Cannot specify ?stale with ?consistent, conflicting semantics."),
+      "A read cannot be both ?stale and ?consistent; remove one of them"),
     Case(
-      "GET /v1/kv/a?cached&consistent", 400, "Cannot specify ?cached with ?consistent, conflicting semantics."),
+      "GET /v1/kv/a?cached&consistent", 400, "A read cannot be both ?cached and ?consistent; remove one of them"),
     Case(
       "GET /v1/status/leader?stale&consistent", 400,
-      "Cannot specify ?stale with ?consistent, conflicting semantics."),
-    Case("GET /v1/kv/a", 400, "Invalid Cache-Control header.", headers: ["Cache-Control": "max-age=abc"]),
-    Case("PUT /v1/kv/a?index=abc", 400, "Invalid index"), Case("DELETE /v1/kv/a?wait=10", 400, "Invalid wait time"),
-    Case("PUT /v1/session/create?max_stale=x", 400, "Invalid max_stale value \"x\""),
+      "A read cannot be both ?stale and ?consistent; remove one of them"),
     Case(
-      "PUT /v1/txn?stale&consistent", 400, "Cannot specify ?stale with ?consistent, conflicting semantics."),
-    Case("PUT /v1/agent/service/deregister/a?index=x", 400, "Invalid index"),
+      "GET /v1/kv/a", 400, "Cache-Control has an invalid number; give max-age and stale-if-error in whole seconds",
+      headers: ["Cache-Control": "max-age=abc"]),
+    Case(
+      "PUT /v1/kv/a?index=abc", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
+    Case("DELETE /v1/kv/a?wait=10", 400, "?wait is not a valid duration; use a value such as 30s or 5m"),
+    Case("PUT /v1/session/create?max_stale=x", 400, "?max_stale \"x\" is not a duration; use a value such as 10s"),
+    Case(
+      "PUT /v1/txn?stale&consistent", 400, "A read cannot be both ?stale and ?consistent; remove one of them"),
+    Case(
+      "PUT /v1/agent/service/deregister/a?index=x", 400,
+      "?index is not an unsigned integer; pass the X-Consul-Index of the previous response"),
     Case("GET /v1/kv/a?dc=elsewhere", 500, "No path to datacenter"),
     Case("GET /v1/kv/a?dc=dc1&datacenter=elsewhere", 500, "No path to datacenter"),
     Case("GET /v1/kv/a?dc=elsewhere&datacenter=dc1", 404, ""),
@@ -57,9 +74,9 @@ import Testing
     Case("GET /v1/kv/a?ns=default", 400, ns), Case("GET /v1/catalog/service/web?ns=x", 400, ns),
     Case(
       "GET /v1/kv/a?partition=p", 400,
-      "Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature"),
+      "Partitions are not supported; remove ?partition"),
     Case(
-      "GET /v1/kv/a", 400, "Invalid header: \"X-Consul-Namespace\" - Namespaces are a Consul Enterprise feature",
+      "GET /v1/kv/a", 400, "Namespaces are not supported; remove the X-Consul-Namespace header",
       headers: ["X-Consul-Namespace": "team"]),
     Case("GET /v1/kv/a?ns=", 404, ""), Case("GET /v1/agent/self?%zz", 500, ""),
     Case("GET /v1", 404, notTheAPI), Case("GET /v1/", 404, notAnEndpoint), Case("GET /absent", 404, notTheAPI),
@@ -76,14 +93,14 @@ import Testing
     Case("GET /v1/agent/service/register", 405, "method GET not allowed"), Case("OPTIONS /v1/kv/a", 200, ""),
     Case(
       "GET /", 200,
-      "Consul Agent: UI disabled. To enable, set ui_config.enabled=true in the agent configuration and restart."),
+      "Consul Agent: the web interface is off. Start the agent with -ui or ui_config.enabled to serve it."),
     Case("GET /ui/", 404, notTheAPI), Case("GET /v1/status/leader", 200, "\"127.0.0.1:8300\""),
     Case("GET /v1/status/peers", 200, "[\"127.0.0.1:8300\"]"), Case("GET /v1/catalog/datacenters", 200, "[\"dc1\"]"),
-    Case("GET /v1/health/service/", 400, "Missing service name"),
-    Case("GET /v1/health/node/", 400, "Missing node name"),
-    Case("GET /v1/catalog/gateway-services/", 400, "Missing gateway name"),
+    Case("GET /v1/health/service/", 400, "The path names no service; append the service's name"),
+    Case("GET /v1/health/node/", 400, "The path names no node; append the node's name"),
+    Case("GET /v1/catalog/gateway-services/", 400, "The path names no gateway; append the gateway's name"),
     Case("GET /v1/catalog/gateway-services/x", 200, "[]"),
-    Case("GET /v1/health/service/web?passing=maybe", 400, "Invalid value for ?passing"),
+    Case("GET /v1/health/service/web?passing=maybe", 400, "?passing is not a boolean; use true, false or no value"),
   ]
 
   @Test(arguments: cases)

@@ -40,15 +40,16 @@ import Testing
     ("PUT /v1/kv/a?release=b+c&acquire=d%2Fe&cas=%22", 400, "Conflicting flags: acquire=d%2Fe&cas=%22&release=b+c\n"),
     ("PUT /v1/kv/a?cas&acquire", 400, "Conflicting flags: acquire=&cas=\n"),
     ("DELETE /v1/kv/a?cas&recurse=true", 400, "Conflicting flags: cas=&recurse=true\n"),
-    ("PUT /v1/kv/a?cas=-1", 500, "strconv.ParseUint: parsing \"-1\": invalid syntax"),
-    ("PUT /v1/kv/a?flags=", 500, "strconv.ParseUint: parsing \"\": invalid syntax"),
-    ("PUT /v1/kv/a?flags=%2B5", 500, "strconv.ParseUint: parsing \"+5\": invalid syntax"),
+    ("PUT /v1/kv/a?cas=-1", 500, "?cas \"-1\" is not an unsigned integer; use digits only"),
+    ("PUT /v1/kv/a?flags=", 500, "?flags \"\" is not an unsigned integer; use digits only"),
+    ("PUT /v1/kv/a?flags=%2B5", 500, "?flags \"+5\" is not an unsigned integer; use digits only"),
     (
       "DELETE /v1/kv/a?cas=99999999999999999999", 500,
-      "strconv.ParseUint: parsing \"99999999999999999999\": value out of range"
+      "?cas \"99999999999999999999\" is too large; it must fit in 64 bits"
     ),
-    ("PUT /v1/kv/", 400, "Missing key name"), ("DELETE /v1/kv/?cas=3", 400, "Missing key name"),
-    ("GET /v1/kv/?raw", 400, "Missing key name"),
+    ("PUT /v1/kv/", 400, "The path names no key; use /v1/kv/KEY"),
+    ("DELETE /v1/kv/?cas=3", 400, "The path names no key; use /v1/kv/KEY"),
+    ("GET /v1/kv/?raw", 400, "The path names no key; use /v1/kv/KEY"),
     ("PUT /v1/kv/a?acquire=none", 500, "raft apply failed: invalid session \"none\""),
   ])
   func refusals(_ request: String, _ status: Int, _ text: String) throws {

@@ -17,10 +17,13 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", "{\"LastContactThreshold\": \"soon\"}", "Error parsing autopilot config: time: invalid duration \"soon\""),
-    ("", "{\"Unknown\": 1}", "Error parsing autopilot config: json: unknown field \"Unknown\""),
-    ("", "", "Error parsing autopilot config: EOF"),
-    ("?cas=abc", "{}", "Error parsing cas value: strconv.ParseUint: parsing \"abc\": invalid syntax"),
+    (
+      "", "{\"LastContactThreshold\": \"soon\"}",
+      "The body is not a valid autopilot configuration: time: invalid duration \"soon\""
+    ),
+    ("", "{\"Unknown\": 1}", "The body is not a valid autopilot configuration: json: unknown field \"Unknown\""),
+    ("", "", "The body is not a valid autopilot configuration: EOF"),
+    ("?cas=abc", "{}", "?cas \"abc\" is not an unsigned integer; use digits only"),
   ])
   func malformedConfigurationsAreRefused(query: String, body: String, text: String) throws {
     let answer = try Client().call("PUT /v1/operator/autopilot/configuration\(query)", body: body)
@@ -57,14 +60,14 @@ import Testing
   }
 
   @Test(arguments: [
-    ("GET /v1/operator/keyring?relay-factor=6", "", "Invalid relay-factor: Relay factor must be in range: [0, 5]"),
+    ("GET /v1/operator/keyring?relay-factor=6", "", "?relay-factor is out of range; use a number from 0 to 5"),
     (
       "GET /v1/operator/keyring?relay-factor=x", "",
-      "Error parsing relay factor: strconv.Atoi: parsing \"x\": invalid syntax"
+      "?relay-factor \"x\" is not an integer; use a number from 0 to 5"
     ),
     (
       "PUT /v1/operator/keyring?local-only=1", "{\"Key\":\"b=\"}",
-      "Invalid use of local-only: local-only can only be set for list requests"
+      "Key changes always apply to every datacenter; omit ?local-only"
     ),
     (
       "DELETE /v1/operator/keyring", "{\"Key\":\"a=\"}",

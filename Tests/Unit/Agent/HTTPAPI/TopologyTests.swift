@@ -76,9 +76,11 @@ import Testing
   }
 
   @Test(arguments: [
-    ("service-topology/", "Missing service name"), ("service-topology/web", "Missing service kind"),
-    ("service-topology/web?kind=x", "Unsupported service kind \"x\""),
-    ("gateway-services-nodes/", "Missing gateway name"), ("gateway-intentions/", "Missing gateway name"),
+    ("service-topology/", "The path names no service; append the service's name"),
+    ("service-topology/web", "?kind is missing; add kind= for a service, or kind=ingress-gateway"),
+    ("service-topology/web?kind=x", "There is no topology for kind \"x\"; use an empty kind or ingress-gateway"),
+    ("gateway-services-nodes/", "The path names no gateway; append the gateway's name"),
+    ("gateway-intentions/", "The path names no gateway; append the gateway's name"),
   ]) func incompleteQuestionsAreRefused(path: String, reason: String) throws {
     let answer = try client().call("GET /v1/internal/ui/\(path)")
     #expect(answer.status == 400 && answer.body == reason)

@@ -75,10 +75,10 @@ private struct KeyResolver: AuthorizerResolver {
     ("PUT /v1/txn", "not json", 400, "Failed to parse body: invalid character 'o' in literal null (expecting 'u')"),
     ("PUT /v1/txn", "[null]", 400, "Failed to parse body: operation 0 is null"),
     (
-      "PUT /v1/txn?stale&consistent", get, 400, "Cannot specify ?stale with ?consistent, conflicting semantics."
+      "PUT /v1/txn?stale&consistent", get, 400, "A read cannot be both ?stale and ?consistent; remove one of them"
     ),
     (
-      "PUT /v1/txn?stale&consistent", set, 400, "Cannot specify ?stale with ?consistent, conflicting semantics."
+      "PUT /v1/txn?stale&consistent", set, 400, "A read cannot be both ?stale and ?consistent; remove one of them"
     ),
     ("PUT /v1/txn?dc=elsewhere", get, 500, "No path to datacenter"),
     ("PUT /v1/txn?dc=elsewhere", set, 500, "No path to datacenter"),

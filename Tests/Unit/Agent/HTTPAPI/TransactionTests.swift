@@ -24,7 +24,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
        {"Check": {"Verb": "set", "Check": {"Node": "n", "CheckID": "c", "Partition": "",
          "Definition": {"Interval": "10s", "TCP": "h:1"}}}}]
       """)
-    #expect(read.places == [0, 1, 2, 3] && read.isWrite)
+    #expect(read.opIndexes == [0, 1, 2, 3] && read.isWrite)
     let kv = try #require(read.ops[0].kv)
     #expect(kv.verb == "cas" && kv.dirEnt.key == "a" && kv.dirEnt.value == Bytes([0x78]))
     #expect(kv.dirEnt.flags == 3 && kv.dirEnt.modifyIndex == 7 && kv.dirEnt.session == "s")
@@ -115,7 +115,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
       guard let value = try? Dynamic(json: bytes) else { continue }
       do throws(HTTPError) {
         let read = try TransactionBody(value, valueLimit: 512)
-        #expect(read.ops.count == read.places.count, "seed \(seed)")
+        #expect(read.ops.count == read.opIndexes.count, "seed \(seed)")
       } catch {
         #expect(error.status == .badRequest || error.status == .contentTooLarge, "seed \(seed)")
       }
@@ -123,8 +123,8 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
   }
 }
 
-@Suite struct TransactionAnswerTests {
-  private func json(_ answer: TransactionAnswer) -> String {
+@Suite struct TransactionResponseTests {
+  private func json(_ answer: TransactionResponse) -> String {
     var writer = JSONWriter()
     answer.write(to: &writer)
     return String(decoding: writer.finish(), as: UTF8.self)
@@ -144,7 +144,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
   }
 
   @Test func resultsShowWhatIsThereAndEmptyListsAsNull() throws {
-    let answer = TransactionAnswer(TxnOutcome(results), to: try body("[]"))
+    let answer = TransactionResponse(TxnOutcome(results), to: try body("[]"))
     #expect(
       json(answer)
         == "{\"Results\":[{\"KV\":{\"LockIndex\":0,\"Key\":\"a\",\"Flags\":0,\"Value\":null,\"CreateIndex\":0,"
@@ -161,7 +161,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
   @Test func errorsCarryTheirPlaceInTheRequest() throws {
     let failed = TxnOutcome(TxnResponse(errors: [TxnError(opIndex: 1, what: "no")]))
     let request = try body("[{}, {\"KV\":{\"Verb\":\"set\"}}, {}, {\"KV\":{\"Verb\":\"set\"}}]")
-    let answer = TransactionAnswer(failed, to: request)
+    let answer = TransactionResponse(failed, to: request)
     #expect(json(answer) == "{\"Results\":null,\"Errors\":[{\"OpIndex\":3,\"What\":\"no\"}]}")
     #expect(answer.head.status == .conflict)
   }
@@ -170,7 +170,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
     let outcome = TxnOutcome(TxnResponse())
     var origin = Answer(value: outcome, index: 1)
     origin.lastContactMilliseconds = 15
-    let answer = TransactionAnswer(outcome, to: try body("[]"), readAs: origin)
+    let answer = TransactionResponse(outcome, to: try body("[]"), readAs: origin)
     #expect(
       json(answer) == "{\"Results\":[],\"Errors\":null,\"Index\":1,\"LastContact\":15000000,\"KnownLeader\":true,"
         + "\"ConsistencyLevel\":\"\",\"NotModified\":false,\"Backend\":0,\"ResultsFilteredByACLs\":false}")
@@ -183,7 +183,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
     }
     var ops = try body("[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\"}}]").ops
     rules.apply(to: &ops)
-    let answer = TransactionAnswer(TxnOutcome(refused: rules), to: try body("[{\"KV\":{}}]"))
+    let answer = TransactionResponse(TxnOutcome(refused: rules), to: try body("[{\"KV\":{}}]"))
     #expect(answer.head.headers.map(\.name) == ["X-Consul-Denied"])
     #expect(answer.head.headers.map(\.value) == ["accessor key:write \"a\""])
   }

@@ -9,7 +9,7 @@ import Testing
 @testable import ProconsulSubjects
 
 /// Tokens that are deleted, or lose a right, while a request waits or its answer goes on.
-extension RouteRightsTests {
+extension RoutePermissionTests {
   private final class Changing: AuthorizerResolver {
     private let current: Mutex<(any AuthorizerResolver)?>
 

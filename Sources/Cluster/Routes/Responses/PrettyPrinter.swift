@@ -1,12 +1,12 @@
 import Glibc
 
-/// Lays compact JSON out as Go's indenting encoder does: four spaces a level, `": "` behind names, empty lists and objects
-/// on one line, a line break at the end. Strings are copied in one piece, the rest byte by byte.
+/// Indents compact JSON like Go's encoder: four spaces per level, `": "` after names, empty arrays and objects on one
+/// line, and a final newline.
 struct PrettyPrinter: ~Copyable {
   private var base: UnsafeMutablePointer<UInt8>
   private(set) var count = 0
   private var capacity: Int
-  /// How many lists and objects the text laid out last left open.
+  /// The nesting depth at the end of the last chunk.
   private var depth = 0
 
   init(capacity: Int = 1024) {
@@ -16,12 +16,12 @@ struct PrettyPrinter: ~Copyable {
 
   deinit { base.deallocate() }
 
-  /// The text laid out last.
+  /// The last output.
   var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
 
   /// - Parameters:
-  ///   - isFirst: otherwise the text goes on where the one before ended: behind an element.
-  ///   - isLast: otherwise more will follow.
+  ///   - isFirst: false if this chunk continues the previous one, after an element.
+  ///   - isLast: false if more chunks follow.
   mutating func format(_ json: UnsafeRawBufferPointer, isFirst: Bool = true, isLast: Bool = true) {
     count = 0
     if isFirst { depth = 0 }
@@ -36,7 +36,7 @@ struct PrettyPrinter: ~Copyable {
         continue
       case UInt8(ascii: "{"), UInt8(ascii: "["):
         append(byte)
-        // The closing bracket of both kinds is the second character after the opening one.
+        // In ASCII, both closing brackets come two after their opening ones.
         if index + 1 < json.count, json[index + 1] == byte &+ 2 {
           append(json[index + 1])
           index += 1
@@ -62,7 +62,7 @@ struct PrettyPrinter: ~Copyable {
     if isLast { append(0x0A) }
   }
 
-  /// The offset behind the closing quote of the string at `start`.
+  /// The offset after the closing quote of the string at `start`.
   private func endOfString(_ json: UnsafeRawBufferPointer, from start: Int) -> Int {
     guard let first = json.baseAddress else { return json.count }
     var index = start + 1

@@ -5,7 +5,7 @@ import Synchronization
 /// Bodies that take more than one turn of an event loop to encode, shared by all loops of a server: each is encoded once, however
 /// many clients ask for it meanwhile.
 package final class SharedBodies: Sendable {
-  /// Gets a body, on the event loop that encoded it.
+  /// Called on the event loop that encoded the body.
   package typealias Receiver = @Sendable (BodyCache.Body) -> Void
 
   package enum Found {
@@ -19,8 +19,8 @@ package final class SharedBodies: Sendable {
     /// A service with 100,000 instances is one body of 100 MB.
     var cache = BodyCache(limit: 128 << 20, largest: 128 << 20)
     var inProgress: [BodyCache.Key: [Receiver]] = [:]
-    /// The digests of bodies that were encoded in this generation. An agent without a server gets new rows with each response of
-    /// the servers: nobody would ever find those again.
+    /// Digests of the bodies encoded in this generation. A body is cached only when it recurs: a client agent gets new
+    /// rows with every RPC response, so its bodies would never be hit.
     var encoded: Set<Int> = []
     var lastAging = NIODeadline.uptimeNanoseconds(0)
   }
@@ -39,7 +39,7 @@ package final class SharedBodies: Sendable {
     }
   }
 
-  /// Announces a body, which the receiver will get with all others who ask for it. False if it is being encoded already.
+  /// Registers a receiver for a body. Returns false if the body is already being encoded.
   package func begin(_ key: BodyCache.Key, _ receiver: @escaping Receiver) -> Bool {
     contents.withLock { contents in
       contents.inProgress[key, default: []].append(receiver)
@@ -47,7 +47,7 @@ package final class SharedBodies: Sendable {
     }
   }
 
-  /// Hands a body to all who wait for it, and stores it if it is wanted more than once.
+  /// Delivers a body to its receivers, and caches it if it was requested more than once.
   package func finish(_ key: BodyCache.Key, _ body: BodyCache.Body, _ rows: [some CacheableElement]) {
     let receivers = contents.withLock { contents in
       let receivers = contents.inProgress.removeValue(forKey: key) ?? []

@@ -21,7 +21,7 @@ private struct DenyingResolver: AuthorizerResolver {
   }
 }
 
-@Suite struct AuthorisationTests {
+@Suite struct AuthorizationTests {
   /// Paths under which something secret lies, for every endpoint.
   private static let suffixes: [String: String] = [
     "/v1/kv/": "secret", "/v1/catalog/service/": "secret", "/v1/catalog/node/": "secret",
@@ -57,7 +57,7 @@ private struct DenyingResolver: AuthorizerResolver {
   @Test func everyRouteAsksBeforeItShowsOrDoesAnything() throws {
     for endpoint in Endpoints.all {
       for route in endpoint.routes {
-        if case .open = route.authorisation { continue }
+        if case .open = route.authorization { continue }
         let client = try client()
         let before = client.backend.store.current.appliedIndex
         let suffix = endpoint.path.hasSuffix("/") ? Self.suffixes[endpoint.path] ?? "secret" : ""
@@ -82,7 +82,7 @@ private struct DenyingResolver: AuthorizerResolver {
     var open: [String] = []
     for endpoint in Endpoints.all {
       for route in endpoint.routes {
-        if case .open = route.authorisation { open.append("\(route.method.name) \(endpoint.path)") }
+        if case .open = route.authorization { open.append("\(route.method.name) \(endpoint.path)") }
       }
     }
     #expect(
@@ -141,7 +141,9 @@ private struct DenyingResolver: AuthorizerResolver {
     let client = try client()
     let forgetful = Endpoint(
       "/v1/forgetful", [],
-      Route(.get, .asks) { (_, _, exchange) throws(HTTPError) in exchange.json { $0.string("secret") } })
+      Route(
+        .get, .handler, { (_, _, exchange) throws(HTTPError) in exchange.json { $0.string("secret") } },
+        doc: .init("Skips its permission check.")))
     let gate = Gate(api: client.gate.api, router: Router([forgetful]))
     let other = try Client(beside: client, through: gate)
     let response = try other.call("GET /v1/forgetful")

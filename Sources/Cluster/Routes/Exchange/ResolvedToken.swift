@@ -2,16 +2,16 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 
-/// Who made a request, and what they need for it. A request may wait, and its answer go on, for longer than its token lives:
-/// so this is asked again before anything leaves that was not answered at once, and every now and then in between.
-package struct Standing {
+/// A request's token and the permission it needs. A blocking query or stream can outlive its token, so this is checked
+/// before every deferred response and periodically in between.
+package struct ResolvedToken {
   package let resolver: any AuthorizerResolver
   package let token: String
-  /// What a token that does not exist is told, where that is not the usual refusal.
+  /// Replaces the usual error for an unknown token.
   package var unknownToken: HTTPError?
-  /// Whether a token that does not exist is told so like a failed read.
+  /// Whether the error for an unknown token carries query metadata headers.
   package var failsLikeRead = false
-  /// The right that the request needs until its end; nil where its endpoint asks for each thing that it shows.
+  /// The permission needed for as long as the request lasts; nil if the handler checks each element.
   package var permission: Permission?
 
   package init(
@@ -25,10 +25,10 @@ package struct Standing {
     self.permission = permission
   }
 
-  /// - Throws: what a token that does not exist is told.
-  package func rights() throws(HTTPError) -> Rights {
+  /// - Throws: the error response for an unknown token.
+  package func permissions() throws(HTTPError) -> TokenPermissions {
     do throws(AccessControlError) {
-      return Rights(try resolver.authorizer(for: token), isAnonymous: ACLToken.isAnonymous(secret: token))
+      return TokenPermissions(try resolver.authorizer(for: token), isAnonymous: ACLToken.isAnonymous(secret: token))
     } catch {
       if let unknownToken { throw unknownToken }
       var failure = HTTPError(error, accessor: "", isAnonymous: ACLToken.isAnonymous(secret: token))
@@ -37,18 +37,18 @@ package struct Standing {
     }
   }
 
-  /// Why nothing more may be told, as far as memory knows; nil if something may.
+  /// The denial, based on cached ACL data; nil if the request may continue.
   package func refusal() -> HTTPError? {
     do throws(HTTPError) {
-      let rights = try rights()
-      return permission.flatMap { rights.refusal(of: $0) }
+      let permissions = try permissions()
+      return permission.flatMap { permissions.refusal(of: $0) }
     } catch {
       return error
     }
   }
 
-  /// The same, after the servers were asked where memory is too old. `answer` runs on `loop`, and only for a refusal.
-  func ifRefused(on loop: any EventLoop, _ answer: @escaping @Sendable (HTTPError) -> Void) {
+  /// Like `refusal`, but first refreshes expired ACL data. The closure runs on `loop`, and only on denial.
+  func ifDenied(on loop: any EventLoop, _ answer: @escaping @Sendable (HTTPError) -> Void) {
     if resolver.knows(token) {
       if let refusal = refusal() { answer(refusal) }
       return

@@ -1,7 +1,7 @@
 import Model
 import NIOCore
 
-/// An element of a response that shows nothing but some rows. Rows never change, so the same rows make the same bytes.
+/// A response element that depends only on rows. Rows are immutable, so the same rows always encode to the same bytes.
 package protocol CacheableElement: Sendable {
   func forEachRow(_ body: (any AnyObject & Sendable) -> Void)
 }
@@ -10,7 +10,7 @@ extension Row: CacheableElement {
   package func forEachRow(_ body: (any AnyObject & Sendable) -> Void) { body(self) }
 }
 
-/// How rows are shown.
+/// How rows are encoded.
 package struct BodyFormat: Hashable {
   package enum View: Hashable {
     /// Each row as its record.
@@ -28,11 +28,11 @@ package struct BodyFormat: Hashable {
   package var acceptsGzip: Bool
 }
 
-/// Encoded bodies of earlier responses, by the rows that they show: many clients ask for the same few services, and a change of
-/// one service leaves the responses about all others as they are.
+/// Encoded response bodies, keyed by their rows. Many clients query the same few services, and a change to one service
+/// leaves the other responses valid.
 ///
-/// Nothing has to be invalidated: an entry holds its rows, so their identities cannot pass to other rows, and a changed row makes
-/// another key. An entry that is not used for two generations is dropped.
+/// No invalidation is needed: an entry retains its rows, so their identities cannot be reused, and a changed row yields
+/// a different key. Entries unused for two generations are dropped.
 package struct BodyCache: Sendable {
   package struct Body: Sendable {
     package var bytes: ByteBuffer
@@ -42,7 +42,7 @@ package struct BodyCache: Sendable {
   package struct Key: Hashable, Sendable {
     package let format: BodyFormat
     private let rows: [ObjectIdentifier]
-    /// Of the rows: there may be a hundred thousand, and they are looked for in several places.
+    /// A precomputed hash of the rows: there may be 100,000, and the key is looked up several times.
     package let digest: Int
 
     package init(_ format: BodyFormat, _ rows: [some CacheableElement]) {
@@ -66,7 +66,7 @@ package struct BodyCache: Sendable {
 
   private struct Entry {
     let body: Body
-    /// Keeps the identities in the key from passing to other rows.
+    /// Retained so that the identities in the key are not reused.
     let rows: [any AnyObject & Sendable]
 
     /// Bytes of the body, the key and the references.
@@ -111,7 +111,7 @@ package struct BodyCache: Sendable {
     if entry.size <= largest { insert(entry, key) }
   }
 
-  /// Begins another generation, and drops the one before the last.
+  /// Starts a new generation and drops the oldest.
   package mutating func age() {
     old = young
     young = Generation()

@@ -1,8 +1,8 @@
 import Model
 
-/// Writes a JSON list, or an object, piece by piece: in one go, a long one would block all other connections of the event loop.
+/// Encodes a JSON array or object in chunks, so that a long one does not block the event loop.
 package struct ListEncoder {
-  /// A piece ends with the element that makes it this long, in bytes: some tenths of a millisecond of work.
+  /// A chunk ends once it reaches this many bytes, which takes a fraction of a millisecond.
   package static let pieceSize = 128 * 1024
 
   private let next: (inout JSONWriter) -> Bool
@@ -25,7 +25,7 @@ package struct ListEncoder {
           if isObject { writer.endObject() } else { writer.endArray() }
           return true
         }
-        // The piece before this one ended with an element.
+        // The chunk before this one ended with an element.
         if writer.isEmpty { writer.json(Self.comma) }
         write(&writer, element)
       }
@@ -33,7 +33,7 @@ package struct ListEncoder {
     }
   }
 
-  /// Replaces the text of the writer by the next piece, and returns whether that is the last one.
+  /// Replaces the writer's contents with the next chunk, and returns whether it is the last.
   func writeNext(_ writer: inout JSONWriter) -> Bool {
     writer.clear()
     return next(&writer)

@@ -1,11 +1,11 @@
 import NIOCore
 
-/// Long work of an event loop, done a turn at a time, so that other connections of the loop wait for one turn at most.
+/// Runs long work in turns, so that the loop's other connections wait for one turn at most.
 final class TurnQueue: @unchecked Sendable {
   // Sendable so that scheduled tasks can carry it: everything here is used on `loop` only.
 
-  /// A loop runs whatever is ready, also what its tasks have just added, before it looks at its sockets again. So only one
-  /// turn is scheduled at a time, and for a moment later.
+  /// An event loop runs all ready tasks, including newly added ones, before it polls its sockets. So only one turn is
+  /// scheduled at a time, after a short delay.
   private static let pause = TimeAmount.microseconds(20)
 
   private let loop: any EventLoop
@@ -14,7 +14,7 @@ final class TurnQueue: @unchecked Sendable {
 
   init(loop: any EventLoop) { self.loop = loop }
 
-  /// Runs `turn` after those that were added before. Work that is not done then adds its next turn.
+  /// Enqueues a turn. Unfinished work enqueues its own next turn.
   func add(_ turn: @escaping () -> Void) {
     waiting.append(turn)
     schedule()

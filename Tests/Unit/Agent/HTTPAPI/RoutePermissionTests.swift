@@ -13,7 +13,7 @@ import Testing
 
 /// Every route with three tokens: one that may do nothing, one that may do everything but what the route needs, and one that
 /// may do just that. The table has to know every route: one that is missing fails the suite.
-@Suite struct RouteRightsTests {
+@Suite struct RoutePermissionTests {
   /// How a request is refused.
   enum Refusal {
     case status(Int)
@@ -410,7 +410,7 @@ import Testing
       case "others": Selective { [needs] in !needs.contains($0) }
       case "own": Selective { [needs, meets] in needs.contains($0) && !meets.contains($0) }
       case "exact": Selective { [needs] in needs.contains($0) }
-      case RouteRightsTests.secret: Selective { _ in false }
+      case RoutePermissionTests.secret: Selective { _ in false }
       default: throw .notFound
       }
     }

@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import ProconsulHTTPServer
 
-/// Encodes a long body piece by piece, indented and compressed as the client wants it.
+/// Encodes a long body in chunks, indented and compressed as requested.
 final class BodyEncoder {
   private let list: ListEncoder
   private let isPretty: Bool
@@ -10,9 +10,9 @@ final class BodyEncoder {
   private let compressor: GzipStream?
 
   /// - Parameters:
-  ///   - list: whose first piece is encoded.
-  ///   - first: that piece.
-  ///   - body: takes it.
+  ///   - list: whose first chunk is encoded.
+  ///   - first: that chunk.
+  ///   - body: the buffer to append to.
   init(
     _ list: ListEncoder, _ first: UnsafeRawBufferPointer, to body: inout ByteBuffer, isPretty: Bool, compresses: Bool
   ) {
@@ -24,9 +24,9 @@ final class BodyEncoder {
 
   var isCompressed: Bool { compressor != nil }
 
-  /// Adds the next piece to `body`, and returns whether that was the last one.
+  /// Adds the next chunk to `body`, and returns whether that was the last one.
   ///
-  /// - Parameter writer: memory for its text.
+  /// - Parameter writer: a scratch buffer.
   func encodeNext(_ writer: inout JSONWriter, to body: inout ByteBuffer) -> Bool {
     let isLast = list.writeNext(&writer)
     add(writer.bytes, isFirst: false, isLast: isLast, to: &body)

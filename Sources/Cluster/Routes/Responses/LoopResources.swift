@@ -12,14 +12,14 @@ package final class LoopResources: @unchecked Sendable {
   package let loop: any EventLoop
   package var json = JSONWriter(capacity: 8 * 1024)
   var printer = PrettyPrinter()
-  /// Long responses of this loop, a piece at a time.
+  /// Long responses of this loop, a chunk at a time.
   let turns: TurnQueue
   /// Counts the requests of this loop.
   package var page: RequestLedger.Page?
   private var bodies = BodyCache(limit: 8 << 20, largest: 1 << 20)
   private let sharedBodies: SharedBodies
   private var aging: Scheduled<Void>?
-  /// Requests whose response comes later or in parts, as long as their tokens allow it.
+  /// Deferred and streaming requests, whose tokens are rechecked periodically.
   private var watched: [ObjectIdentifier: Exchange] = [:]
   private var watcher: RepeatedTask?
 
@@ -40,7 +40,7 @@ package final class LoopResources: @unchecked Sendable {
     guard watcher == nil else { return }
     watcher = loop.scheduleRepeatedTask(initialDelay: Self.watchInterval, delay: Self.watchInterval) { [weak self] _ in
       guard let self else { return }
-      for exchange in Array(watched.values) { exchange.recheckRights() }
+      for exchange in Array(watched.values) { exchange.recheckPermissions() }
       if watched.isEmpty {
         watcher?.cancel()
         watcher = nil
@@ -64,7 +64,7 @@ package final class LoopResources: @unchecked Sendable {
 
   /// A body that shows `rows`: one that another loop encoded, or what `list` writes.
   ///
-  /// - Parameter later: gets a body that is too long to be encoded at once, on this loop; then nil is returned.
+  /// - Parameter later: called on this loop with a body that is too long to encode at once; the result is then nil.
   package func body(
     _ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder,
     later: @escaping @Sendable (BodyCache.Body) -> Void
@@ -85,7 +85,7 @@ package final class LoopResources: @unchecked Sendable {
     return nil
   }
 
-  /// Encodes the rest of a body, the first piece of which is in `json`, for all who wait for it.
+  /// Encodes the rest of a body, the first chunk of which is in `json`, for all who wait for it.
   private func encodeLong(_ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder) {
     var body = ByteBuffer()
     let encoder = BodyEncoder(
@@ -98,7 +98,7 @@ package final class LoopResources: @unchecked Sendable {
     turns.add(encodeNext)
   }
 
-  /// What `json` holds, indented and compressed as the client wants it.
+  /// The contents of `json`, indented and compressed as requested.
   private func body(_ format: BodyFormat) -> BodyCache.Body {
     if format.isPretty { printer.format(json.bytes) }
     let bytes = format.isPretty ? printer.bytes : json.bytes
@@ -109,7 +109,7 @@ package final class LoopResources: @unchecked Sendable {
     return BodyCache.Body(bytes: ByteBuffer(bytes: bytes), isCompressed: false)
   }
 
-  /// Drops bodies that are not used any more, as long as there are any.
+  /// Ages the caches periodically until they are empty.
   private func scheduleAging() {
     aging = loop.scheduleTask(in: Self.generation) { [weak self] in
       guard let self else { return }
