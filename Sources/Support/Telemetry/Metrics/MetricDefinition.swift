@@ -1,6 +1,6 @@
 /// The name, type and meaning of a metric: the source of Prometheus help texts and of the reference page.
 struct MetricDefinition: Sendable {
-  enum Unit: String, Sendable { case count, milliseconds, seconds, bytes, ratio, boolean, index }
+  enum Unit: String, Sendable { case count, milliseconds, seconds, bytes, ratio, percent, boolean, index }
 
   var kind: MetricKind
   /// Without the prefix. `<kind>` and the like stand for a part that varies.
@@ -26,6 +26,7 @@ struct MetricDefinition: Sendable {
   /// Every metric of an agent, by section of the reference page.
   static let sections: [(title: String, metrics: [MetricDefinition])] = [
     ("Agent", agent + undeclared(agentDetails)),
+    ("Host (with `telemetry.enable_host_metrics`)", undeclared(host)),
     ("Requests to the servers", clientAPI),
     ("Catalog, KV, sessions and prepared queries", catalog + undeclared(catalogDetails)),
     ("Size of the state", state),
@@ -283,6 +284,26 @@ struct MetricDefinition: Sendable {
     .gauge("runtime.sys_bytes", "Bytes of the data segment.", unit: .bytes),
     .gauge("runtime.num_goroutines", "Threads of the process."),
     .counter("tracing.spans.dropped", "Spans that could not be exported in time."),
+  ]
+
+  private static let host: [MetricDefinition] = [
+    .gauge(
+      "host.cpu.<mode>",
+      "Percentage of CPU time since boot: `user`, `system`, `idle`, `iowait`, or `total` for all busy time.",
+      unit: .percent, labels: ["cpu"]),
+    .gauge(
+      "host.disk.available", "Bytes available on the data directory's file system.", unit: .bytes, labels: ["path"]),
+    .gauge(
+      "host.disk.inodes_percent", "Percentage of that file system's inodes in use.", unit: .percent, labels: ["path"]),
+    .gauge("host.disk.size", "Bytes that the file system holds in total.", unit: .bytes, labels: ["path"]),
+    .gauge("host.disk.used", "Bytes in use on the file system.", unit: .bytes, labels: ["path"]),
+    .gauge("host.disk.used_percent", "Percentage of the file system's space in use.", unit: .percent, labels: ["path"]),
+    .gauge("host.memory.available", "Bytes of memory available without swapping.", unit: .bytes),
+    .gauge("host.memory.free", "Bytes of unused memory.", unit: .bytes),
+    .gauge("host.memory.total", "Bytes of memory in total.", unit: .bytes),
+    .gauge("host.memory.used", "Bytes of memory that are not available.", unit: .bytes),
+    .gauge("host.memory.used_percent", "Percentage of memory that is not available.", unit: .percent),
+    .gauge("host.uptime", "Seconds since the host booted.", unit: .seconds),
   ]
 
   private static let catalogDetails: [MetricDefinition] = [

@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("/v1/agent/service/register", "{}", 400, "The path names no service; append the service's name"),
+    ("/v1/agent/service/register", "{}", 400, "Missing service name"),
     ("/v1/agent/service/register", "", 400, "Request decode failed: EOF"),
     (
       "/v1/agent/service/register", "{\"Name\":\"x\",\"Port\":\"80\"}", 400,

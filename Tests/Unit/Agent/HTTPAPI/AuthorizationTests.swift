@@ -89,18 +89,18 @@ private struct DenyingResolver: AuthorizerResolver {
       Set(open) == [
         "GET /v1/catalog/datacenters", "GET /v1/coordinate/datacenters", "GET /v1/status/leader",
         "GET /v1/status/peers", "GET /v1/agent/version",
-        // Whoever verifies a certificate needs the roots; there is nothing secret in them.
+        // The roots are public: they are needed to verify certificates.
         "GET /v1/connect/ca/roots", "GET /v1/agent/connect/ca/roots",
-        // Bootstrapping needs no token, as there is none before; whoever has a secret may see its own token.
+        // Bootstrapping needs no token, as there is none before; a token may always read itself.
         "PUT /v1/acl/bootstrap", "GET /v1/acl/token/self", "GET /v1/acl/replication",
-        // Whoever logs in has no token yet; an auth method decides what it gets.
+        // Login precedes having a token; the auth method decides.
         "POST /v1/acl/login", "POST /v1/acl/logout", "POST /v1/acl/oidc/auth-url", "POST /v1/acl/oidc/callback",
         // Tells the methods of a path.
         "OPTIONS /v1/query/",
       ])
   }
 
-  @Test func refusalsNameTheTokenAndTheRight() throws {
+  @Test func denialsNameTheTokenAndThePermission() throws {
     let client = try client()
     let known = try client.call("GET /v1/kv/secret", ["X-Consul-Token": "t"])
     #expect(known.status == 403)
@@ -137,7 +137,7 @@ private struct DenyingResolver: AuthorizerResolver {
     #expect(response.body.contains("'accessor-of-\(token)'"))
   }
 
-  @Test func anEndpointThatForgetsToAskDoesNotAnswer() throws {
+  @Test func aHandlerThatSkipsItsPermissionCheckFails() throws {
     let client = try client()
     let forgetful = Endpoint(
       "/v1/forgetful", [],

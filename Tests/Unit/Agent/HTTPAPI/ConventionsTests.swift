@@ -104,7 +104,7 @@ import Testing
   ]
 
   @Test(arguments: cases)
-  func answersToOneRequest(_ example: Case) throws {
+  func responsesToOneRequest(_ example: Case) throws {
     let response = try Client().call(example.request, example.headers)
     #expect(response.status == example.status)
     #expect(response.body == example.body)
@@ -176,7 +176,7 @@ import Testing
     #expect(try client.call("OPTIONS /v1/kv/a").status == 200)
   }
 
-  @Test func configuredHeadersGoWithEveryAnswer() throws {
+  @Test func configuredHeadersAreOnEveryResponse() throws {
     let client = try Client { $0.responseHeaders = [("X-Custom", "a\r\nvalue"), ("Access-Control-Allow-Origin", "*")] }
     for request in ["GET /v1/kv/a", "GET /absent", "PATCH /v1/kv/a", "GET /v1/kv/a?index=x", "GET /"] {
       let response = try client.call(request)

@@ -310,7 +310,7 @@ import Testing
     #expect(usage?["ConnectServiceInstances"]?["connect-proxy"]?.int == 0)
   }
 
-  @Test func rememberedAnswersSayWhetherTheyWere() throws {
+  @Test func cachedResponsesReportHitOrMiss() throws {
     let client = try client()
     #expect(try client.call("GET /v1/catalog/services?cached")["X-Cache"] == "MISS")
     let second = try client.call("GET /v1/catalog/services?cached&stale")
@@ -325,7 +325,7 @@ import Testing
     #expect(try without.call("GET /v1/catalog/datacenters?cached")["X-Cache"] == nil)
   }
 
-  @Test func rememberedAnswersFollowTheirSource() throws {
+  @Test func cachedResponsesFollowChanges() throws {
     let client = try client()
     #expect(try client.json("GET /v1/catalog/services?cached")["late"] == nil)
     client.loop.run()

@@ -24,7 +24,7 @@ struct LongBodyTests {
   /// Lets the loop have all the turns it needs.
   private func finish(_ client: Client) { client.loop.advanceTime(by: .seconds(1)) }
 
-  @Test func otherRequestsAreAnsweredMeanwhile() throws {
+  @Test func otherRequestsAreServedMeanwhile() throws {
     let client = try Client()
     fill(client, keys: 2000, valueSize: 300)
     let other = try Client(beside: client, through: client.gate)

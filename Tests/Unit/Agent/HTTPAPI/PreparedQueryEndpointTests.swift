@@ -9,7 +9,7 @@ import Testing
 @testable import ProconsulRoutes
 @testable import ProconsulSubjects
 
-/// Tokens are rights: `read`, `write`, `management`; a query's own token `own` sees all services.
+/// Tokens are named after their permissions: `read`, `write`, `management`; a query's own token `own` sees all services.
 private struct QueryResolver: AuthorizerResolver {
   struct Token: Authorizer {
     let name: String
@@ -124,12 +124,12 @@ private struct QueryResolver: AuthorizerResolver {
     #expect(found.compactMap { $0["Name"]?.string } == names)
   }
 
-  @Test func whatDescribesNobodyIsRefused() throws {
+  @Test func invalidFiltersAreRejected() throws {
     let response = try Client().call("GET /v1/event/list?service=%28")
     #expect(response.status == 400 && response.body.hasPrefix("Invalid service filter: error parsing regexp: "))
   }
 
-  @Test func eventsNeedTheirRight() throws {
+  @Test func eventsNeedTheirPermission() throws {
     let client = try Client(resolver: QueryResolver())
     let refused = try client.call("PUT /v1/event/fire/no?token=write")
     #expect(refused.status == 403 && refused.body == "Permission denied")

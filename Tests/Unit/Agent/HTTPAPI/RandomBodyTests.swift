@@ -12,7 +12,7 @@ import Testing
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// Whatever a client sends to whichever route: it is answered, and servers that apply what was logged agree, also when they
+/// Whatever a client sends to whichever route: it gets a response, and servers that apply what was committed agree, also when they
 /// start again.
 @Suite struct RandomBodyTests {
   /// Every route that writes, with a body that it takes.
@@ -142,7 +142,7 @@ import Testing
   ]
 
   @Test(arguments: 1...4) func serversAgreeAndStartAgainWhateverIsSent(round: Int) throws {
-    // The first seed leads to a long answer.
+    // The first seed leads to a long response.
     let seed = round == 1 ? 9_074_278_594_511_155_432 : UInt64.random(in: 0...(.max))
     print("round \(round), seed \(seed)")
     var bodies = RandomBodies(seed: seed)
@@ -156,7 +156,7 @@ import Testing
     }
     for path in Self.reads {
       try client.begin("GET \(path)")
-      // Long answers take several turns.
+      // Long responses take several turns.
       client.loop.advanceTime(by: .milliseconds(100))
       let answer = try #require(try client.response(), "seed \(seed): \(path)")
       if answer.status != 200 { continue }

@@ -55,7 +55,8 @@ private func expectCurrent(_ path: String, _ markdown: String) throws {
     let defined = Set(MetricDefinition.sections.flatMap(\.metrics).map(\.name))
     let registration = try NSRegularExpression(
       pattern:
-        #"(?:[cC]ounter|gauge|setGauges|sample|Metrics\.duration|Metrics|MetricLevel)\(\s*"(\w[\w-]*\.[\w.:-]+)""#)
+        #"(?:[cC]ounter|gauge|setGauges|sample|Metrics\.duration|OperationMetrics|MetricLevel)\(\s*"(\w[\w-]*\.[\w.:-]+)""#
+    )
     let root = Repository.file("Sources")
     var found: Set<String> = []
     for path in try FileManager.default.subpathsOfDirectory(atPath: root.path) {

@@ -8,7 +8,7 @@ import Testing
 @testable import ProconsulRoutes
 @testable import ProconsulSubjects
 
-/// Tokens that are deleted, or lose a right, while a request waits or its answer goes on.
+/// Tokens that are deleted, or lose a permission, while a request blocks or streams.
 extension RoutePermissionTests {
   private final class Changing: AuthorizerResolver {
     private let current: Mutex<(any AuthorizerResolver)?>
@@ -24,7 +24,7 @@ extension RoutePermissionTests {
     }
   }
 
-  /// Sends the request of a case so that it waits; nil if it was answered at once.
+  /// Sends the request of a case so that it waits; nil if it got a response at once.
   private func wait(_ route: String, _ item: Case, _ tokens: Changing) throws -> Client? {
     let client = try client(tokens)
     var known = ""
@@ -51,7 +51,7 @@ extension RoutePermissionTests {
           client.control.log("secret")
           client.loop.run()
         } else {
-          // What the agent answers ends now. What the servers answer ends when they look again, at the latest at the end.
+          // Requests that the agent authorizes end now. The others end when the servers recheck, at the latest on timeout.
           client.loop.advanceTime(by: LoopResources.watchInterval)
           client.loop.advanceTime(by: .minutes(6))
         }
@@ -72,7 +72,7 @@ extension RoutePermissionTests {
     #expect(known.isSubset(of: waited), "\(waited)")
   }
 
-  @Test func whatTheAgentAnswersEndsSoonAfterTheTokenDoes() throws {
+  @Test func locallyAuthorizedRequestsEndSoonAfterTheirToken() throws {
     for route in ["GET /v1/event/list", "GET /v1/agent/service/"] {
       let item = try #require(Self.table[route]?.first)
       let tokens = Changing(Tokens(needs: item.needs))
@@ -86,7 +86,7 @@ extension RoutePermissionTests {
     }
   }
 
-  @Test func aRightThatIsLostCountsForWhoeverWaits() throws {
+  @Test func aLostPermissionAppliesToBlockedRequests() throws {
     let service = try #require(Self.table["GET /v1/agent/service/"]?.first)
     let tokens = Changing(Tokens(needs: service.needs))
     let client = try #require(try wait("GET /v1/agent/service/", service, tokens))
@@ -95,7 +95,7 @@ extension RoutePermissionTests {
     let refused = try #require(try client.response())
     #expect(refused.status == 403 && refused.body.contains("lacks permission 'service:read' on \"secret\""))
 
-    // Events that somebody may not see any more are none for them.
+    // Events that the token may no longer read do not count as changes.
     let events = try #require(Self.table["GET /v1/event/list"]?.first)
     let others = Changing(Tokens(needs: events.needs))
     let listener = try #require(try wait("GET /v1/event/list", events, others))

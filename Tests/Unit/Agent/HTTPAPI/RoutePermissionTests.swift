@@ -17,9 +17,9 @@ import Testing
   /// How a request is refused.
   enum Refusal {
     case status(Int)
-    /// The answer leaves out what the token may not see.
+    /// The response leaves out what the token may not see.
     case hidden
-    /// The answer has no instances. What was asked for is in it.
+    /// The response has no instances. What was asked for is in it.
     case withoutNodes
   }
 
@@ -32,9 +32,9 @@ import Testing
     var meets: [Permission] = []
     var refusal = Refusal.status(403)
     var success = 200
-    /// Whether whoever may ask waits for something that this suite has not, and is refused in the end or not yet.
+    /// Whether an authorized request waits for something that this suite lacks, so that it fails late or stays open.
     var isAwaited = false
-    /// Whether the answer goes on without an end.
+    /// Whether the response is an endless stream.
     var isStream = false
   }
 
@@ -54,7 +54,7 @@ import Testing
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
   ]
 
-  /// What needs no right, or asks for none of its own.
+  /// Routes that need no permission of their own.
   private static let open: [Case] = []
 
   private static let session = "aaaaaaaa-0000-0000-0000-000000000001"
@@ -125,7 +125,7 @@ import Testing
       Case(path: "secret/explain", needs: [.queryRead("secret")]),
       Case(path: "secret/execute", needs: instance, refusal: .withoutNodes),
     ],
-    // Answers 405, whoever asks.
+    // Always 405.
     "POST /v1/query/": open,
     "PUT /v1/query/": [
       Case(
@@ -191,7 +191,7 @@ import Testing
       Case(path: "", needs: [.serviceRead("secret"), .intentionRead("secret")], refusal: .hidden),
     ],
     "DELETE /v1/config/": [Case(path: "service-defaults/secret", needs: [.serviceWrite("secret")])],
-    // Whoever may see one end sees what is between the two.
+    // Read access to either service reveals the intention.
     "GET /v1/connect/intentions": [Case(needs: ends, refusal: .hidden)],
     "POST /v1/connect/intentions": [
       Case(
@@ -337,7 +337,7 @@ import Testing
     "GET /v1/operator/usage": [Case(needs: [.operatorRead])],
     "PUT /v1/acl/bootstrap": open,
     "GET /v1/acl/replication": open,
-    // Tells what the token may do: nothing is an answer.
+    // Reports the token's permissions, even if it has none.
     "POST /v1/internal/acl/authorize": open,
     // About the own token everyone may ask.
     "POST /v1/acl/explain": [
@@ -347,7 +347,7 @@ import Testing
     "GET /v1/acl/dry-run": aclRead,
     "GET /v1/acl/tokens": aclRead,
     "PUT /v1/acl/token": [Case(body: #"{"Description":"new"}"#, needs: [.aclWrite])],
-    // Whoever has the secret may see its token.
+    // A token may always read itself.
     "GET /v1/acl/token/self": open,
     "GET /v1/acl/token/": [Case(path: token, needs: [.aclRead])],
     "PUT /v1/acl/token/": [
@@ -384,7 +384,7 @@ import Testing
       Case(path: rule, body: #"{"BindType":"node","BindName":"a"}"#, needs: [.aclWrite])
     ],
     "DELETE /v1/acl/binding-rule/": [Case(path: rule, needs: [.aclWrite])],
-    // Whoever logs in has no token yet; whoever logs out may delete its own.
+    // Login precedes having a token, and logout deletes only the caller's.
     "POST /v1/acl/login": open,
     "POST /v1/acl/logout": open,
     "POST /v1/acl/oidc/auth-url": open,

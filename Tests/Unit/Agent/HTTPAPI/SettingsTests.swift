@@ -27,7 +27,7 @@ import Testing
     ("/v1/catalog/nodes", "stale"), ("/v1/health/service/a", "stale"), ("/v1/catalog/nodes?leader", "leader"),
     ("/v1/catalog/nodes?consistent", "consistent"), ("/v1/catalog/nodes?dc=dc1", "stale"), ("/v1/kv/a", nil),
   ])
-  func readsOfTheCatalogMayBeAnsweredByAnyServerWhereTheConfigurationSaysSo(path: String, mode: String?) throws {
+  func discoveryMaxStaleMakesCatalogReadsStale(path: String, mode: String?) throws {
     let client = try Client { $0.discoveryMaxStale = .seconds(10) }
     #expect(try client.call("GET \(path)")["X-Consul-Effective-Consistency"] == mode)
     #expect(try Client().call("GET /v1/catalog/nodes")["X-Consul-Effective-Consistency"] == "leader")

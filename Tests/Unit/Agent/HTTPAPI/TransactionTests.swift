@@ -177,7 +177,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
     #expect(answer.head.headers.map(\.value) == ["true", "15"])
   }
 
-  @Test func aMissingRightIsExplainedInAHeader() throws {
+  @Test func aMissingPermissionIsExplainedInAHeader() throws {
     var rules = TxnRules(state: .init(), datacenter: "dc1") {
       AccessRefusal($0, accessor: "accessor", isAnonymous: false)
     }

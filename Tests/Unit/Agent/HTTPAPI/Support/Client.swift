@@ -12,7 +12,7 @@ import Testing
 @testable import ProconsulRoutes
 @testable import ProconsulSubjects
 
-/// An answer, taken apart.
+/// A parsed response.
 struct Response: Equatable {
   var status = 0
   var headers: [String: String] = [:]
@@ -105,7 +105,7 @@ final class Client {
     return received
   }
 
-  /// The next whole answer; nil while there is none.
+  /// The next whole response; nil while there is none.
   func response(isHead: Bool = false) throws -> Response? {
     while let buffer = try channel.readOutbound(as: ByteBuffer.self) { received += String(buffer: buffer) }
     guard let end = received.firstRange(of: "\r\n\r\n") else { return nil }
@@ -135,13 +135,13 @@ final class Client {
     return text + "\r\n" + body
   }
 
-  /// Sends a request; answers nothing while the answer is out.
+  /// Sends a request; nil if the response is still pending.
   func begin(_ request: String, _ headers: [String: String] = [:], body: String = "") throws {
     let parts = request.split(separator: " ", maxSplits: 1)
     try write(Self.text(String(parts[0]), String(parts[1]), headers, body: body))
   }
 
-  /// `GET /v1/kv/a` and its answer.
+  /// `GET /v1/kv/a` and its response.
   @discardableResult
   func call(_ request: String, _ headers: [String: String] = [:], body: String = "") throws -> Response {
     try begin(request, headers, body: body)
@@ -150,7 +150,7 @@ final class Client {
     return try #require(response, "\(request) was not answered")
   }
 
-  /// The answer as JSON.
+  /// The response as JSON.
   func json(_ request: String, _ headers: [String: String] = [:], body: String = "") throws -> Dynamic {
     try Dynamic(json: Array(try call(request, headers, body: body).body.utf8))
   }

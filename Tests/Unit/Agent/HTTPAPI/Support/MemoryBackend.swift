@@ -29,7 +29,7 @@ final class MemoryBackend: Backend, Sendable {
   let peerAddresses = ["127.0.0.1:8300"]
   private let contents = Mutex(Contents())
   private let logins = LoginService(NoProviders())
-  /// What writes ask for the rights of a token; nil allows all.
+  /// Resolves tokens for writes; nil allows all.
   let resolver = Mutex<(any AuthorizerResolver)?>(nil)
 
   /// Makes every call fail.
@@ -167,7 +167,7 @@ private final class Pieces: SnapshotArchiveStream, Sendable {
   }
 }
 
-/// A query that waits until the answer's index passes the reader's.
+/// A query that waits until the response's index passes the reader's.
 private final class Waiter: PendingQuery, Sendable {
   private struct State {
     var isOver = false
