@@ -111,6 +111,10 @@ package enum MatchedPhrase {
     package static func outdatedEnvoy(_ version: String) -> String {
       "Envoy \(version) is too old and is not supported by Consul"
     }
+    package static func bodyLimitHint(option: String) -> String {
+      " See https://developer.hashicorp.com/docs/agent/config/config-files#\(option)."
+    }
+
     package static func unknownToken(_ id: String) -> String { "Cannot find token \(id.goQuoted)" }
     package static func unknownPolicy(_ id: String) -> String { "cannot find policy \(id)" }
     package static func unknownResource(_ name: String) -> String { "Invalid ACL resource requested: \"\(name)\"" }

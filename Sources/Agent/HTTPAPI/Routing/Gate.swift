@@ -188,7 +188,7 @@ final class Gate: Sendable {
       case .transaction: "txn_max_req_len"
       }
     let text = "Request body(\(size) bytes) too large, max size: \(bodyLimit(route)) bytes."
-    let help = option.map { " Send less, or raise limits.\($0)." } ?? ""
+    let help = option.map(MatchedPhrase.Recorded.bodyLimitHint) ?? ""
     return DirectResponse(HTTPError(.contentTooLarge, text + help))
   }
 

@@ -204,7 +204,7 @@ package final class Agent: Sendable {
     try startRemoteExec()
     automatic?.observe { [weak self] in self?.automaticSettingsChanged() }
     logger.info(
-      MatchedPhrase.Output.agentRunning,
+      "\(MatchedPhrase.Output.agentRunning)",
       metadata: ["http": "\(configuration.addresses.http.map(\.description).joined(separator: ","))"])
   }
 

@@ -36,7 +36,8 @@ import Testing
     #expect(refusal.status == 413)
     #expect(
       refusal.body
-        == "Request body(11 bytes) too large, max size: 10 bytes. Send less, or raise limits.kv_max_value_size."
+        == "Request body(11 bytes) too large, max size: 10 bytes."
+        + MatchedPhrase.Recorded.bodyLimitHint(option: "kv_max_value_size")
     )
     #expect(try client.response()?.body == "[\"ten\"]")
   }

@@ -107,7 +107,7 @@ private struct KeyResolver: AuthorizerResolver {
     #expect(try client.call("PUT /v1/txn", body: Self.set).status == 200)
     let long = try client.call("PUT /v1/txn", body: Self.set + String(repeating: " ", count: 30))
     #expect(long.status == 413)
-    #expect(long.body.hasPrefix("Request body(") && long.body.hasSuffix("raise limits.txn_max_req_len."))
+    #expect(long.body.hasPrefix("Request body(") && long.body.hasSuffix("#txn_max_req_len."))
     let large = try client.call("PUT /v1/txn", body: "[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\",\"Value\":\"eHg=\"}}]")
     #expect(large.status == 413 && large.body == "Value for key \"a\" is too large (2 > 1 bytes)")
   }
