@@ -1,6 +1,6 @@
 #include "Commit.h"
 
-// .ci/record-commit writes it. SwiftPM passes over hidden files.
+// .ci/record-commit writes it. SwiftPM skips hidden files.
 #if __has_include(".recorded.h")
 #include ".recorded.h"
 #else

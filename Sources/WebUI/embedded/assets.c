@@ -1,6 +1,6 @@
 #include "WebUI.h"
 
-// ../bundle writes the files. SwiftPM passes over their folder, since it is hidden.
+// ../bundle writes the files. SwiftPM skips their folder, since it is hidden.
 #if __has_include(".bundle/app.js.gz")
 
 #define EMBED(symbol, file)                                  \

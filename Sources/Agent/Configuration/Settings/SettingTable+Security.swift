@@ -148,7 +148,7 @@ extension SettingTable {
       "Clients request their security configuration from the servers."),
     Setting(
       "auto_config.intro_token", .string, default: "", traits: [.secret], debug: "AutoConfig.IntroToken",
-      "JWT that authorises the client."),
+      "JWT that authorizes the client."),
     Setting(
       "auto_config.intro_token_file", .string, default: "", debug: "AutoConfig.IntroTokenFile",
       "File with the intro token."),

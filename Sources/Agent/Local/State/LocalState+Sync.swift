@@ -205,7 +205,7 @@ extension LocalState {
     }
   }
 
-  /// Records that the catalog carried out `action`, or denied it; the next full sync retries denied writes. Entries that
+  /// Records that the catalog executed `action`, or denied it; the next full sync retries denied writes. Entries that
   /// changed in the meantime stay pending.
   ///
   /// - Parameter accepted: Whether the catalog carried it out. New tags stay new until then.

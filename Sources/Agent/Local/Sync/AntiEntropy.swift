@@ -20,7 +20,7 @@ package struct SyncCounters: Sendable, Equatable {
   package var failures: UInt64 = 0
 }
 
-/// Anti-entropy: syncs the local state to the catalog. Runs `SyncSchedule` on an event loop and carries out its effects. While
+/// Anti-entropy: syncs the local state to the catalog. Runs `SyncSchedule` on an event loop and executes its effects. While
 /// nothing changes, only one timer runs.
 final class AntiEntropy: Sendable {
   struct State {

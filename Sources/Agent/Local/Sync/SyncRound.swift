@@ -24,7 +24,7 @@ final class SyncRound: Sendable {
   private let perform: @Sendable (SyncAction, @escaping @Sendable (Bool) -> Void) -> Void
 
   /// - Parameters:
-  ///   - perform: carries out one action and reports whether it is done.
+  ///   - perform: executes one action and reports whether it is done.
   ///   - completion: receives whether all actions are done.
   init(
     _ actions: [SyncAction], perform: @escaping @Sendable (SyncAction, @escaping @Sendable (Bool) -> Void) -> Void,

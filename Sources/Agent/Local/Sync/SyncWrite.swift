@@ -20,7 +20,7 @@ struct SyncWrite: Sendable, Equatable {
 }
 
 extension LocalState {
-  /// The request that carries out `action` with the current state; nil if there is nothing left to do.
+  /// The request that executes `action` with the current state; nil if there is nothing left to do.
   func write(for action: SyncAction, tokens: AgentTokens) -> SyncWrite? {
     let revisions = revisions(of: action)
     // Tokens of services are often deleted before the services. The agent's own token may change everything on its node.

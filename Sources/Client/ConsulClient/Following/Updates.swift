@@ -47,7 +47,8 @@ public struct Updates<Value: Sendable & Equatable>: AsyncSequence, Sendable {
     private mutating func change() async throws -> Value? {
       var options = updates.options
       if let seen {
-        (options.waitIndex, options.waitHash) = (seen.index, seen.contentHash)
+        options.waitIndex = seen.index
+        options.waitHash = seen.contentHash
         options.waitTime = options.waitTime ?? Watch.queryWait
       }
       let answer = try await updates.read(options)

@@ -1,6 +1,6 @@
 import Model
 
-/// Authorises new agents for `auto_config`: verifies their signed token (`auto_config.authorization.static`) and checks claim
+/// Authorizes new agents for `auto_config`: verifies their signed token (`auto_config.authorization.static`) and checks claim
 /// assertions against the agent's request.
 package struct IntroductionAuthorizer: Sendable {
   /// The agent's request, with the names for assertions (`${node}`).
@@ -72,7 +72,7 @@ package struct IntroductionAuthorizer: Sendable {
       }
   }
 
-  /// Succeeds if the agent is authorised.
+  /// Succeeds if the agent is authorized.
   ///
   /// - Parameter now: the wall clock.
   package func authorize(_ introduction: String, _ wanted: Wanted, now: Timestamp) -> Progress<Void> {

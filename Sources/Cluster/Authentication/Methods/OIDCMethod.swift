@@ -59,7 +59,7 @@ package struct OIDCMethod: Sendable {
       .mapError { .setting("error checking OIDCDiscoveryURL: \($0)") }
   }
 
-  // MARK: Authorisation request
+  // MARK: Authorization request
 
   /// The provider's URL that the browser must open.
   ///

@@ -15,7 +15,7 @@ package struct ConfigEntryGet: CacheableQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<ConfigEntry?> { state.configEntry(kind, name) }
-  package func permission(_ reader: Reader) -> Permission? { kind.readRight(name) }
+  package func permission(_ reader: Reader) -> Permission? { kind.readPermission(name) }
   package func limit(_ reply: inout ConfigEntry?, to reader: Reader) -> Bool { false }
 
   package var request: ConfigEntryQuery { ConfigEntryQuery(kind, name) }

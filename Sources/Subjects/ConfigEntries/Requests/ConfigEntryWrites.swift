@@ -81,7 +81,7 @@ package struct ConfigEntryDelete: WriteRequest {
       throw .invalid("this kind has no entry \(name.goQuoted): its only name is \(only.goQuoted)")
     }
     if context.state.configEntry(kind, name).value == nil {
-      try context.require(kind.writeRight(name))
+      try context.require(kind.writePermission(name))
       return .immediate(true)
     }
     var request = self.request

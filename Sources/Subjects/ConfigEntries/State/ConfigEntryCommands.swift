@@ -11,7 +11,7 @@ extension ConfigEntryRequest: RecordCommand {
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
-    [RequiredPermission(entry.kind.writeRight(entry.name))]
+    [RequiredPermission(entry.kind.writePermission(entry.name))]
       + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
       + entry.referencedServices.map { RequiredPermission(.serviceRead($0)) }
   }

@@ -16,7 +16,7 @@ import Testing
     return try IntroductionAuthorizer(DynamicMap(settings), assertions: assertions)
   }
 
-  /// "" for an authorised agent.
+  /// "" for an authorized agent.
   private func refusal(
     _ token: String, _ authorizer: IntroductionAuthorizer, node: String = "web-1", segment: String = ""
   ) -> String {

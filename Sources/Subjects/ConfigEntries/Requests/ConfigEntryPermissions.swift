@@ -6,7 +6,7 @@ import ProconsulKernel
 
 extension ConfigEntryKind {
   /// Nil for what everyone may read.
-  func readRight(_ name: String) -> Permission? {
+  func readPermission(_ name: String) -> Permission? {
     switch traits.read {
     case .unrestricted: nil
     case .service: .serviceRead(name)
@@ -15,7 +15,7 @@ extension ConfigEntryKind {
     }
   }
 
-  func writeRight(_ name: String) -> Permission {
+  func writePermission(_ name: String) -> Permission {
     switch traits.write {
     case .service: .serviceWrite(name)
     case .intention: .intentionWrite(name)
@@ -26,6 +26,6 @@ extension ConfigEntryKind {
 
 extension ConfigEntry: Guarded {
   package func isVisible(to reader: Reader) -> Bool {
-    kind.readRight(name).map { reader.allows($0) } ?? true
+    kind.readPermission(name).map { reader.allows($0) } ?? true
   }
 }
