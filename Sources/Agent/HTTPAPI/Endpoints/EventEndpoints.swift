@@ -34,7 +34,9 @@ enum UserEventEndpoints {
     event.tagFilter = request.query["tag"] ?? ""
     event.payload = Bytes(Array(request.body.readableBytesView))
     // As in Consul, this denial does not name the missing permission.
-    guard exchange.permissions.allows(.eventWrite(event.name)) else { throw HTTPError(.forbidden, MatchedPhrase.permissionDenied) }
+    guard exchange.permissions.allows(.eventWrite(event.name)) else {
+      throw HTTPError(.forbidden, MatchedPhrase.permissionDenied)
+    }
     let datacenter = request.datacenter
     do throws(UserEventError) {
       if datacenter.isEmpty || datacenter == api.backend.datacenter {

@@ -81,7 +81,9 @@ struct PrometheusText {
 
 extension MetricsRegistry {
   /// All metrics for Prometheus: totals since the start, and quantiles of the last ten to twenty seconds.
-  package func prometheusText(_ settings: MetricsSettings) -> String { prometheusText(settings, now: WallClock.seconds) }
+  package func prometheusText(_ settings: MetricsSettings) -> String {
+    prometheusText(settings, now: WallClock.seconds)
+  }
 
   /// - Parameter now: Seconds since 1970.
   func prometheusText(_ settings: MetricsSettings, now: Int64) -> String {

@@ -56,7 +56,10 @@ import Testing
     ("service", "a", "list.groups==dev", "Selector is invalid: Invalid match operator \"Equal\""),
     ("service", "a", "value.user is empty", "Invalid match operator \"Is Empty\" for selector \"value.user\""),
     ("service", "a", "nothing==x", "Selector is invalid"),
-    ("templated-policy", "builtin/absent", "", "none of the templates in `consul acl templated-policy list`: builtin/absent"),
+    (
+      "templated-policy", "builtin/absent", "",
+      "none of the templates in `consul acl templated-policy list`: builtin/absent"
+    ),
     ("templated-policy", "builtin/service", "", "templated policy failed validation: 1 error occurred"),
   ])
   func `A rule that could never work is refused with the reason`(
