@@ -175,7 +175,7 @@ let cluster: [Target] = [
   module(
     "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
     ["Basics", "Crypto", "Model", "ProconsulAuthorization", "ProconsulJWT", "X509"]),
-  module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model"]),
+  module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model", "ProconsulCodec"]),
   module(
     "ProconsulKernel", at: "Sources/Cluster/Kernel",
     [

@@ -111,8 +111,7 @@ final class Gate: Sendable {
   ) -> Decision {
     let head = request.head
     let endpoint = router.endpoints[index]
-    let settings = api.settings
-    if !settings.blockedEndpoints.isEmpty, !endpoint.traits.contains(.outsideAPI), isBlocked(path) {
+    if !api.settings.blockedEndpoints.isEmpty, !endpoint.traits.contains(.outsideAPI), isBlocked(path) {
       return .respond(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
     }
     // Each `tag` and `node-meta` is compared with each instance.
@@ -125,7 +124,7 @@ final class Gate: Sendable {
     guard let route = endpoint.route(head.method) else {
       return .respond(head.method == .options ? allowed(endpoint) : notAllowed(head.method, endpoint))
     }
-    if !head.method.isSafe, !settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
+    if !head.method.isSafe, !api.settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
       return .respond(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
     }
     if !endpoint.traits.contains(.ignoresNamespace), let refusal = Namespaces.refusal(query, head, memory) {
@@ -136,7 +135,7 @@ final class Gate: Sendable {
       do throws(HTTPError) {
         options = try QueryOptions(
           query, cacheControl: head.header("cache-control", in: memory)?.text(in: memory),
-          allowsDiscoveryStale: endpoint.traits.contains(.consistency), settings)
+          allowsDiscoveryStale: endpoint.traits.contains(.consistency), api.settings)
       } catch {
         return .respond(DirectResponse(error))
       }

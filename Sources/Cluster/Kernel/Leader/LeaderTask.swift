@@ -26,15 +26,21 @@ extension LeaderTask {
 package struct AppliedBatch: Sendable {
   package private(set) var entries: [(command: Command, result: CommandResult, index: UInt64)] = []
 
+  /// The types of their bodies, each once. Every task asks for its own after every batch, and mostly there are none.
+  private var types: [ObjectIdentifier] = []
+
   package init() {}
 
   package mutating func record(_ command: Command, _ result: CommandResult, index: UInt64) {
     entries.append((command, result, index))
+    let type = ObjectIdentifier(Swift.type(of: command.body))
+    if !types.contains(type) { types.append(type) }
   }
 
   /// The commands of one type.
   package func commands<Body: LogCommand>(_ type: Body.Type) -> [(command: Body, result: CommandResult)] {
-    entries.compactMap { entry in entry.command.as(type).map { ($0, entry.result) } }
+    guard types.contains(ObjectIdentifier(type)) else { return [] }
+    return entries.compactMap { entry in entry.command.as(type).map { ($0, entry.result) } }
   }
 }
 

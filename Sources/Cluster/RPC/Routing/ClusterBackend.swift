@@ -189,9 +189,26 @@ extension ClusterBackend: Backend {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    if let (redirected, remoteOptions) = forPrimary(query, options) {
-      return routed(redirected, RouteRequirements(Query.method, remoteOptions), remoteOptions, on: loop, completion)
+    guard server?.secondary == nil else { return readInSecondary(query, options, on: loop, completion) }
+    return readAsRequested(query, options, on: loop, completion)
+  }
+
+  /// Not inlined, like `routed`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  @inline(never)
+  private func readInSecondary<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    guard let (redirected, remoteOptions) = forPrimary(query, options) else {
+      return readAsRequested(query, options, on: loop, completion)
     }
+    return routed(redirected, RouteRequirements(Query.method, remoteOptions), remoteOptions, on: loop, completion)
+  }
+
+  private func readAsRequested<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
     let requirements = RouteRequirements(Query.method, options)
     // Fast path for requests that this server can answer.
     if let server, case .local = destination(of: requirements) {
@@ -203,6 +220,7 @@ extension ClusterBackend: Backend {
     return routed(query, requirements, options, on: loop, completion)
   }
 
+  @inline(never)
   private func routed<Query: ReadQuery>(
     _ query: Query, _ requirements: RouteRequirements, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void

@@ -19,9 +19,13 @@ extension Row: WANAddressed where Value: WANAddressed {
 }
 
 extension Exchange {
+  func translatesAddresses(of datacenter: String) -> Bool {
+    api.settings.translatesWANAddresses && !datacenter.isEmpty && datacenter != api.backend.datacenter
+  }
+
   /// Translates to WAN addresses if the result comes from another datacenter.
   package func shown<Reply>(_ answer: Answer<Reply>, in datacenter: String) -> Answer<Reply> {
-    guard api.settings.translatesWANAddresses, !datacenter.isEmpty, datacenter != api.backend.datacenter,
+    guard translatesAddresses(of: datacenter),
       let value = (answer.value as? any WANAddressed)?.withWANAddresses as? Reply
     else { return answer }
     var answer = answer

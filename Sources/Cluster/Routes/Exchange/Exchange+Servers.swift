@@ -15,6 +15,7 @@ extension Exchange {
       switch result {
       case .success(let value):
         traceCall(Query.method, "read", options, isError: false)
+        guard translatesAddresses(of: options.datacenter) else { return answer(value) }
         answer(shown(value, in: options.datacenter))
       case .failure(let error):
         traceCall(Query.method, "read", options, isError: true)

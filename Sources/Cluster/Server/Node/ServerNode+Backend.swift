@@ -74,8 +74,6 @@ extension ServerNode: Backend {
     }
   }
 
-  private var hasMesh: Bool { settings.authority != nil }
-
   private var facts: ServerContext {
     ServerContext(datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault)
   }
@@ -88,18 +86,24 @@ extension ServerNode: Backend {
   ) -> PendingQuery? {
     let access = query.isOpen ? nil : requestAccess(options.token)
     let completion = query.needsRefining ? refining(query, token: options.token, on: loop, completion) : completion
-    if options.minIndex == 0 {
-      do throws(ServerError) {
-        let start = Query.duration == nil ? 0 : MetricClock.now
-        let found = try query.answer(store.current, for: try access?.reader())
-        Query.duration?.record(since: start)
-        query.count(found.result.value)
-        completion(.success(withMetadata(Answer(found))))
-      } catch {
-        completion(.failure(error))
-      }
-      return nil
+    guard options.minIndex == 0 else { return block(query, options, access: access, on: loop, completion) }
+    do throws(ServerError) {
+      let start = Query.duration == nil ? 0 : MetricClock.now
+      let found = try query.answer(store.current, for: try access?.reader())
+      Query.duration?.record(since: start)
+      query.count(found.result.value)
+      completion(.success(withMetadata(Answer(found))))
+    } catch {
+      completion(.failure(error))
     }
+    return nil
+  }
+
+  @inline(never)
+  private func block<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, access: RequestAuthorization?, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
     guard settings.overload?.admitsWatch(beside: ServerMetrics.blockingQueries.value) ?? true else {
       completion(.failure(.overloaded(elsewhere: true)))
       return nil

@@ -60,6 +60,7 @@ package final class ServerNode: Sendable {
   /// The members of this agent's gossip pools.
   package let members: MemberTable
   let leadership: Leadership
+  let hasMesh: Bool
   /// Set once this server has heard from a leader, or was one.
   let hasHeardLeader = Latch()
   package let limiter: RequestLimiter
@@ -89,6 +90,7 @@ package final class ServerNode: Sendable {
     members.put(settings.member)
     self.members = members
     self.settings = settings
+    hasMesh = settings.authority != nil
     limiter = RequestLimiter(settings.requestLimits, logger: settings.logger)
     let store = StateStore()
     let tokens = settings.accessControl.map {

@@ -10,7 +10,7 @@
 ///
 /// If the values have a modify index, the tree maintains the highest one below each node, so the newest change below a prefix
 /// is found without iterating.
-package struct RadixTree<Value: AnyObject & Sendable>: @unchecked Sendable {
+@usableFromInline package struct RadixTree<Value: AnyObject & Sendable>: @unchecked Sendable {
   private(set) var root: RadixStorage?
   /// Number of keys.
   package private(set) var count = 0
@@ -30,7 +30,7 @@ package struct RadixTree<Value: AnyObject & Sendable>: @unchecked Sendable {
   // MARK: Reading
 
   /// The value of exactly this key.
-  package func value(_ key: UnsafeRawBufferPointer) -> Value? {
+  @usableFromInline package func value(_ key: UnsafeRawBufferPointer) -> Value? {
     guard let root else { return nil }
     return withExtendedLifetime(root) {
       guard let node = Self.find(RadixNode(root), key), let value = node.value else { return nil }
@@ -38,7 +38,7 @@ package struct RadixTree<Value: AnyObject & Sendable>: @unchecked Sendable {
     }
   }
 
-  package func value(_ key: [UInt8]) -> Value? { key.withUnsafeBytes { value($0) } }
+  @inlinable package func value(_ key: [UInt8]) -> Value? { key.withUnsafeBytes { value($0) } }
 
   private static func find(_ root: RadixNode, _ key: UnsafeRawBufferPointer) -> RadixNode? {
     var node = root

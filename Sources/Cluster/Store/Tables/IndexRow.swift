@@ -15,27 +15,17 @@ package final class IndexRow: Sendable {
     self.owner = owner
   }
 
-  /// A list that is computed on first use. A row keeps one list.
+  /// What a reader has computed from this part of the state, if any.
+  package var cachedResult: (any AnyObject & Sendable)? { cache.withLock { $0 } }
+
+  /// Keeps a result, unless another reader was faster.
   ///
-  /// - Parameter find: runs outside all locks, so concurrent first calls may both run it.
-  package func cached<Element: Sendable>(_ find: () -> [Element]) -> [Element] {
-    if let known = cache.withLock({ $0 as? CachedList<Element> }) { return known.elements }
-    let found = CachedList(find())
-    return cache.withLock { cache in
-      if let known = cache as? CachedList<Element> { return known.elements }
-      cache = found
-      return found.elements
+  /// - Returns: the result that is kept.
+  package func keep(_ result: any AnyObject & Sendable) -> any AnyObject & Sendable {
+    cache.withLock { cache in
+      if let known = cache { return known }
+      cache = result
+      return result
     }
-  }
-}
-
-private final class CachedList<Element: Sendable>: Sendable {
-  let elements: [Element]
-
-  init(_ elements: [Element]) { self.elements = elements }
-
-  /// The writer releases the row, and deallocating a long list would delay the next write.
-  deinit {
-    if elements.count > 500 { Disposal.release(elements) }
   }
 }

@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 /// Defines the primary key and the secondary indexes of a table.
 package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
   package struct Index: Sendable {
@@ -23,9 +25,9 @@ package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
 }
 
 /// Rows in the order of their primary keys, with secondary indexes. Copying takes a snapshot (see `RadixTree`).
-package struct Table<Element: AnyObject & Sendable>: Sendable {
+@usableFromInline package struct Table<Element: AnyObject & Sendable>: Sendable {
   private let schema: TableSchema<Element>
-  package private(set) var rows: RadixTree<Element>
+  @usableFromInline package private(set) var rows: RadixTree<Element>
   private var indexes: [RadixTree<Element>]
 
   package init(_ schema: TableSchema<Element>) {
@@ -36,10 +38,12 @@ package struct Table<Element: AnyObject & Sendable>: Sendable {
 
   package var count: Int { rows.count }
 
-  package subscript(key: Key) -> Element? { rows.value(key) }
+  // Lookups are inlinable so that callers in other modules need not look up the table's type at run time.
+
+  @inlinable package subscript(key: [UInt8]) -> Element? { rows.value(key) }
 
   /// The row whose primary key consists of exactly the bytes of this string.
-  package subscript(exact text: String) -> Element? {
+  @inlinable package subscript(exact text: String) -> Element? {
     text.withWireBytes { rows.value($0) }
   }
 

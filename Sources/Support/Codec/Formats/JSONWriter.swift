@@ -61,7 +61,7 @@ public struct JSONWriter: ~Copyable {
     append(UInt8(ascii: ":"))
   }
 
-  public mutating func array<S: Sequence>(_ elements: S, _ body: (inout JSONWriter, S.Element) -> Void) {
+  @inlinable public mutating func array<S: Sequence>(_ elements: S, _ body: (inout JSONWriter, S.Element) -> Void) {
     beginArray()
     for element in elements { body(&self, element) }
     endArray()
