@@ -94,7 +94,7 @@ package enum MatchedPhrase {
   /// Our agents match it, fetch the CA roots again and send a new CSR.
   package static let differentTrustDomain = "different trust domain"
 
-  /// Short errors that scenarios compare word for word.
+  /// Errors and hints that scenarios compare word for word.
   package enum Recorded {
     package static let missingNode = "Missing node registration"
     package static let missingSession = "missing session"
@@ -106,6 +106,8 @@ package enum MatchedPhrase {
     package static let roleNameRequired = "Invalid Role: no Name is set"
     package static let secretIsImmutable = "Changing a token's SecretID is not permitted"
     package static let anonymousTokenIsPermanent = "Delete operation not permitted on the anonymous token"
+    package static let anonymousTokenHint =
+      "The anonymous token is used implicitly when a request does not specify a token."
     package static let notALoginToken = "token wasn't created via login"
 
     package static func outdatedEnvoy(_ version: String) -> String {

@@ -96,7 +96,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     let lack =
       "lacks permission '\(words.access)'" + (words.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
     if isAnonymous {
-      return "anonymous token \(lack). The request has no token: send one, or grant this to the anonymous token."
+      return "anonymous token \(lack). \(MatchedPhrase.Recorded.anonymousTokenHint)"
     }
     return accessor.isEmpty ? "token \(lack)" : "token with AccessorID '\(accessor)' \(lack)"
   }

@@ -50,7 +50,7 @@ def test_the_agent_names_what_envoy_refuses(mesh, api):
 
     authorization = {"GrpcService": {"Target": {"Service": {"Name": "nobody"}}}}
     for reason, answer, mistake in (
-            ("nobody is no upstream", "api", extension("ext-authz", required=True, Config=authorization)),
+            ("nobody is not an upstream", "api", extension("ext-authz", required=True, Config=authorization)),
             ("script load error", "api", extension("lua", Listener="outbound", Script="this is no Lua")),
             ("clutser", 0, listener(stat_prefix="own", clutser="api")),
             ("closed listener api", 0, listener(stat_prefix="own"))):

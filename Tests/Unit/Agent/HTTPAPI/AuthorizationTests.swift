@@ -111,7 +111,8 @@ private struct DenyingResolver: AuthorizerResolver {
     let anonymous = try client.call("PUT /v1/agent/reload")
     #expect(
       anonymous.body
-        == "Permission denied: anonymous token lacks permission 'agent:write' on \"s1\". The request has no token: send one, or grant this to the anonymous token."
+        == "Permission denied: anonymous token lacks permission 'agent:write' on \"s1\". "
+        + MatchedPhrase.Recorded.anonymousTokenHint
     )
     #expect(try client.call("GET /v1/kv/secret", ["X-Consul-Token": "unknown"]).body == "ACL not found")
     #expect(try client.call("GET /v1/status/leader", ["X-Consul-Token": "unknown"]).status == 200)
