@@ -80,8 +80,8 @@ import Testing
     var kvs = KVSRequest()
     kvs.op = "jump"
     #expect(catalog.apply(.kvs(kvs)) == .failed("unknown KVS operation 'jump'"))
-    #expect(catalog.apply(.session(SessionRequest())) == .failed("Invalid Session operation ''"))
-    #expect(catalog.apply(.tombstone(TombstoneRequest())) == .failed("Invalid Tombstone operation ''"))
+    #expect(catalog.apply(.session(SessionRequest())) == .failed("unknown Session operation ''"))
+    #expect(catalog.apply(.tombstone(TombstoneRequest())) == .failed("unknown Tombstone operation ''"))
     #expect(catalog.indexes.isEmpty)
   }
 

@@ -9,11 +9,9 @@ extension RPCMethodTable {
     answer(InitialConfiguration.method) {
       [backend, server] (call: AutoConfigCall, loop, completion: @escaping RPCAnswer<AutoConfigReply>) in
       guard call.message.datacenter == server.datacenter else {
+        let wanted = call.message.datacenter.goQuoted
         return completion(
-          .failure(
-            .invalid(
-              "invalid datacenter \(call.message.datacenter.goQuoted) - agent auto configuration cannot target a remote "
-                + "datacenter")))
+          .failure(.invalid("this server is not in datacenter \(wanted): correct auto_config.server_addresses")))
       }
       backend.write(InitialConfiguration(call.message), datacenter: "", token: call.token, on: loop) { result in
         completion(result.map { AutoConfigReply($0) })

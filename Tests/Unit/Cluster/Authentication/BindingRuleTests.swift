@@ -60,7 +60,7 @@ import Testing
       "templated-policy", "builtin/absent", "",
       "none of the templates in `consul acl templated-policy list`: builtin/absent"
     ),
-    ("templated-policy", "builtin/service", "", "templated policy failed validation: 1 error occurred"),
+    ("templated-policy", "builtin/service", "", "templated policy failed validation: the template needs a name"),
   ])
   func `A rule that could never work is refused with the reason`(
     _ type: String, _ name: String, _ selector: String, _ expected: String

@@ -190,7 +190,8 @@ import Testing
   /// Requests may refer to what this server never saw.
   private static func check(_ text: String, _ call: RecordedCall) {
     let expected: [String: [String]] = [
-      "Session.Apply": ["Missing node registration", "Missing check"], "PreparedQuery.Execute": ["Query not found"],
+      "Session.Apply": ["Missing node registration", "is not registered on the node"],
+      "PreparedQuery.Execute": ["Query not found"],
       // This server has no mesh.
       "ConnectCA.Roots": ["Connect must be enabled"], "ConnectCA.Sign": ["Connect must be enabled"],
       "ConnectCA.ConfigurationGet": ["Connect must be enabled"], "Intention.Match": ["Connect must be enabled"],
