@@ -414,8 +414,3 @@ extension GossipEffect {
     }
   }
 }
-
-extension String {
-  /// System errors in Go's spelling.
-  fileprivate var lowercasedFirst: String { prefix(1).lowercased() + dropFirst() }
-}
