@@ -41,3 +41,14 @@ if [ ! -x "$folder/consul" ]; then
   dpkg-deb --extract consul_*.deb .
   mv usr/bin/consul "$folder/consul"
 fi
+
+# Programs that Debian lacks. Its own Prometheus is built without service discovery through Consul.
+packages=(etcd kubernetes-server=1.34 nomad=1.11 prometheus=2.34 terraform=1.15 traefik=3.7 vault=2.0)
+folder=$(realpath "$project/.build")/conda
+if ! command -v micromamba > /dev/null; then
+  echo "micromamba is not installed, so the tests with these programs cannot run: ${packages[*]}" >&2
+elif [ "$(cat "$folder/packages" 2> /dev/null)" != "${packages[*]}" ]; then
+  rm -rf "$folder"
+  micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "${packages[@]}" >&2
+  echo "${packages[*]}" > "$folder/packages"
+fi

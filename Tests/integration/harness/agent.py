@@ -79,6 +79,8 @@ class Agent:
         self.wrapper = list(wrapper)
         self.environment = dict(environment or {})
         self.tuned = tuned
+        # What commands need besides the address and the token, such as certificates.
+        self.cli_variables: dict[str, str] = {}
         self.folder = Path(tempfile.mkdtemp(prefix="agent-", dir=os.environ.get("BENCH_DIR")))
         self.data_dir = self.folder / "data"
         self.config_file = self.folder / "agent.json"
@@ -259,6 +261,7 @@ class Agent:
             "CONSUL_HTTP_ADDR": self.url if self.tls else f"{self.ip}:{self.port}",
             "CONSUL_GRPC_ADDR": f"{self.ip}:{self.config.get('ports', {}).get('grpc', 8502)}",
             "CONSUL_HTTP_TOKEN": self.token if token is None else token,
+            **self.cli_variables,
         }
 
     def cli(self, *arguments: str, stdin: str = "", token: str | None = None, check: bool = True,

@@ -20,3 +20,11 @@ def program(name: str, package: str) -> str:
     if not found:
         raise Missing(f"{name} is not installed ({package})")
     return found
+
+
+def conda_program(name: str) -> str:
+    """The path of a program that download.sh takes from conda-forge. One of that name in PATH may be another release."""
+    path = PROJECT / ".build/conda/bin" / name
+    if not path.is_file():
+        raise Missing(f"{name} is not installed: install micromamba, and run `make programs`")
+    return str(path)

@@ -1,9 +1,10 @@
 """A datacenter as production guides build it: mutual TLS, a gossip key, and access control that denies by default."""
 import base64
+import ssl
 import subprocess
 import uuid
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from .agent import Agent, Config
 from .certificates import server_certificate
@@ -26,12 +27,40 @@ def secured_cluster(binary: str, folder: Path, prefix: str, config: Config, *, s
     }
     command = [binary, "tls", "cert", "create", "-client", f"-additional-ipaddress={prefix}.{servers + 1}.1"]
     subprocess.run(command, cwd=folder, check=True, capture_output=True)
-    client_config = server_config | {
-        "cert_file": f"{folder}/dc1-client-consul-0.pem",
-        "key_file": f"{folder}/dc1-client-consul-0-key.pem",
-    }
+    files = client_files(folder)
+    client_config = server_config | {"cert_file": files.certificate, "key_file": files.key}
     return Cluster(binary, prefix, server_config, servers=servers, clients=1, client_config=client_config, token=ROOT_TOKEN,
                    **options)
+
+
+def https_cluster(binary: str, folder: Path, prefix: str, config: Config | None = None, *, servers: int = 1,
+                  **options: Any) -> Cluster:
+    """A `secured_cluster` with a mesh and no plain port: HTTPS on 8501 asks for a client certificate, and gRPC is on 8503."""
+    listeners = {"connect": {"enabled": True}, "ports": {"http": -1, "https": 8501, "grpc_tls": 8503}}
+    cluster = secured_cluster(binary, folder, prefix, {**listeners, **(config or {})}, servers=servers, **options)
+    files = client_files(folder)
+    context = ssl.create_default_context(cafile=files.ca)
+    context.load_cert_chain(files.certificate, files.key)
+    # The certificate of the servers does not name their addresses.
+    context.check_hostname = False
+    for agent in cluster.agents:
+        agent.tls = context
+        agent.cli_variables = {
+            "CONSUL_CACERT": files.ca, "CONSUL_CLIENT_CERT": files.certificate, "CONSUL_CLIENT_KEY": files.key,
+            "CONSUL_TLS_SERVER_NAME": "localhost", "CONSUL_GRPC_ADDR": f"https://{agent.ip}:8503", "CONSUL_GRPC_CACERT": files.ca,
+        }
+    return cluster
+
+
+class ClientFiles(NamedTuple):
+    ca: str
+    certificate: str
+    key: str
+
+
+def client_files(folder: Path) -> ClientFiles:
+    """What a program needs to reach the HTTPS port of the cluster whose certificates are in `folder`."""
+    return ClientFiles(f"{folder}/consul-agent-ca.pem", f"{folder}/dc1-client-consul-0.pem", f"{folder}/dc1-client-consul-0-key.pem")
 
 
 def create_token(agent: Agent, rules: str) -> str:
