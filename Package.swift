@@ -473,11 +473,11 @@ let unitTests: [Target] = [
   tests(
     "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",
     [
-      "Basics", "ConsulClient", "Crypto", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgent",
-      "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulKernel",
-      "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport",
-      "TransportSecurity",
+      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS",
+      "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI",
+      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
+      "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
     "ConsulClientTests", at: "Tests/Unit/Client/ConsulClient",

@@ -68,7 +68,10 @@ enum DebugCommand {
     console.out("    for \(duration); interrupt to stop earlier.")
     let files = DebugFiles()
     files.set("index.json", index(agent, wanted, duration, interval))
-    if wanted.contains("agent") { files.set("agent.json", pretty(agent)) }
+    if wanted.contains("agent") {
+      files.set("agent.json", pretty(agent))
+      files.set("ports.json", pretty(ports(of: agent)))
+    }
     let capture = DebugCapture(client: client, files: files, console: console)
     if wanted.contains("host") { try await capture.fetch("host", "/v1/agent/host") }
     if wanted.contains("members") {
@@ -90,6 +93,12 @@ enum DebugCommand {
       "AgentVersion": .string(agent["Config"]?["Version"]?.string ?? ""), "Duration": .string(duration.description),
       "Interval": .string(interval.description), "Targets": .array(targets.map { .string($0) }),
     ])
+  }
+
+  /// The ports that the agent is configured with; -1 for those that are off.
+  private static func ports(of agent: Dynamic) -> Dynamic {
+    let settings = agent["DebugConfig"]?.object ?? DynamicObject()
+    return .object(DynamicObject(settings.filter { $0.key.contains("Port") && $0.value.int != nil }))
   }
 
   static func pretty(_ json: Dynamic) -> [UInt8] {

@@ -16,7 +16,8 @@ enum ServicesCommands {
       .command("export", "Lets other clusters use a service") { ExportCommand.command },
       .command("exported-services", "Lists the services exported to peers") { ExportedServicesCommand.command },
       .command("register", "Registers services with the agent") { register },
-    ])
+    ],
+    unsupported: ["imported-services": "Cluster peering is not supported, so no services are imported."])
 
   private static let address = Flag.string("address", "Address of the service; defaults to the agent's.")
   private static let id = Flag.string("id", "Id of the service; defaults to its name.")
@@ -37,8 +38,8 @@ enum ServicesCommands {
     Command(
       usage: "Usage: consul services register [options] [FILE...]",
       about: """
-        Registers a service defined by flags, or the services defined in HCL or JSON files. They stay registered, also
-        across restarts, until they are deregistered.
+        Registers a service defined by flags, or the services defined in HCL or JSON files. A file has "service" blocks,
+        or just the fields of one service. They stay registered, also across restarts, until they are deregistered.
 
             $ consul services register -name=web -port=80
             $ consul services register web.hcl

@@ -39,6 +39,7 @@ struct CommandTree: Sendable {
       guard leading.isEmpty else {
         return .help("Flags must follow the command.\n\n" + help, code: 1)
       }
+      if let reason = rest.first.flatMap({ group?.unsupported[$0] }) { return .help(reason, code: 1) }
       guard let name = rest.popFirst(), let entry = entries.first(where: { $0.name == name }) else {
         return .help(help, code: group == nil ? Self.unknownCommand : 1)
       }
@@ -61,6 +62,8 @@ struct CommandGroup: Sendable {
   let usage: String
   let about: String
   let entries: [CommandTree.Entry]
+  /// Subcommands of Consul that do not exist here, each with the reason.
+  var unsupported: [String: String] = [:]
 
   var help: String {
     Help.page(usage: usage, about: about, entries: entries.map { ($0.name, $0.synopsis) })

@@ -8,6 +8,8 @@ public struct ACLAuthMethod: Record {
   public var description = ""
   /// `local` or `global`; "" is local.
   public var tokenLocality = ""
+  /// Names the tokens of logins, such as `${auth_method_name}-${value.user}`; "" leaves them without a name.
+  public var tokenNameFormat = ""
   public var config = DynamicMap()
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -21,6 +23,7 @@ public struct ACLAuthMethod: Record {
     $0.field("DisplayName", \.displayName, .omitEmpty)
     $0.field("Description", \.description, .omitEmpty)
     $0.field("TokenLocality", \.tokenLocality, .omitEmpty)
+    $0.field("TokenNameFormat", \.tokenNameFormat, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Config", \.config)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)

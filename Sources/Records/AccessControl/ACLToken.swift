@@ -10,6 +10,8 @@ public struct ACLToken: Record {
   /// The public id.
   public var accessorID = ""
   public var secretID = Secret()
+  /// A label for people; it need not be unique.
+  public var name = ""
   public var description = ""
   public var policies: [ACLLink] = []
   public var roles: [ACLLink] = []
@@ -36,9 +38,10 @@ public struct ACLToken: Record {
   /// Whether the token has expired at `now`.
   public func isExpired(at now: Timestamp) -> Bool { expirationTime.map { $0 <= now } ?? false }
 
-  /// The digest of the token's description and grants.
+  /// The digest of the token's name, description and grants.
   public var contentHash: Bytes {
     var hash = BLAKE2b()
+    hash.update(name)
     hash.update(description)
     hash.update(local ? "local" : "global")
     for link in policies { hash.update(link.id) }
@@ -50,6 +53,7 @@ public struct ACLToken: Record {
   public static let schema = Schema<ACLToken>("structs.ACLToken") {
     $0.field("AccessorID", \.accessorID)
     $0.field("SecretID", \.secretID)
+    $0.field("Name", \.name, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Description", \.description)
     $0.field("Policies", \.policies, .omitEmpty)
     $0.field("Roles", \.roles, .omitEmpty)

@@ -61,7 +61,7 @@ package struct ConfigurationLoader: Sendable {
       var files = ConfigurationFiles(host: host, format: nil)
       try files.add(path)
       for source in files.sources {
-        let values = try source.settings().values
+        let values = try source.serviceSettings().values
         for block in values.list("service") + values.list("services") {
           do throws(DecodingError) {
             result.append(try ServiceDefinition(configuration: block.object ?? DynamicObject()))

@@ -59,8 +59,21 @@ package struct ConfigurationSource: Sendable, Equatable {
   /// The options set by the source, with deprecated names replaced, and the warnings.
   package func settings() throws(ConfigurationError) -> SourceSettings {
     let (document, warnings) = try parse()
+    return try settings(of: document.plainObject, warnings: warnings)
+  }
+
+  /// Like `settings`, but the source may also be the content of one `service` block. No option is called `name`, so such a
+  /// source cannot be mistaken for anything else.
+  func serviceSettings() throws(ConfigurationError) -> SourceSettings {
+    let (document, warnings) = try parse()
+    let members = document.plainObject
+    let isOneService = members.contains { $0.key.lowercased() == "name" }
+    return try settings(of: isOneService ? DynamicObject([("service", .object(members))]) : members, warnings: warnings)
+  }
+
+  private func settings(of members: DynamicObject, warnings: [String]) throws(ConfigurationError) -> SourceSettings {
     do throws(ConfigurationError) {
-      return SourceSettings(try SettingDecoder.decode(document.plainObject), warnings: warnings)
+      return SourceSettings(try SettingDecoder.decode(members), warnings: warnings)
     } catch {
       throw .source(name, error)
     }

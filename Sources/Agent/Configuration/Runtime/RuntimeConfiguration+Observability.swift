@@ -46,6 +46,15 @@ extension RuntimeConfiguration {
       }
     }
 
+    package struct Certificates: Sendable, Equatable {
+      package var isEnabled: Bool
+      package var criticalDays: Int
+      package var warningDays: Int
+      package var infoDays: Int
+      package var excludesRenewable: Bool
+    }
+
+    package var certificates: Certificates
     package var otlp: OTLP
     package var slowRequestThreshold: GoDuration
     package var disableHostname: Bool
@@ -66,6 +75,7 @@ extension RuntimeConfiguration {
     package var circonus: [String: String]
 
     init(_ reader: inout SettingReader, warnings: inout [String]) {
+      certificates = Certificates(&reader)
       otlp = OTLP(&reader)
       slowRequestThreshold = reader.duration("telemetry.slow_request_threshold")
       disableHostname = reader.bool("telemetry.disable_hostname")
@@ -197,5 +207,18 @@ extension SettingReader {
       problem("\(path): invalid URL: \(url), must name a host and a valid port")
     }
     return url
+  }
+}
+
+extension RuntimeConfiguration.Telemetry.Certificates {
+  init(_ reader: inout SettingReader) {
+    isEnabled = reader.bool("telemetry.certificate.enabled")
+    criticalDays = reader.int("telemetry.certificate.critical_threshold_days")
+    warningDays = reader.int("telemetry.certificate.warning_threshold_days")
+    infoDays = reader.int("telemetry.certificate.info_threshold_days")
+    excludesRenewable = reader.bool("telemetry.certificate.exclude_auto_renewable")
+    if min(criticalDays, warningDays, infoDays) < 0 {
+      reader.problem("telemetry.certificate has a negative threshold: choose 0 or more days")
+    }
   }
 }

@@ -182,6 +182,13 @@ extension SettingTable {
       "primary_gateways_interval", .duration, default: "30s", inert: .noMeshGateways, debug: "PrimaryGatewaysInterval",
       "Interval between attempts to discover the primary's mesh gateways."),
     Setting(
+      "federation_state_anti_entropy_sync_interval", .duration, inert: .noMeshGateways,
+      "Interval between reports of this datacenter's mesh gateways to the primary."),
+    Setting(
+      "feature_gates.bootstrap", .stringMap,
+      inert: .unsupported("there are no feature gates; whatever is supported is on"),
+      "Initial state of feature gates, by name."),
+    Setting(
       "reconnect_timeout", .duration, default: "0s", debug: "ReconnectTimeoutLAN",
       "Time until a failed node is removed (at least 8 hours); 0 is 72 hours."),
     Setting(

@@ -188,6 +188,24 @@ extension SettingTable {
       "telemetry.otlp.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
       "CA certificates for a collector with HTTPS."),
     Setting(
+      "telemetry.certificate.enabled", .bool, default: true,
+      "Logs certificates that expire soon, and reports the expiry of each leaf certificate to Prometheus and OTLP."),
+    Setting(
+      "telemetry.certificate.critical_threshold_days", .int, default: 7,
+      "A certificate that expires within so many days is logged as an error, every hour."),
+    Setting(
+      "telemetry.certificate.warning_threshold_days", .int, default: 30,
+      "A certificate that expires within so many days is logged as a warning, every day."),
+    Setting(
+      "telemetry.certificate.info_threshold_days", .int, default: 90,
+      "A certificate that expires within so many days is mentioned in the log, every day."),
+    Setting(
+      "telemetry.certificate.exclude_auto_renewable", .bool, default: false,
+      "Does not log the mesh's intermediate certificate, which the leader renews."),
+    Setting(
+      "telemetry.certificate.cache_duration", .duration, default: "5m",
+      inert: .unnecessary("expiry times are always in memory"), "How long expiry times are cached."),
+    Setting(
       "telemetry.slow_request_threshold", .duration, default: "1s", traits: [.ours],
       "Logs HTTP requests that take longer, other than blocking queries; 0s logs none."),
     Setting(

@@ -32,6 +32,19 @@ extension Endpoints {
         .post, write, Operations.transferLeader,
         doc: .init("Transfers leadership to another server.", needs: "operator:write", parameters: ["id"]))),
     Endpoint(
+      "/v1/operator/features", [],
+      Route(
+        .get, read, Operations.featureGates,
+        doc: .init("Returns 501: there are no feature gates.", needs: "operator:read"))),
+    Endpoint(
+      "/v1/operator/feature/", [],
+      Route(
+        .get, read, Operations.featureGates,
+        doc: .init("Returns 501: there are no feature gates.", needs: "operator:read")),
+      Route(
+        .put, write, Operations.featureGates,
+        doc: .init("Returns 501: there are no feature gates.", needs: "operator:write"))),
+    Endpoint(
       "/v1/operator/autopilot/configuration", [],
       Route(
         .get, serversRead, AutopilotEndpoints.configuration,
@@ -83,6 +96,10 @@ extension Endpoints {
 }
 
 enum Operations {
+  static func featureGates(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    throw HTTPError(.notImplemented, "there are no feature gates: whatever this release supports is on")
+  }
+
   static func raftConfiguration(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var options = request.readOptions(exchange)
     options.minIndex = 0

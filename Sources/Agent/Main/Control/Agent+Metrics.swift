@@ -54,7 +54,9 @@ extension Agent {
       registry.addCollector { host.collect(into: $0) }
     }
     // A series per service suits only systems with labels.
-    if let server, telemetry.prometheusRetention > .zero || !telemetry.otlp.endpoint.isEmpty {
+    let hasLabels = telemetry.prometheusRetention > .zero || !telemetry.otlp.endpoint.isEmpty
+    watchCertificates(with: registry, reportsLeaves: hasLabels)
+    if let server, hasLabels {
       let census = Mutex(ServiceCensus())
       registry.addCollector { registry in
         let counts = server.isLeader ? census.withLock { $0.take(server.store.current, now: WallClock.seconds) } : [:]

@@ -28,6 +28,9 @@ enum ACLAuthMethodCommands {
   private static let maxTokenTTL = Flag.duration("max-token-ttl", "Lifetime of tokens created by a login.")
   private static let tokenLocality = Flag.optional(
     "token-locality", placeholder: "string", "Scope of tokens created by a login: local (default) or global.")
+  private static let tokenNameFormat = Flag.optional(
+    "token-name-format", placeholder: "string",
+    "Name of tokens created by a login, such as ${auth_method_name}-${value.user}.")
   private static let config = Flag.string(
     "config", "Type-specific configuration as JSON; @FILE reads it from a file, - from standard input.")
   private static let kubernetesHost = Flag.string("kubernetes-host", "Address of the Kubernetes API. [kubernetes]")
@@ -40,7 +43,8 @@ enum ACLAuthMethodCommands {
 
   private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents = [
-    name.any, description.any, displayName.any, maxTokenTTL.any, tokenLocality.any, config.any, kubernetesHost.any,
+    name.any, description.any, displayName.any, maxTokenTTL.any, tokenLocality.any, tokenNameFormat.any, config.any,
+    kubernetesHost.any,
     kubernetesCA.any, kubernetesToken.any,
   ]
 
@@ -80,6 +84,7 @@ enum ACLAuthMethodCommands {
     if let text = invocation[description] { method.description = text }
     if let text = invocation[displayName] { method.displayName = text }
     if let text = invocation[tokenLocality] { method.tokenLocality = text }
+    if let text = invocation[tokenNameFormat] { method.tokenNameFormat = text }
     if invocation[maxTokenTTL] > .zero { method.maxTokenTTL = invocation[maxTokenTTL] }
   }
 

@@ -14,6 +14,7 @@ enum ACLAuthMethodFormat {
     lines.append("Description:   \(method.description)")
     if method.maxTokenTTL != .zero { lines.append("MaxTokenTTL:   \(method.maxTokenTTL)") }
     if !method.tokenLocality.isEmpty { lines.append("TokenLocality: \(method.tokenLocality)") }
+    if !method.tokenNameFormat.isEmpty { lines.append("TokenNameFormat: \(method.tokenNameFormat)") }
     if showsMeta { lines += indexes(method.createIndex, method.modifyIndex, width: 14) }
     return Lines.block(lines + ["Config:"]) + indented(.object(method.config.members))
   }

@@ -18,6 +18,7 @@ enum CatalogCommands {
       .command("datacenters", "Lists all known datacenters") { datacenters },
       .command("doctor", "Finds and removes what should not be in the catalog") { DoctorCommand.command },
       .command("nodes", "Lists the nodes of a datacenter") { nodes },
+      .command("service", "Lists the instances of a service with their health") { ServiceInstancesCommand.command },
       .command("services", "Lists the services of a datacenter") { services },
     ])
 

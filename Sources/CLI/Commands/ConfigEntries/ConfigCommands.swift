@@ -50,7 +50,7 @@ enum ConfigCommands {
       guard invocation.arguments.count == 1, let path = invocation.arguments.first else {
         throw CommandFailure("Expected one argument: the file with the config entry, or - for standard input")
       }
-      let entry = try ConfigEntryFile.load(path, invocation)
+      let (entry, notes) = try storable(ConfigEntryFile.load(path, invocation))
       let client = try invocation.client()
       let title = "\(entry.kind.rawValue)/\(entry.name)"
       let expected = invocation[cas] ? invocation[modifyIndex] : nil
@@ -59,8 +59,16 @@ enum ConfigCommands {
       }
       guard isWritten else { throw CommandFailure("Config entry not updated: \(title)") }
       invocation.console.out("Config entry written: \(title)")
+      for note in notes { invocation.console.err(note) }
       return 0
     }
+  }
+
+  /// The entry in a form that servers accept, and what the user should know about the change.
+  private static func storable(_ entry: ConfigEntry) -> (entry: ConfigEntry, notes: [String]) {
+    guard var intentions = entry.as(ServiceIntentions.self) else { return (entry, []) }
+    let notes = intentions.moveActionsIntoPermissions()
+    return (ConfigEntry(intentions), notes)
   }
 
   static var read: Command {

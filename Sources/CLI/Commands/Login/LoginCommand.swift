@@ -8,6 +8,9 @@ enum LoginCommand {
   private static let type = Flag.string(
     "type", "Type of the auth method; required for oidc, which logs in with the browser.")
   private static let bearerFile = Flag.string("bearer-token-file", "File with the bearer token for the auth method.")
+  private static let bearer = Flag.string(
+    "bearer-token",
+    "The bearer token itself; the ACL token is then also printed. Other users of the machine can see arguments.")
   private static let sinkFile = Flag.string(
     "token-sink-file", "File to write the ACL token to, readable only by its owner.")
   private static let meta = Flag.map(
@@ -28,17 +31,21 @@ enum LoginCommand {
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy
-        + [method.any, type.any, bearerFile.any, sinkFile.any, meta.any, listener.any] + AWSLogin.flags
+        + [method.any, type.any, bearerFile.any, bearer.any, sinkFile.any, meta.any, listener.any] + AWSLogin.flags
     ) { invocation in
       guard invocation.arguments.isEmpty else {
         throw CommandFailure("This command takes only flags: remove the other arguments")
       }
-      for flag in [method, sinkFile] where invocation[flag].isEmpty {
+      let printsToken = !invocation[bearer].isEmpty
+      if printsToken, !invocation[bearerFile].isEmpty || AWSLogin.isWanted(invocation) {
+        throw CommandFailure("-bearer-token conflicts with another source of the bearer token: keep one")
+      }
+      for flag in printsToken ? [method] : [method, sinkFile] where invocation[flag].isEmpty {
         throw CommandFailure("Missing required '-\(flag.name)' flag")
       }
       try AWSLogin.check(invocation)
       let token: ACLToken
-      if invocation[type] == "oidc", invocation[bearerFile].isEmpty {
+      if invocation[type] == "oidc", invocation[bearerFile].isEmpty, !printsToken {
         token = try await BrowserLogin.run(
           invocation, method: invocation[method], listener: invocation[listener], meta: invocation[meta])
       } else {
@@ -48,19 +55,23 @@ enum LoginCommand {
           try await client.acl.login(authMethod: invocation[method], bearerToken: bearer, meta: invocation[meta])
         }
       }
-      try SecretFile.write(token.secretID, to: invocation[sinkFile])
+      if !invocation[sinkFile].isEmpty { try SecretFile.write(token.secretID, to: invocation[sinkFile]) }
+      if printsToken { invocation.console.out(token.secretID.revealed) }
       return 0
     }
   }
 
   private static func bearerToken(_ invocation: Invocation) async throws -> Secret {
     if AWSLogin.isWanted(invocation) { return try await AWSLogin.bearerToken(invocation) }
+    if !invocation[bearer].isEmpty { return Secret(invocation[bearer].trimmed) }
     let file = invocation[bearerFile]
     if file.isEmpty { throw CommandFailure("Missing required '-bearer-token-file' flag") }
     let text = try FileReader.readTrimmed(file)
     if text.isEmpty { throw CommandFailure("No bearer token found in \(file)") }
     return Secret(text)
   }
+
+  private static let openBrowser = Flag.bool("open-browser", "Not supported: the session at an OIDC provider stays.")
 
   static var logout: Command {
     Command(
@@ -70,8 +81,12 @@ enum LoginCommand {
 
             $ consul logout -token-file consul.token
         """,
-      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [openBrowser.any]
     ) { invocation in
+      if invocation[openBrowser] {
+        throw CommandFailure(
+          "A logout cannot end the session at the OIDC provider: omit -open-browser, and sign out there")
+      }
       guard invocation.arguments.isEmpty else {
         throw CommandFailure("This command takes only flags: remove the other arguments")
       }

@@ -16,5 +16,10 @@ enum OperatorCommands {
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
       .group("usage", "Shows usage statistics", UsageCommands.group),
+    ],
+    unsupported: [
+      "feature": "There are no feature gates: whatever this release supports is on.",
+      "utilization":
+        "There is no licence to report on. For the numbers of services, run \"consul operator usage instances\".",
     ])
 }

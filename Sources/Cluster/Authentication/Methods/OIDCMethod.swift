@@ -9,6 +9,8 @@ package struct OIDCMethod: Sendable {
   let trust: OutboundRequest.Trust
   let clientID: String
   private let clientSecret: Secret
+  private let clientAssertion: OIDCClientAssertion?
+  private let usesPKCE: Bool
   package let allowedRedirectURIs: [String]
   private let scopes: [String]
   private let acrValues: [String]
@@ -24,6 +26,9 @@ package struct OIDCMethod: Sendable {
     let authority = reader.string("OIDCDiscoveryCACert")
     clientID = reader.string("OIDCClientID")
     clientSecret = Secret(reader.string("OIDCClientSecret"))
+    let assertion = reader.block("OIDCClientAssertion")
+    usesPKCE = reader.bool("OIDCClientUsePKCE", default: true)
+    let logoutURLs = reader.strings("OIDCLogoutURL") + reader.strings("OIDCPostLogoutRedirectURIs")
     allowedRedirectURIs = reader.strings("AllowedRedirectURIs")
     scopes = reader.strings("OIDCScopes")
     acrValues = reader.strings("OIDCACRValues")
@@ -43,10 +48,20 @@ package struct OIDCMethod: Sendable {
 
     for (name, isMissing) in [
       ("OIDCDiscoveryURL", discoveryURL.isEmpty), ("OIDCClientID", clientID.isEmpty),
-      ("OIDCClientSecret", clientSecret.isEmpty), ("AllowedRedirectURIs", allowedRedirectURIs.isEmpty),
+      ("OIDCClientSecret", clientSecret.isEmpty && assertion == nil),
+      ("AllowedRedirectURIs", allowedRedirectURIs.isEmpty),
     ] where isMissing {
       throw .setting("'\(name)' must be set for type \"oidc\"")
     }
+    if assertion != nil, !clientSecret.isEmpty {
+      throw .setting("OIDCClientAssertion replaces OIDCClientSecret: set only one")
+    }
+    if logoutURLs.contains(where: { !$0.isEmpty }) {
+      throw .setting(
+        "a logout deletes the token, but cannot end the session at the provider: remove OIDCLogoutURL and "
+          + "OIDCPostLogoutRedirectURIs")
+    }
+    clientAssertion = try assertion.map(OIDCClientAssertion.init)
     trust = try JWTMethod.trust(authority, "OIDCDiscoveryCACert")
     self.algorithms = try SignatureAlgorithm.list(algorithms)
     mapping = try ClaimMapping(values: values, lists: lists)
@@ -72,8 +87,9 @@ package struct OIDCMethod: Sendable {
       var query: [(name: String, value: String)] = [
         ("response_type", "code"), ("client_id", clientID), ("redirect_uri", login.redirectURI),
         ("scope", (["openid"] + scopes.filter { $0 != "openid" }).joined(separator: " ")), ("state", login.state),
-        ("nonce", login.nonce), ("code_challenge", login.challenge), ("code_challenge_method", "S256"),
+        ("nonce", login.nonce),
       ]
+      if usesPKCE { query += [("code_challenge", login.challenge), ("code_challenge_method", "S256")] }
       if !acrValues.isEmpty { query.append(("acr_values", acrValues.joined(separator: " "))) }
       let address = provider.authorizationEndpoint
       return address + (address.contains("?") ? "&" : "?") + FormEncoding.encode(query)
@@ -86,8 +102,8 @@ package struct OIDCMethod: Sendable {
   package func finish(
     _ login: BrowserLogin, code: String, _ memory: ProviderMemory, now: Timestamp
   ) -> Progress<Identity> {
-    memory.provider(discoveryURL, trust: trust, now: now).then { [self] provider in
-      exchange(code, login, provider).then { [self] (tokens) throws(AuthenticationError) in
+    memory.provider(discoveryURL, trust: trust, now: now).then { [self] (provider) throws(AuthenticationError) in
+      try exchange(code, login, provider, now: now).then { [self] (tokens) throws(AuthenticationError) in
         let token = try SignedToken(tokens.identity, doing: "error parsing token")
         return provider.verify(token, allowed: algorithms, memory, trust: trust, now: now)
           .mapError { .provider("error validating signature: \($0)") }
@@ -105,14 +121,18 @@ package struct OIDCMethod: Sendable {
     var access: String
   }
 
-  private func exchange(_ code: String, _ login: BrowserLogin, _ provider: OIDCProvider) -> Progress<Tokens> {
+  private func exchange(_ code: String, _ login: BrowserLogin, _ provider: OIDCProvider, now: Timestamp)
+    throws(AuthenticationError) -> Progress<Tokens>
+  {
     var request = OutboundRequest(.post, provider.tokenEndpoint, trust: trust)
     var form: [(name: String, value: String)] = [
       ("grant_type", "authorization_code"), ("code", code), ("redirect_uri", login.redirectURI),
-      ("code_verifier", login.verifier),
     ]
+    if usesPKCE { form.append(("code_verifier", login.verifier)) }
     // A request must use only one way to authenticate the client (RFC 6749, section 2.3).
-    if provider.acceptsBasicAuthentication {
+    if let clientAssertion {
+      form += try clientAssertion.form(clientID: clientID, issuer: provider.issuer, identifier: login.state, now: now)
+    } else if provider.acceptsBasicAuthentication {
       let pair = FormEncoding.escape(clientID) + ":" + FormEncoding.escape(clientSecret.revealed)
       request.headers.append(("Authorization", "Basic " + Base64.encode(Array(pair.utf8))))
     } else {

@@ -49,8 +49,18 @@ struct SettingsReader {
     return map
   }
 
-  mutating func bool(_ name: String) -> Bool {
-    guard let value = take(name) else { return false }
+  /// A block of further settings; nil if it is absent.
+  mutating func block(_ name: String) -> SettingsReader? {
+    guard let value = take(name) else { return nil }
+    guard let members = value.object else {
+      mismatch(name, "map", value)
+      return nil
+    }
+    return SettingsReader(DynamicMap(members))
+  }
+
+  mutating func bool(_ name: String, default standard: Bool = false) -> Bool {
+    guard let value = take(name) else { return standard }
     switch value {
     case .bool(let flag): return flag
     case .string("true"), .string("1"), .string("t"): return true

@@ -5,7 +5,6 @@ package enum SnapshotError: Error, Equatable, CustomStringConvertible {
   case malformed(offset: Int, MessagePackError)
   /// The stream ends within a record.
   case truncated(offset: Int)
-  case unknownRecord(type: UInt8)
   case enterpriseRecord(type: UInt8)
   case unknownField(UnknownField)
   /// An object refers to a missing one.
@@ -15,7 +14,6 @@ package enum SnapshotError: Error, Equatable, CustomStringConvertible {
     switch self {
     case .malformed(let offset, let error): "snapshot record at byte \(offset) does not decode: \(error)"
     case .truncated(let offset): "snapshot ends within the record at byte \(offset)"
-    case .unknownRecord(let type): "the snapshot has a record of unknown type \(type)"
     case .enterpriseRecord(let type):
       "the snapshot was saved by Consul Enterprise and has a record of type \(type), which cannot be restored here. "
         + "Export the data from that cluster through its API instead"

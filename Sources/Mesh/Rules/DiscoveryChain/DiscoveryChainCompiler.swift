@@ -63,8 +63,8 @@ package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .noAdvancedRouting(let chain, let `protocol`):
-      "routers and splitters need HTTP, but \(chain.goQuoted) has protocol \(`protocol`.goQuoted); set "
-        + "Protocol to http, http2 or grpc in its service-defaults"
+      "routers and splitters need HTTP, but \(chain.goQuoted) has protocol \(`protocol`.goQuoted); "
+        + httpRemedy(for: chain)
     case .inconsistentProtocols(let chain, let service, let `protocol`, let expected):
       "\(chain.goQuoted) leads to \(service.goQuoted), whose protocol \(`protocol`.goQuoted) differs from "
         + "\(expected.goQuoted); give both the same Protocol in their service-defaults"

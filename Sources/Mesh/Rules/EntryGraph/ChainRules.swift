@@ -63,7 +63,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     if hasPermissions(service), !ServiceProtocol.hasRequests(chain.protocol) {
       throw ConfigEntryError(
         "intentions with Permissions need HTTP, but \(service.goQuoted) has protocol "
-          + "\(chain.protocol.goQuoted); set Protocol in its service-defaults, or use Action")
+          + "\(chain.protocol.goQuoted); \(httpRemedy(for: service))")
     }
   }
 

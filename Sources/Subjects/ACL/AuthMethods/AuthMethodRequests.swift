@@ -80,7 +80,9 @@ package struct AuthMethodSet: DescribedWrite {
     try checkTTL(record.maxTokenTTL, minimum: context.minimumTokenTTL)
     let settings: Progress<Void>
     do throws(AuthenticationError) {
-      settings = try AuthMethod(record).verifySettings()
+      let method = try AuthMethod(record)
+      _ = try TokenName.of(method.template, by: record)
+      settings = method.verifySettings()
     } catch {
       throw .invalid("Invalid Auth Method: \(error)")
     }

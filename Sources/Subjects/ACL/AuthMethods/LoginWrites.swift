@@ -68,6 +68,8 @@ struct LoginToken {
       throw .accessObjectNotFound("auth method \(authMethod.goQuoted) not found")
     }
     var token = ACLToken()
+    // A name grants nothing, so a login does not fail for want of one.
+    token.name = (try? TokenName.of(identity, by: method)) ?? ""
     token.description = description(way)
     token.local = method.tokenLocality != "global"
     token.authMethod = method.name

@@ -115,6 +115,8 @@ package struct TokenSet: DescribedWrite {
     if token.expirationTTL != .zero || changesTime {
       throw .invalid("ExpirationTime is fixed for token \(token.accessorID): create a new token instead")
     }
+    // Programs written for older releases do not send the name back.
+    if token.name.isEmpty { token.name = old.name }
     token.accessorID = old.accessorID
     token.expirationTime = old.expirationTime
     token.createTime = old.createTime

@@ -4,6 +4,7 @@ import Model
 import NIOCore
 import ProconsulCertificates
 import ProconsulKernel
+import ProconsulTelemetry
 import Synchronization
 
 /// The leaf certificates of an agent's services, created on first request. Only the service receives the private key.
@@ -116,6 +117,22 @@ package final class LeafCertificates: Sendable {
 
   package var count: Int { state.withLock { $0.entries.count } }
 
+  package struct Condition: Sendable, Equatable {
+    /// Seconds since 1970.
+    package var expiry: Int64
+    /// Whether the last attempt to renew it failed.
+    package var renewalFails = false
+  }
+
+  /// By service. Of the certificates for several tokens or host names, the worst counts.
+  package var conditions: [String: Condition] {
+    let entries = state.withLock { Array($0.entries.values) }
+    let known = entries.compactMap { entry in entry.condition.withLock { $0 }.map { (entry.key.service, $0) } }
+    return Dictionary(known) {
+      Condition(expiry: min($0.expiry, $1.expiry), renewalFails: $0.renewalFails || $1.renewalFails)
+    }
+  }
+
   // MARK: For entries
 
   fileprivate var timers: any EventLoop { loop }
@@ -227,9 +244,10 @@ extension IssuedCertificate {
 
 /// One certificate and the requests that wait for it. Runs on the owner's loop.
 private final class LeafEntry: @unchecked Sendable {
-  // Sendable: mutable state is used on the owner's loop only, except `lastUse`, which is atomic.
+  // Sendable: mutable state is used on the owner's loop only, except `lastUse` and `condition`.
 
   let key: LeafCertificates.Key
+  let condition = Mutex<LeafCertificates.Condition?>(nil)
   private weak let owner: LeafCertificates?
   private let lastUse = Atomic<UInt64>(NIODeadline.now().uptimeNanoseconds)
   private var issued: IssuedCertificate?
@@ -279,6 +297,8 @@ private final class LeafEntry: @unchecked Sendable {
     guard let owner else { return }
     switch result {
     case .success((let certificate, let root)):
+      if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_success").increment() }
+      condition.withLock { $0 = LeafCertificates.Condition(expiry: certificate.validBefore.unixSeconds) }
       issued = certificate
       rootID = root
       // The root may have changed in the meantime.
@@ -287,6 +307,8 @@ private final class LeafEntry: @unchecked Sendable {
       waiters = []
       for waiter in waiting { waiter.finish(certificate) }
     case .failure(let error):
+      if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
+      condition.withLock { $0?.renewalFails = true }
       // If the token has lost its permission, the existing certificate is dropped, too.
       if let issued, isValid, !error.isRefusal {
         for waiter in waiters where issued.modifyIndex > waiter.minIndex { waiter.finish(issued) }

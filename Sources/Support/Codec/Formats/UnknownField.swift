@@ -19,8 +19,7 @@ public struct UnknownField: Sendable, Equatable, CustomStringConvertible {
 
   /// Fields of other releases that only repeat information from known fields.
   private static let redundant: [String: Set<String>] = [
-    "structs.ACLToken": ["Type", "Name"],
-    "structs.ACLAuthMethod": ["TokenNameFormat"],
+    "structs.ACLToken": ["Type"],
     "structs.NodeService": ["ProxyDestination"],
   ]
 

@@ -352,6 +352,14 @@ struct MetricDefinition: Sendable {
   ]
 
   private static let meshDetails: [MetricDefinition] = [
+    .gauge(
+      "leaf-certs.cert_expiry", "Seconds until a service's leaf certificate expires.", unit: .seconds,
+      labels: ["service"]),
+    .gauge(
+      "leaf-certs.cert_renewal_failure", "1 if the last attempt to renew a service's leaf certificate failed.",
+      unit: .boolean, labels: ["service"]),
+    .counter("leaf-certs.cert_renewal_failed", "Failed attempts to renew a leaf certificate."),
+    .counter("leaf-certs.cert_renewal_success", "Renewed leaf certificates."),
     .sample("config_entry.apply", "Milliseconds to write a config entry."),
     .sample("config_entry.delete", "Milliseconds to delete a config entry."),
   ]

@@ -52,6 +52,7 @@ import Testing
     "PUT /v1/agent/check/update/", "DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader",
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
+    "PUT /v1/operator/feature/",
   ]
 
   /// Routes that need no permission of their own.
@@ -326,6 +327,9 @@ import Testing
     "POST /v1/operator/raft/transfer-leader": [Case(path: "?id=b", needs: [.operatorWrite])],
     "GET /v1/operator/autopilot/configuration": [Case(needs: [.operatorRead])],
     "PUT /v1/operator/autopilot/configuration": [Case(body: "{}", needs: [.operatorWrite])],
+    "GET /v1/operator/features": [Case(needs: [.operatorRead], success: 501)],
+    "GET /v1/operator/feature/": [Case(path: "a", needs: [.operatorRead], success: 501)],
+    "PUT /v1/operator/feature/": [Case(path: "a", needs: [.operatorWrite], success: 501)],
     "GET /v1/operator/autopilot/health": [Case(needs: [.operatorRead])],
     "GET /v1/operator/autopilot/state": [Case(needs: [.operatorRead])],
     "GET /v1/operator/keyring": [Case(needs: [.keyringRead])],

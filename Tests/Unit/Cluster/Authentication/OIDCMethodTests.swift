@@ -79,6 +79,42 @@ import Testing
     #expect(exchange.headers.contains { $0 == ("Authorization", "Basic " + Base64.encode(Array("client:hush".utf8))) })
   }
 
+  private func exchangeForm(of method: OIDCMethod) throws -> [String: String] {
+    let asked = script(try claims()).run(method.finish(login, code: "c", ProviderMemory(), now: now)).1
+    let exchange = try #require(asked.first { $0.url == "http://idp/token" })
+    return Dictionary(uniqueKeysWithValues: FormEncoding.decode(String(decoding: exchange.body, as: UTF8.self)))
+  }
+
+  @Test func `Without PKCE there is neither challenge nor verifier`() throws {
+    let method = try method(("OIDCClientUsePKCE", false))
+    #expect(try !script("").run(method.begin(login, ProviderMemory(), now: now)).0.get().contains("code_challenge"))
+    #expect(try exchangeForm(of: method).keys.sorted() == ["code", "grant_type", "redirect_uri"])
+  }
+
+  @Test func `A signed assertion replaces the secret`() throws {
+    let assertion: Dynamic = ["PrivateKey": ["PemKey": .string(issuer.rsa.pemRepresentation)]]
+    let form = try exchangeForm(of: method(("OIDCClientSecret", ""), ("OIDCClientAssertion", assertion)))
+    #expect(form["client_assertion_type"] == "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")
+    let expected: Dynamic = [
+      "iss": "client", "sub": "client", "jti": .string(login.state), "aud": ["http://idp"],
+      "iat": .int(now.unixSeconds), "exp": .int(now.unixSeconds + 300),
+    ]
+    // RS256 signatures are deterministic.
+    #expect(try form["client_assertion"] == issuer.token(expected))
+    #expect(throws: AuthenticationError.self) { try method(("OIDCClientAssertion", assertion)) }
+  }
+
+  @Test(
+    arguments: [
+      ("OIDCClientAssertion", ["PrivateKey": ["PemKey": "junk"]]), ("OIDCClientAssertion", "text"),
+      ("OIDCLogoutURL", "http://idp/out"), ("OIDCPostLogoutRedirectURIs", ["http://ui"]),
+    ] as [(String, Dynamic)])
+  func `Settings that cannot work are refused`(_ name: String, _ value: Dynamic) {
+    let secret: Dynamic = name == "OIDCClientAssertion" ? "" : "hush"
+    let error = #expect(throws: AuthenticationError.self) { try method(("OIDCClientSecret", secret), (name, value)) }
+    #expect(error?.description.contains(name) == true)
+  }
+
   /// Providers such as Okta reject requests that use both.
   @Test(arguments: ["client_secret_basic", "client_secret_post"])
   func `The client proves itself in one way`(_ way: String) throws {

@@ -52,8 +52,9 @@ import Testing
       + "both the same Protocol in their service-defaults"
   }
   static func noRouting(_ chain: String) -> String {
-    "routers and splitters need HTTP, but \"\(chain)\" has protocol \"tcp\"; set Protocol to http, http2 "
-      + "or grpc in its service-defaults"
+    "routers and splitters need HTTP, but \"\(chain)\" has protocol \"tcp\"; "
+      + "set its Protocol to http, http2 or grpc first. If it has no service-defaults yet, write "
+      + #"{"Kind": "service-defaults", "Name": "\#(chain)", "Protocol": "http"}"#
   }
   static func noSubset(_ service: String, _ subset: String) -> String {
     "\"\(service)\" has no subset \"\(subset)\"; define it in the service-resolver of that service"
@@ -189,8 +190,9 @@ import Testing
   static let provider = #"{"Kind": "jwt-provider", "Name": "okta"}"#
   static let permissive = #"{"Kind": "service-defaults", "Name": "web", "MutualTLSMode": "permissive"}"#
   static let mismatch =
-    "intentions with Permissions need HTTP, but \"api\" has protocol \"tcp\"; set Protocol in its "
-    + "service-defaults, or use Action"
+    "intentions with Permissions need HTTP, but \"api\" has protocol \"tcp\"; "
+    + "set its Protocol to http, http2 or grpc first. If it has no service-defaults yet, write "
+    + #"{"Kind": "service-defaults", "Name": "api", "Protocol": "http"}"#
   static func listens(_ is: String, _ expected: String) -> String {
     "\"a\" has protocol \"\(`is`)\", but its ingress listener has \"\(expected)\"; give both the same Protocol"
   }

@@ -183,8 +183,9 @@ import Testing
     catalog.write(splitter("web"))
     let (before, indexes) = (catalog.entries, catalog.indexes)
     let text =
-      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; set Protocol to http, http2 or "
-      + "grpc in its service-defaults"
+      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; "
+      + "set its Protocol to http, http2 or grpc first. If it has no service-defaults yet, write "
+      + #"{"Kind": "service-defaults", "Name": "web", "Protocol": "http"}"#
     #expect(catalog.write(defaults("web", "tcp")) == .failed(text))
     #expect(catalog.write(defaults("web", "tcp", index: 1), .upsertIfUnchanged) == .failed(text))
     #expect(catalog.write(defaults("web", index: 1), .deleteIfUnchanged) == .failed(text))
@@ -202,8 +203,9 @@ import Testing
     catalog.write(splitter("web"))
     #expect(catalog.configEntry(.serviceDefaults, "WEB")?.name == "web")
     let text =
-      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; set Protocol to http, http2 or "
-      + "grpc in its service-defaults"
+      "routers and splitters need HTTP, but \"web\" has protocol \"tcp\"; "
+      + "set its Protocol to http, http2 or grpc first. If it has no service-defaults yet, write "
+      + #"{"Kind": "service-defaults", "Name": "web", "Protocol": "http"}"#
     #expect(catalog.delete(.serviceDefaults, "WEB") == .failed(text))
     #expect(catalog.write(defaults("Web", "grpc", index: 1), .upsertIfUnchanged) == .bool(true))
     #expect(catalog.state.configEntries([.serviceDefaults]).value.map(\.name) == ["alpha", "Web"])

@@ -100,8 +100,9 @@ import Testing
     permission.http?.pathPrefix = "/"
     source.permissions = [permission]
     let text =
-      "intentions with Permissions need HTTP, but \"db\" has protocol \"tcp\"; set Protocol in its "
-      + "service-defaults, or use Action"
+      "intentions with Permissions need HTTP, but \"db\" has protocol \"tcp\"; "
+      + "set its Protocol to http, http2 or grpc first. If it has no service-defaults yet, write "
+      + #"{"Kind": "service-defaults", "Name": "db", "Protocol": "http"}"#
     #expect(catalog.intention(.upsert, "web", "db", value: source) == .failed(text))
     catalog.write(defaults("db", "http"))
     #expect(catalog.intention(.upsert, "web", "db", value: source) == .done)
