@@ -58,7 +58,7 @@ def test_a_login_with_the_bearer_token_as_argument_prints_a_named_token(agent):
     assert "TokenNameFormat" in agent.cli(*create, "-token-name-format=${value.nobody}", check=False).stderr
     agent.cli(*create, "-token-name-format=${auth_method_name}-${value.user}")
     agent.put("/v1/acl/binding-rule", {"AuthMethod": "ci", "BindType": "service", "BindName": "web"})
-    bearer = jwt.encode({"alg": "ES256"}, {"sub": "Build", "exp": int(time.time()) + 600}, key)
+    bearer = jwt.encode({"alg": "ES256"}, {"sub": "Build", "iat": int(time.time()), "exp": int(time.time()) + 600}, key)
     secret = agent.cli("login", "-method", "ci", "-bearer-token", bearer, "-token-sink-file", "sink", token="").stdout.strip()
     assert (agent.folder / "sink").read_text() == secret
     token = agent.call("GET", "/v1/acl/token/self", token=secret)
