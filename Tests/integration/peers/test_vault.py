@@ -4,7 +4,6 @@ from pathlib import Path
 import pytest
 from harness import Client, conda_program, wait_until
 from harness.secured import client_files, create_token, https_cluster
-
 from operations.tools import blocks
 
 GUIDE = "docs/guides/vault.md"
