@@ -61,7 +61,7 @@ extension Agent {
   }
 
   private func describeProxies(_ it: RuntimeConfiguration, _ writer: inout JSONWriter) {
-    guard it.isServer || it.ports.grpc > 0 else { return }
+    guard it.isServer || it.ports.grpc > 0 || it.ports.grpcTLS > 0 else { return }
     writer.member("xDS")
     let envoys: Dynamic = ["envoy": .array(SupportedEnvoys.announced.map { .string($0) })]
     write(

@@ -78,6 +78,21 @@ struct EnvoyBootstrapTests {
     #expect(failure?.text.contains(reason) == true, "\(failure?.text ?? "")")
   }
 
+  @Test(
+    "Envoy uses TLS for https://, and for a Unix domain socket with a CA for gRPC",
+    arguments: [
+      ("127.0.0.1:8502", false, false), ("127.0.0.1:8502", true, false),
+      ("http://127.0.0.1:8502", false, false), ("http://127.0.0.1:8502", true, false),
+      ("https://127.0.0.1:8503", false, true), ("https://127.0.0.1:8503", true, true),
+      ("unix://alloc/tmp/grpc.sock", false, false), ("unix://alloc/tmp/grpc.sock", true, true),
+    ])
+  func tls(address: String, hasOwnAuthorities: Bool, usesTLS: Bool) throws {
+    var bootstrap = Self.sidecar
+    try bootstrap.agent.setAddress(address, hasOwnAuthorities: hasOwnAuthorities)
+    #expect(address.hasSuffix(bootstrap.agent.place.description))
+    #expect((part("static_resources/clusters/0/transport_socket", of: try bootstrap.json()) != nil) == usesTLS)
+  }
+
   @Test("An agent that verifies who calls gets a certificate")
   func certificate() throws {
     var bootstrap = Self.sidecar

@@ -9,8 +9,9 @@ struct AgentPort {
 
   private static let address = Flag.string(
     "grpc-addr",
-    "Address of the agent's gRPC port: host:port, or a URL with http://, https:// or unix://. Can also be set with "
-      + "CONSUL_GRPC_ADDR; by default the agent is asked for its port.")
+    "Address of the agent's gRPC port: host:port, or a URL with http://, https:// or unix://. Envoy uses TLS for "
+      + "https://, and for unix:// with -grpc-ca-file or -grpc-ca-path. Can also be set with CONSUL_GRPC_ADDR; by "
+      + "default the agent is asked for its port.")
   private static let authorityFile = Flag.string(
     "grpc-ca-file",
     "PEM file with the CA certificates that Envoy trusts for the agent. Can also be set with CONSUL_GRPC_CACERT; "
@@ -43,21 +44,18 @@ struct AgentPort {
     }
 
     let text = setting(address, "CONSUL_GRPC_ADDR")
-    if text.isEmpty { return await announced(by: client, agent, invocation.console) }
-    let isSecure = hasOwnAuthorities || parseBoolean(invocation.environment["CONSUL_HTTP_SSL"] ?? "") == true
-    let place: AgentAddress
-    do throws(ClientError) {
-      place = try AgentAddress(parsing: text, secure: isSecure && !text.hasPrefix("http://"))
-    } catch {
-      throw CommandFailure("Invalid gRPC address: \(error)")
+    var port = AgentPort(agent: agent)
+    if text.isEmpty {
+      port = await announced(by: client, agent, invocation.console)
+    } else {
+      try port.agent.setAddress(text, hasOwnAuthorities: hasOwnAuthorities)
     }
-    switch place.endpoint {
-    case .unixSocket(let path): agent.place = .pipe(path)
-    case .host(let host, let port):
-      agent.place = .socket(HostPort(try HostName.resolve(host), port))
-      agent.usesTLS = place.isSecure
+    if hasOwnAuthorities, !port.agent.usesTLS {
+      invocation.console.err(
+        "Warning: the gRPC CA is not used, because Envoy connects to \(port.agent.place) without TLS. For TLS, set "
+          + "-grpc-addr or CONSUL_GRPC_ADDR to https:// and the address of the agent's grpc_tls port.")
     }
-    return AgentPort(agent: agent)
+    return port
   }
 
   /// The port that the agent reports, preferring TLS. Service tokens may lack the permission to ask; the default port is
@@ -82,6 +80,27 @@ struct AgentPort {
 }
 
 extension EnvoyBootstrap.Agent {
+  /// The settings of the HTTP API have no say in whether Envoy uses TLS: Nomad passes them for a plaintext gRPC port, too.
+  ///
+  /// - Parameter hasOwnAuthorities: whether a CA was given for gRPC in particular. That selects TLS for a Unix domain socket,
+  ///   whose URL cannot.
+  mutating func setAddress(_ text: String, hasOwnAuthorities: Bool) throws {
+    let address: AgentAddress
+    do throws(ClientError) {
+      address = try AgentAddress(parsing: text)
+    } catch {
+      throw CommandFailure("Invalid gRPC address: \(error)")
+    }
+    switch address.endpoint {
+    case .unixSocket(let path):
+      place = .pipe(path)
+      usesTLS = hasOwnAuthorities
+    case .host(let host, let port):
+      place = .socket(HostPort(try HostName.resolve(host), port))
+      usesTLS = address.isSecure
+    }
+  }
+
   /// Why the port is unreachable; nil if it accepts connections.
   func unreachable() async -> String? {
     switch place {

@@ -45,6 +45,9 @@ enum EnvoyCommand {
 
             $ consul connect envoy -sidecar-for web -bootstrap > web.json
             $ envoy -c web.json
+
+        A printed configuration contains the CA certificates, but no client certificate. Only an Envoy that this
+        command starts presents -client-cert to the agent.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + AgentPort.flags
@@ -58,6 +61,8 @@ enum EnvoyCommand {
       if invocation[bootstrap] {
         // Scripts pass arbitrary values here, because Consul ignores the flag.
         configuration.version = EnvoyVersion(invocation[version]) ?? .oldest
+        // A printed configuration is read elsewhere, such as in a container, and Envoy exits if a file is missing.
+        configuration.agent.certificate = nil
         invocation.console.out(try configuration.json().prettyText)
         return 0
       }
