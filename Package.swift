@@ -522,10 +522,24 @@ let checks =
 
 // MARK: The package
 
+// The agent needs Linux. Elsewhere the package consists of the client library and the modules that it imports.
+#if os(Linux)
+  let hasAgent = Context.environment["PROCONSUL_LIBRARY_ONLY"] == nil
+#else
+  let hasAgent = false
+#endif
+
+/// These may use the C library only through `Platform`, which `.ci/check_imports.py` enforces.
+let portable = Set(client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "TransportSecurity"])
+
+let allTargets = [support, records, cluster, subjects, mesh, agent, client, commandLine, testSupport, checks].joined()
+let executables: [Product] = hasAgent ? [.executable(name: "proconsul", targets: ["proconsul"])] : []
+
 let package = Package(
   name: "proconsul",
-  products: [
-    .executable(name: "proconsul", targets: ["proconsul"]),
+  // The first release with the module `Synchronization`.
+  platforms: [.macOS(.v15)],
+  products: executables + [
     .library(name: "ConsulClient", targets: ["ConsulClient"]),
     .library(name: "ConsulLifecycle", targets: ["ConsulLifecycle"]),
     .library(name: "ConsulConfiguration", targets: ["ConsulConfiguration"]),
@@ -556,4 +570,4 @@ let package = Package(
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
-  targets: [support, records, cluster, subjects, mesh, agent, client, commandLine, testSupport, checks].flatMap { $0 })
+  targets: allTargets.filter { hasAgent || portable.contains($0.name) })

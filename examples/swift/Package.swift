@@ -9,6 +9,7 @@ func example(_ name: String, _ product: String, _ others: Target.Dependency...) 
 
 let package = Package(
   name: "examples",
+  platforms: [.macOS(.v15)],
   dependencies: [
     .package(name: "proconsul", path: "../..", traits: ["TLS", "GRPC"]),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),

@@ -3,6 +3,7 @@
 //   IPAddress, CIDR                   addresses and networks: configuration, the catalog and gossip mean the same ones
 //   SeededRandom                      seeded random numbers, so that simulations and fuzz tests can be replayed
 //   MonotonicClock, WallClock         the clocks of the operating system
+//   Platform                          the C library of Linux or macOS, for the client library's modules
 //   Hexadecimal, PercentEncoding      encodings of bytes as strings
 //
 // It is the lowest module and depends on the standard library and the C library alone. What belongs here is used by at

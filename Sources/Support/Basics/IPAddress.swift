@@ -1,5 +1,3 @@
-import Glibc
-
 /// An IPv4 or IPv6 address, without a port. An IPv4 address mapped into IPv6 (`::ffff:192.0.2.1`) is the IPv4 address.
 public struct IPAddress: Sendable, Hashable {
   /// The address as IPv6 has it, in two halves; IPv4 addresses are mapped. So comparing needs no memory.
@@ -19,12 +17,10 @@ public struct IPAddress: Sendable, Hashable {
   public init?(_ text: String) {
     let isBracketed = text.utf8.first == UInt8(ascii: "[") && text.utf8.last == UInt8(ascii: "]")
     let text = isBracketed ? String(text.dropFirst().dropLast()) : text
-    var four: UInt32 = 0
-    var six: (UInt64, UInt64) = (0, 0)
-    if inet_pton(AF_INET, text, &four) == 1 {
-      self.init(ipv4: UInt32(bigEndian: four))
-    } else if inet_pton(AF_INET6, text, &six) == 1 {
-      self.init(high: UInt64(bigEndian: six.0), low: UInt64(bigEndian: six.1))
+    if let four = Platform.parseIPv4(text) {
+      self.init(ipv4: four)
+    } else if let six = Platform.parseIPv6(text) {
+      self.init(high: six.high, low: six.low)
     } else {
       return nil
     }
@@ -73,12 +69,5 @@ public struct IPAddress: Sendable, Hashable {
 
 extension IPAddress: CustomStringConvertible {
   /// `192.0.2.1`, or the shortest form in lower case (RFC 5952).
-  public var description: String {
-    withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(INET6_ADDRSTRLEN)) { text in
-      let written = withBytes {
-        inet_ntop(isIPv4 ? AF_INET : AF_INET6, $0.baseAddress, text.baseAddress, socklen_t(text.count))
-      }
-      return written.map { String(cString: $0) } ?? ""
-    }
-  }
+  public var description: String { withBytes { Platform.format(address: $0) } }
 }

@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import NIOCore
 import NIOSSL
 import ProconsulCodec

@@ -1,4 +1,4 @@
-import Glibc
+import Basics
 import NIOSSL
 import ProconsulCodec
 import ProconsulFiles
@@ -35,18 +35,12 @@ public enum PEMFiles {
 
   /// The files of a directory, sorted by name. Subdirectories are skipped: mounted secrets have some.
   private static func files(in directory: String) throws(PEMFileError) -> [String] {
-    guard let stream = opendir(directory) else { throw .system(operation: "open", path: directory, code: errno) }
-    defer { closedir(stream) }
-    var paths: [String] = []
-    while let entry = readdir(stream) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) {
-        String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      let path = "\(directory)/\(name)"
-      var found = stat()
-      if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFDIR { paths.append(path) }
+    do throws(Platform.Failure) {
+      return try Platform.names(inDirectory: directory).map { "\(directory)/\($0)" }
+        .filter { Platform.isDirectory($0) == false }
+    } catch {
+      throw .system(operation: "open", path: directory, code: error.code)
     }
-    return paths.sorted()
   }
 
   /// Converts the text to UTF-8. Anything may surround the PEM blocks.

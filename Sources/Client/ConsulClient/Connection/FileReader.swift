@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import Model
 import ProconsulFiles
 
@@ -22,7 +21,7 @@ public struct FileError: Error, Equatable, CustomStringConvertible {
   init(path: String, _ problem: TextFile.Problem) {
     operation = "read"
     self.path = path
-    code = EILSEQ
+    code = Platform.illegalByteSequence
     self.problem = problem
   }
 
@@ -65,16 +64,11 @@ package enum FileReader {
 
   /// The names in a directory, sorted, without `.` and `..`.
   package static func list(_ path: String) throws(FileError) -> [String] {
-    guard let directory = opendir(path) else { throw FileError(operation: "open", path: path, code: errno) }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      let name = withUnsafePointer(to: &entry.pointee.d_name) {
-        $0.withMemoryRebound(to: CChar.self, capacity: Int(entry.pointee.d_reclen)) { String(cString: $0) }
-      }
-      if name != "." && name != ".." { names.append(name) }
+    do {
+      return try Platform.names(inDirectory: path)
+    } catch {
+      throw FileError(operation: "open", path: path, code: error.code)
     }
-    return names.sorted()
   }
 
   package static func readAll(descriptor: Int32, name: String) throws(FileError) -> [UInt8] {

@@ -1,6 +1,5 @@
 #if TLS
   import Basics
-  import Glibc
   import NIOCore
   import NIOPosix
   import NIOSSL
@@ -23,7 +22,7 @@
 
     func check(_ certificate: NIOSSLCertificate?) throws {
       guard let certificate else { throw NIOSSLError.noCertificateToValidate }
-      if let reason = HandshakeFailure(expected: expected, now: time(nil)).refusal(certificate) {
+      if let reason = HandshakeFailure(expected: expected, now: Int(WallClock.seconds)).refusal(certificate) {
         throw CertificateRefused(reason: reason)
       }
     }
@@ -49,7 +48,7 @@
       guard let channel = try? await bootstrap.connect(host: host, port: port).get() else { return nil }
       try? await channel.closeFuture.get()
       return look.certificate.withLock { $0 }.flatMap {
-        HandshakeFailure(expected: expected, now: time(nil)).refusal($0)
+        HandshakeFailure(expected: expected, now: Int(WallClock.seconds)).refusal($0)
       }
     }
   }

@@ -1,9 +1,5 @@
 import Basics
 
-#if canImport(Glibc)
-  import Glibc
-#endif
-
 /// Writes JSON into its own buffer as Go's encoder does: without white space, and with `<`, `>` and `&` escaped.
 /// Callers must write map keys in byte order.
 ///
@@ -259,7 +255,7 @@ public struct JSONWriter: ~Copyable {
   private mutating func append(_ bytes: UnsafeRawBufferPointer) {
     guard let start = bytes.baseAddress, bytes.count > 0 else { return }
     reserve(bytes.count)
-    memcpy(base + count, start, bytes.count)
+    Platform.copy(bytes.count, from: start, to: base + count)
     count &+= bytes.count
   }
 

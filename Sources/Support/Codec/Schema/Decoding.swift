@@ -1,6 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#endif
+import Basics
 
 /// Why input did not fit a record.
 public enum DecodingError: Error, Equatable, CustomStringConvertible {
@@ -176,7 +174,7 @@ extension Field {
       let header = encoded.count - key.count
       guard header == (key.count < 32 ? 1 : 3) else { return false }
       guard let name = encoded.baseAddress, let other = key.baseAddress else { return key.isEmpty }
-      return memcmp(name + header, other, key.count) == 0
+      return Platform.areEqual(name + header, other, count: key.count)
     }
   }
 

@@ -1,6 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#endif
+import Basics
 
 /// Lossless conversion between byte strings and `String`.
 ///
@@ -18,7 +16,7 @@ enum WireText {
   @usableFromInline
   static func mayHoldMarks(_ utf8: UnsafeRawBufferPointer) -> Bool {
     guard let start = utf8.baseAddress else { return false }
-    return memchr(start, Int32(lead), utf8.count) != nil
+    return Platform.contains(lead, in: start, count: utf8.count)
   }
 
   /// The byte that the marker at `index` represents; nil if there is no marker.
