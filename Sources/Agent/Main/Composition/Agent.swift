@@ -49,6 +49,8 @@ package final class Agent: Sendable {
     case leave
     /// Stop at once; the others will see it as failed.
     case shutdown
+    /// Like `shutdown`, but a signal asked for it.
+    case terminate
   }
 
   /// Changes when the servers send new `auto_config` settings.

@@ -13,7 +13,8 @@ import UnixSignals
 extension Agent {
   /// Runs an agent until a signal or an API request stops it.
   ///
-  /// - Returns: The exit code of the process: 0 after a graceful leave, else 1.
+  /// - Returns: The exit code of the process: 0 after a graceful leave, or if systemd runs the agent and a signal
+  ///   stopped it; else 1.
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
     var loader = loader
@@ -74,7 +75,7 @@ extension Agent {
   }
 
   private func runUntilExit(_ signals: UnixSignalsSequence) async -> Int32 {
-    let listener = Task { for await signal in signals { await self.handle(signal) } }
+    let listener = Task { await self.handle(signals) }
     defer { listener.cancel() }
     let watcher = configuration.autoReload ? Task { await self.reloadOnChanges() } : nil
     defer { watcher?.cancel() }
@@ -89,19 +90,20 @@ extension Agent {
     await answerLeaveRequests()
     await stop()
     logger.info("exiting")
-    return mode == .leave ? 0 : 1
+    return switch mode {
+    case .leave: 0
+    // Consul exits with 1, but systemd would mark the unit as failed after every `systemctl stop`.
+    case .terminate: ServiceManager.isPresent ? 0 : 1
+    case .shutdown: 1
+    }
   }
 
   /// Notifies the service manager once everything listens and the cluster is joined. Without join addresses the agent is ready
   /// at once. From then on it feeds the watchdog, as long as every event loop responds.
   private func notifyReady() async {
-    func notify(_ state: String) {
-      if let problem = ServiceManager.notify(state) {
-        logger.warning("systemd notify failed", metadata: ["error": "\(problem)"])
-      }
-    }
     guard await pools.joined() else { return }
     notify("READY=1")
+    notify(ServiceManager.Status.running.message)
     guard let interval = ServiceManager.watchdogInterval else { return }
     while (try? await Task.sleep(for: interval)) != nil {
       await loops.turn()
@@ -109,19 +111,37 @@ extension Agent {
     }
   }
 
-  private func handle(_ signal: UnixSignal) async {
-    logger.info("Caught", metadata: ["signal": "\(signal)"])
-    let configuration = configuration
-    switch signal {
-    case .sigusr1: printMetrics()
-    case .sighup:
-      do {
-        try await reloadConfiguration()
-      } catch {
-        logger.error("failed to reload the configuration", metadata: ["error": "\(error)"])
+  private func notify(_ state: String) {
+    if let problem = ServiceManager.notify(state) {
+      logger.warning("systemd notify failed", metadata: ["error": "\(problem)"])
+    }
+  }
+
+  private func handle(_ signals: UnixSignalsSequence) async {
+    var reloadCount = 0
+    for await signal in signals {
+      logger.info("Caught", metadata: ["signal": "\(signal)"])
+      let configuration = configuration
+      switch signal {
+      case .sigusr1: printMetrics()
+      case .sighup:
+        reloadCount += 1
+        await reloadAndReport(number: reloadCount)
+      case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? .leave : .terminate)
+      default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .terminate : .leave)
       }
-    case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? .leave : .shutdown)
-    default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .shutdown : .leave)
+    }
+  }
+
+  /// A signal has no answer, so the outcome goes to the service manager.
+  private func reloadAndReport(number: Int) async {
+    notify(ServiceManager.Status.reloading(number).message)
+    do {
+      try await reloadConfiguration()
+      notify(ServiceManager.Status.reloaded(number).message)
+    } catch {
+      logger.error("failed to reload the configuration", metadata: ["error": "\(error)"])
+      notify(ServiceManager.Status.reloadRefused(number).message)
     }
   }
 

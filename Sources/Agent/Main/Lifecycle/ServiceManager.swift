@@ -4,6 +4,27 @@
 
 /// The service manager that waits for the agent to be ready: systemd, for units with `Type=notify` (sd_notify(3)).
 enum ServiceManager {
+  /// The line that `systemctl status` shows. Every user of the machine can read it, so it quotes no configuration.
+  ///
+  /// `packaging/systemd/reload` reads the number and the word after it, to learn the outcome of its signal without a token.
+  enum Status {
+    case running
+    case reloading(Int)
+    case reloaded(Int)
+    case reloadRefused(Int)
+
+    var message: String {
+      switch self {
+      case .running: "STATUS=Running"
+      case .reloading(let number): "STATUS=Reload \(number) in progress"
+      case .reloaded(let number): "STATUS=Reload \(number) succeeded"
+      case .reloadRefused(let number): "STATUS=Reload \(number) failed; the log says why"
+      }
+    }
+  }
+
+  static var isPresent: Bool { Environment["NOTIFY_SOCKET"]?.isEmpty == false }
+
   /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil without a watchdog.
   static var watchdogInterval: Duration? {
     guard let limit = Environment["WATCHDOG_USEC"].flatMap({ Int64($0) }), limit > 0,
