@@ -1,5 +1,4 @@
 # An agent on a machine that runs services.
-data_dir = "/var/lib/consul"
 
 # The address of this machine, and those of all servers.
 bind_addr  = "192.0.2.10"

@@ -1,5 +1,4 @@
 # One of three servers. They elect a leader once all three have met.
-data_dir         = "/var/lib/consul"
 server           = true
 bootstrap_expect = 3
 
