@@ -24,7 +24,8 @@ FIRST_SEED ?= 0
 SWIFT_FILES = Sources Tests Package.swift examples/swift/Package.swift examples/swift/Sources
 
 .PHONY: build quick run test sanitize fuzzer fuzz simulation integration integration-tests $(SUITES) library library-tests \
-  library-docs example bench docs install dist dist-test format lint sources bundle programs python system clean
+  library-docs example bench docs install dist dist-test test-dist package-tests package-programs format lint sources bundle \
+  programs python system clean
 
 # MARK: Building
 
@@ -108,15 +109,32 @@ library-tests: python
 	Tests/tools/build_examples.sh
 	$(PYTEST) -m library
 
+# The package under systemd, and the image under runc, on a Debian that debootstrap has installed.
 DEBIAN ?= bookworm
-dist-test: build python .build/debian-$(DEBIAN)
-	$(PYTHON) -m pytest -q -m package --debian=.build/debian-$(DEBIAN)
+DEBIAN_PACKAGES = ca-certificates,curl,iproute2,iputils-ping,jq,procps,systemd,tini
+DEBIAN_ROOT = .build/debian-$(DEBIAN)-$(shell echo $(DEBIAN_PACKAGES) | cksum | cut -d' ' -f1)
+dist-test: build
+	$(MAKE) test-dist package-tests
 
-# From the mirror that this machine's apt uses.
+# Like `dist`, but of the binary as it is, and compressed in a hurry.
+test-dist:
+	rm -rf .build/test-dist
+	GZIP_LEVEL=1 packaging/build $(BINARY) .build/test-dist
+
+package-tests: package-programs
+	$(PYTHON) -m pytest -q --durations=10 -m package --debian=$(DEBIAN_ROOT) $(PYTEST_ARGUMENTS)
+
+package-programs: programs
+	@.ci/install-system-packages package
+	@$(MAKE) --silent $(DEBIAN_ROOT)
+
+# From the mirror that this machine's apt uses. The mounts of debootstrap end with its namespace, even if it is interrupted.
 .build/debian-%:
-	.ci/install-system-packages package
-	debootstrap --variant=minbase --include=procps $* $@.new \
+	rm -rf $@.new
+	unshare --mount debootstrap --variant=minbase --include=$(DEBIAN_PACKAGES) $(DEBIAN) $@.new \
 	  $$(apt-get indextargets --format '$$(REPO_URI)' 'Label: Debian' | head -1) > /dev/null
+	rm -f $@.new/var/cache/apt/archives/*.deb $@.new/var/lib/apt/lists/*_*
+	: > $@.new/etc/apt/sources.list
 	mv $@.new $@
 
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.

@@ -1,13 +1,10 @@
 """The examples in the pages on monitoring, and the compose file, work as written."""
-import contextlib
 import json
 import os
 import subprocess
 import tarfile
 
 import pytest
-import yaml
-from harness import PROJECT, Process, wait_until
 
 from .tools import blocks
 
@@ -46,26 +43,3 @@ def test_the_commands_of_the_manual_work_and_their_report_holds_no_secret(start_
     assert sum("/diagnosis-" in name for name in files) >= 2 and files["report/consul.log"], list(files)
     leaks = [(name, secret) for name, text in files.items() for secret in secrets if secret in text]
     assert not leaks, leaks
-
-
-def test_the_compose_file_makes_a_cluster(environment, tmp_path):
-    """Without Docker: each service is a process of the image's entrypoint, with an address in place of its name."""
-    services = yaml.safe_load((PROJECT / "packaging/docker/compose.yml").read_text())["services"]
-    entrypoint = PROJECT / "packaging/docker/entrypoint"
-    (tmp_path / "empty").mkdir()
-    shared = {**environment, "CONSUL_CONFIG_DIR": str(tmp_path / "empty"), "CONSUL_HTTP_ADDR": "127.125.0.1:8500"}
-
-    def run(*words):
-        return subprocess.run([entrypoint, *words], env=shared, capture_output=True, text=True, check=False).stdout
-
-    with contextlib.ExitStack() as containers:
-        for name, service in services.items():
-            ip = name.replace("consul-server-", "127.125.0.")
-            config = service["environment"]["CONSUL_LOCAL_CONFIG"].replace("consul-server-", "127.125.0.").replace("0.0.0.0", ip)
-            variables = {**shared, "CONSUL_LOCAL_CONFIG": config, "CONSUL_DATA_DIR": str(tmp_path / name)}
-            container = Process([entrypoint, *service["command"].split(), f"-bind={ip}"], tmp_path / f"{name}.log", environment=variables)
-            containers.enter_context(container)
-            containers.callback(container.kill)
-        wait_until("three voters", lambda: run(*service["healthcheck"]["test"][1:]).count("true") == 3)
-        assert run("members").count("alive") == 3
-        assert run("echo", "other") == "other\n"

@@ -1,0 +1,32 @@
+from pathlib import Path
+
+import pytest
+from harness import Missing, wait_until
+
+from .sandbox import Sandbox
+
+
+@pytest.fixture(scope="session")
+def debian(pytestconfig):
+    folder = pytestconfig.getoption("debian")
+    if not folder or not Path(folder).is_dir():
+        raise Missing("there is no Debian root: run `make dist-test`, or pass --debian")
+    return Path(folder).resolve()
+
+
+@pytest.fixture(scope="session")
+def package(pytestconfig):
+    found = list(Path(pytestconfig.getoption("packages")).resolve().glob("proconsul_*.deb"))
+    if len(found) != 1:
+        raise Missing("there is not exactly one package to test: run `make dist-test`, or pass --packages")
+    return found[0]
+
+
+@pytest.fixture
+def machine(debian, package, tmp_path):
+    """A Debian that has just booted, with the package at /root/proconsul.deb."""
+    with Sandbox(tmp_path, debian) as sandbox:
+        wait_until("the end of booting", lambda: sandbox.attempt("systemctl is-system-running").stdout.strip() in ("running", "degraded"))
+        sandbox.copy_in(package, "/root/proconsul.deb")
+        yield sandbox
+        print(sandbox.attempt("journalctl --no-pager --lines=40 --unit=consul").stdout)

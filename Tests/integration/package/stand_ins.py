@@ -1,0 +1,56 @@
+"""Packages that ours replaces. They have the paths and the habits of the originals, which tests cannot download."""
+import shutil
+import subprocess
+from pathlib import Path
+
+CONSUL_UNIT = """\
+[Service]
+User=consul
+EnvironmentFile=-/etc/consul.d/consul.env
+ExecStart=/usr/bin/consul agent -config-dir=/etc/consul.d/
+[Install]
+WantedBy=multi-user.target
+"""
+# Removing it stops the agent, and purging it deletes the user.
+CONSUL_SCRIPTS = {
+    "preinst": "id consul > /dev/null 2>&1 || useradd --system --user-group --home-dir /etc/consul.d --shell /bin/false consul",
+    "postinst": "mkdir -p /opt/consul; chown -R consul:consul /opt/consul /etc/consul.d; systemctl daemon-reload",
+    "prerm": '[ "$1" != remove ] || systemctl stop consul',
+    "postrm": '[ "$1" != purge ] || userdel consul; systemctl daemon-reload',
+}
+SINGLE_SERVER_OF_0_2 = 'data_dir = "/var/lib/consul"\nserver = true\nbootstrap_expect = 1\nbind_addr = "127.0.0.1"\n'
+
+
+def consul_package(folder: Path, consul: str) -> Path:
+    """HashiCorp's, with a real Consul in it."""
+    files = {
+        "etc/consul.d/consul.hcl": '# As shipped by the stand-in.\ndata_dir = "/opt/consul"\n',
+        "etc/consul.d/consul.env": "",
+        "usr/lib/systemd/system/consul.service": CONSUL_UNIT,
+    }
+    (folder / "root/usr/bin").mkdir(parents=True)
+    shutil.copy(consul, folder / "root/usr/bin/consul")
+    return _build(folder, "consul", "1.21.4-1", files, CONSUL_SCRIPTS)
+
+
+def package_of_0_2(folder: Path) -> Path:
+    """Our own release 0.2, without its binary. Its consul.hcl was a conffile, and made a server."""
+    postinst = "useradd --system --user-group consul; install -d -o consul -g consul /var/lib/consul"
+    return _build(folder, "proconsul", "0.2.0", {"etc/consul.d/consul.hcl": SINGLE_SERVER_OF_0_2}, {"postinst": postinst})
+
+
+def _build(folder: Path, name: str, version: str, files: dict[str, str], scripts: dict[str, str]) -> Path:
+    control = {
+        "control": f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: Test <test@example.org>\nDescription: stand-in\n",
+        "conffiles": "".join(f"/{path}\n" for path in files if path.startswith("etc/")),
+        **{script: f"#!/bin/sh\n{text}\n" for script, text in scripts.items()},
+    }
+    for path, text in (files | {f"DEBIAN/{file}": text for file, text in control.items()}).items():
+        file = folder / "root" / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        file.chmod(0o755 if file.name in scripts else 0o644)
+    package = folder / f"{name}.deb"
+    subprocess.run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", folder / "root", package], check=True, capture_output=True)
+    shutil.rmtree(folder / "root")
+    return package
