@@ -8,6 +8,22 @@ extension RuntimeConfiguration {
       case tls11 = "TLSv1_1"
       case tls12 = "TLSv1_2"
       case tls13 = "TLSv1_3"
+
+      /// The name before Consul 1.12, which `auto_config` still uses on the wire.
+      package var legacyName: String? {
+        switch self {
+        case .automatic: nil
+        case .tls10: "tls10"
+        case .tls11: "tls11"
+        case .tls12: "tls12"
+        case .tls13: "tls13"
+        }
+      }
+
+      package init?(legacyName: String) {
+        guard let version = Self.allCases.first(where: { $0.legacyName == legacyName.lowercased() }) else { return nil }
+        self = version
+      }
     }
 
     /// TLS settings of one interface, including `tls.defaults`.
@@ -24,11 +40,6 @@ extension RuntimeConfiguration {
       package var verifyServerHostname = false
       /// Whether the interface presents the certificate issued by the servers.
       package var useAutomaticCertificate = false
-
-      /// Whether certificates, CAs or verification are configured.
-      package var isConfigured: Bool {
-        !(caFile.isEmpty && caPath.isEmpty && certFile.isEmpty && keyFile.isEmpty) || verifyIncoming || verifyOutgoing
-      }
 
       package var hasAuthority: Bool { !(caFile.isEmpty && caPath.isEmpty) }
       package var hasCertificate: Bool { !certFile.isEmpty && !keyFile.isEmpty }

@@ -93,13 +93,6 @@ package struct Deprecation: Sendable {
 
   /// `tls12` is the deprecated form of `TLSv1_2`.
   private static func presentTLSVersion(_ value: Dynamic) -> Dynamic {
-    guard let text = value.string else { return value }
-    switch text.lowercased() {
-    case "tls10": return "TLSv1_0"
-    case "tls11": return "TLSv1_1"
-    case "tls12": return "TLSv1_2"
-    case "tls13": return "TLSv1_3"
-    default: return value
-    }
+    value.string.flatMap { RuntimeConfiguration.TLS.Version(legacyName: $0) }.map { .string($0.rawValue) } ?? value
   }
 }

@@ -69,11 +69,16 @@ extension Validation {
       throw .invalid("encrypt has invalid key: \(problem)")
     }
     // Consider only a configured port, because servers default to 8503.
-    if !configuration.addresses.grpc.isEmpty, configuration.addresses.grpcTLS.isEmpty,
-      configuration.tls.grpc.isConfigured
-    {
-      throw .invalid(
-        "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`")
+    if !configuration.addresses.grpc.isEmpty, configuration.addresses.grpcTLS.isEmpty {
+      // Until Consul 1.14, a certificate turned on TLS at `ports.grpc`. A CA alone never did.
+      if !configuration.tls.grpc.certFile.isEmpty || configuration.tls.grpc.useAutomaticCertificate {
+        throw .invalid(
+          "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`")
+      }
+      if configuration.settings.bool("tls.grpc.verify_incoming") {
+        warnings.append(
+          "tls.grpc.verify_incoming does not protect the plaintext port `ports.grpc`: use `ports.grpc_tls`")
+      }
     }
     if configuration.ports.grpc > 0, configuration.ports.grpc == configuration.ports.grpcTLS {
       throw .invalid("`ports.grpc` and `ports.grpc_tls` are equal: give each its own port")

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulAgentConfiguration
 import ProconsulAuthentication
@@ -23,7 +24,8 @@ extension AutoConfigService {
     self.init(authorizer: authorizer, providers: ProviderClient(), security: security) { [configuration] in
       let servers = members.members().filter { ServerMember($0) != nil && $0.status == .alive }
       return AutoConfigSettings(
-        configuration, key: keyrings.primaryKey(wan: false), servers: servers.map { "\($0.address):\($0.port)" })
+        configuration, key: keyrings.primaryKey(wan: false),
+        servers: servers.map { HostAndPort.join($0.address, $0.port) })
     }
   }
 }

@@ -21,6 +21,9 @@ extension AutoConfigSettings {
       set("acl.default_policy", acl.defaultPolicy)
       values["acl.enable_key_list_policy"] = .bool(acl.enableKeyListPolicy)
       values["acl.enable_token_persistence"] = .bool(acl.enableTokenPersistence)
+      set("acl.tokens.initial_management", acl.tokens?.initialManagement ?? "")
+      set("acl.tokens.replication", acl.tokens?.replication ?? "")
+      set("acl.tokens.agent_recovery", acl.tokens?.agentRecovery ?? "")
       set("acl.tokens.default", acl.tokens?.default ?? "")
       set("acl.tokens.agent", acl.tokens?.agent ?? "")
     }
@@ -35,10 +38,21 @@ extension AutoConfigSettings {
     if let tls {
       if tls.verifyOutgoing { values["tls.internal_rpc.verify_outgoing"] = true }
       if tls.verifyServerHostname { values["tls.internal_rpc.verify_server_hostname"] = true }
-      set("tls.defaults.tls_cipher_suites", tls.cipherSuites)
-      set("tls.defaults.tls_min_version", tls.minVersion)
+      let version = RuntimeConfiguration.TLS.Version(legacyName: tls.minVersion)
+      set("tls.defaults.tls_min_version", version?.rawValue ?? tls.minVersion)
+      // Before 1.12, Consul sends cipher suites with TLS 1.3, too, although they do not apply to it.
+      if version != .tls13 { set("tls.defaults.tls_cipher_suites", Self.usableSuites(tls.cipherSuites)) }
     }
     return values
+  }
+
+  /// The suites of a server's list that this agent has; one is enough to connect. If it has none, the whole list, so that
+  /// validation names them.
+  private static func usableSuites(_ list: String) -> String {
+    let usable = list.split(separator: ",")
+      .map { $0.hasSuffix("CHACHA20_POLY1305") ? "\($0)_SHA256" : String($0) }
+      .filter(RuntimeConfiguration.TLS.supportedSuites.contains)
+    return usable.isEmpty ? list : usable.joined(separator: ",")
   }
 
   /// The settings that a server with this configuration sends to all agents.
@@ -73,7 +87,9 @@ extension AutoConfigSettings {
     tls.verifyOutgoing = configuration.tls.internalRPC.verifyOutgoing
     tls.verifyServerHostname = configuration.tls.internalRPC.verifyServerHostname
     tls.cipherSuites = configuration.tls.internalRPC.cipherSuites.joined(separator: ",")
-    tls.minVersion = configuration.tls.internalRPC.minVersion.rawValue
+    // TLS 1.2 is the default of all agents. It is left out because those of Proconsul 0.2 exit at `tls12`.
+    let version = configuration.tls.internalRPC.minVersion
+    tls.minVersion = version == .tls12 ? "" : version.legacyName ?? ""
     self.tls = tls
   }
 }

@@ -45,7 +45,7 @@ final class AutoConfiguration: Sendable {
     _ path: String, for configuration: RuntimeConfiguration, _ logger: Logger
   ) throws(AgentError) -> AutoConfigResponse? {
     guard let text = try SmallFile.read(path, limit: 1 << 20) else { return nil }
-    guard let response = try? AutoConfigResponse(json: text.utf8, DecodingContext(.api)),
+    guard let response = try? AutoConfigResponse(file: Array(text.utf8)),
       response.certificate?.privateKeyPEM.isEmpty == false
     else {
       logger.warning("auto_config: cannot read the persisted configuration", metadata: ["file": "\(path)"])
@@ -67,9 +67,10 @@ final class AutoConfiguration: Sendable {
     try saving.withLock { _ in
       Result { () throws(AgentError) in
         let response = state.withLock { $0.response }
-        var writer = JSONWriter()
-        response.encodeJSON(&writer, [])
-        try SmallFile.replace(path, with: String(decoding: writer.finish(), as: UTF8.self))
+        guard let text = try? response.file() else {
+          throw .configuration("auto_config: the response of the servers cannot be stored as JSON")
+        }
+        try SmallFile.replace(path, with: text)
       }
     }.get()
   }

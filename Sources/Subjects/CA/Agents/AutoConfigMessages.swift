@@ -27,7 +27,7 @@ package struct AutoConfigRequest: ProtobufMessage, Sendable, Equatable {
   }
 }
 
-/// The agent's initial settings and certificate. The agent also persists it in this format.
+/// The agent's initial settings and certificate.
 package struct AutoConfigResponse: ProtobufMessage, Record {
   package var config = AutoConfigSettings()
   package var caRoots = CARoots()
@@ -77,12 +77,20 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
   }
 
   package struct Tokens: ProtobufMessage, Record {
+    package var initialManagement = ""
+    package var replication = ""
+    package var agentRecovery = ""
     package var `default` = ""
     package var agent = ""
 
     package init() {}
 
     package static let schema = Schema<Tokens>("config.ACLTokens") {
+      $0.field("InitialManagement", \.initialManagement, aliases: ["Master"])
+      $0.message.field(1, \.initialManagement)
+      $0.field("Replication", \.replication, number: 2)
+      $0.field("AgentRecovery", \.agentRecovery, aliases: ["AgentMaster"])
+      $0.message.field(3, \.agentRecovery)
       $0.field("Default", \.default, number: 4)
       $0.field("Agent", \.agent, number: 5)
     }
@@ -123,7 +131,7 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
     package var verifyServerHostname = false
     /// Names, separated by commas.
     package var cipherSuites = ""
-    /// `TLSv1_2`
+    /// `tls10` to `tls13`. Servers of Proconsul 0.2 send `TLSv1_2` and the like.
     package var minVersion = ""
 
     package init() {}

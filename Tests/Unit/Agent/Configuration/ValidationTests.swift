@@ -109,7 +109,11 @@ import Testing
       "verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults"
     ),
     (
-      "ports { grpc = 8502 } tls { defaults { ca_file = \"/x\" } }",
+      "ports { grpc = 8502 } auto_encrypt { tls = true } tls { grpc { use_auto_cert = true } }",
+      "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`"
+    ),
+    (
+      "ports { grpc = 8502 } tls { defaults { cert_file = \"/x\" } }",
       "TLS is configured for gRPC, but only the plaintext port `ports.grpc` is open: set `ports.grpc_tls`"
     ),
     (
@@ -156,6 +160,7 @@ import Testing
     "primary_datacenter = \"Up\"", "addresses { http = \"unix:///tmp/x.sock 127.0.0.1\" dns = \"127.0.0.1\" }",
     "tls { defaults { verify_incoming = true } }", "raft_snapshot_threshold = 100",
     "limits { request_limits { mode = \"permissive\" } }",
+    "ports { grpc = 8502 } auto_encrypt { tls = true } tls { defaults { ca_file = \"/x\" verify_incoming = true } }",
     "client_addr = \"{{ GetAllInterfaces | include \\\"flags\\\" \\\"loopback\\\" | join \\\"address\\\" \\\" \\\" }}\"",
   ])
   func configurationsRejectedOnlyAtStartAreValid(text: String) {

@@ -68,9 +68,7 @@ import Testing
     let sent = try AutoConfigReply(messagePack: AutoConfigReply(kept).messagePack).message
     #expect(sent.certificate?.privateKeyPEM.isEmpty == true)
     // Its own file has it.
-    var writer = JSONWriter()
-    kept.encodeJSON(&writer, [])
-    #expect(try AutoConfigResponse(json: writer.finish()) == kept)
+    #expect(try AutoConfigResponse(file: Array(kept.file().utf8)) == kept)
   }
 
   @Test(arguments: [[0xC0], [0x80], [0xA1, 0x0A], [0xA2, 0x0A, 0x7F], [0xA3, 0xFF, 0xFF, 0xFF]] as [[UInt8]])
