@@ -46,11 +46,7 @@ extension Agent {
   }
 
   package func keyring(_ request: KeyringRequest, on loop: any EventLoop) -> EventLoopFuture<[KeyringResponse]> {
-    guard isServer else {
-      return loop.makeFailedFuture(
-        AgentError.configuration("only servers manage the keyring: send this request to a server"))
-    }
-    return future(on: loop) { cluster.backend.keyring(request, on: loop, $0) }
+    future(on: loop) { cluster.backend.keyring(request, on: loop, $0) }
   }
 
   package func fireEvent(

@@ -15,7 +15,15 @@ extension ClusterBackend {
     _ request: KeyringRequest, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<[KeyringResponse], ServerError>) -> Void
   ) {
-    execute(request, on: loop) { completion($0.map(\.value)) }
+    if server != nil { return execute(request, on: loop) { completion($0.map(\.value)) } }
+    // A client agent asks a server, because only servers reach the WAN pool and the other datacenters.
+    var requirements = RouteRequirements(
+      anyServer: "Internal.KeyringOperation", datacenter: datacenter,
+      isRead: request.operation == KeyringOperation.list.name)
+    requirements.isHeldWithoutLeader = false
+    call(requirements, argument(request), on: loop) { (result: Result<KeyringResponses, ServerError>) in
+      completion(result.map(\.value))
+    }
   }
 
   /// Executes a request here and, unless it was forwarded, in all other datacenters.
