@@ -250,7 +250,7 @@ let mesh: [Target] = [
 let agent: [Target] = [
   module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
-    ["Basics", "Model", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules"]),
+    ["Basics", "Model", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules", "ProconsulTelemetry"]),
   module(
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
@@ -316,7 +316,8 @@ let commandLine: [Target] = [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
       "ProconsulFiles", "ProconsulHCL", "ProconsulJWT", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec",
-      "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry", "Subprocess", "SystemPackage",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry",
+      "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]

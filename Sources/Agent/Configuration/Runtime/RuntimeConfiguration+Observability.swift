@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulTelemetry
 
 // Logs, metrics, traces and audit.
 extension RuntimeConfiguration {
@@ -66,9 +67,9 @@ extension RuntimeConfiguration {
     package var blockedPrefixes: [String]
     package var filterDefault: Bool
     package var metricsPrefix: String
-    package var statsdAddress: String
-    package var statsiteAddress: String
-    package var dogstatsdAddress: String
+    package var statsdAddress: MetricsAddress?
+    package var statsiteAddress: MetricsAddress?
+    package var dogstatsdAddress: MetricsAddress?
     package var dogstatsdTags: [String]
     package var retryFailedConnection: Bool
     /// The options of Circonus by name, without `circonus_`.
@@ -84,9 +85,9 @@ extension RuntimeConfiguration {
       prometheusRetention = reader.duration("telemetry.prometheus_retention_time")
       filterDefault = reader.bool("telemetry.filter_default")
       metricsPrefix = reader.string("telemetry.metrics_prefix")
-      statsdAddress = reader.string("telemetry.statsd_address")
-      statsiteAddress = reader.string("telemetry.statsite_address")
-      dogstatsdAddress = reader.string("telemetry.dogstatsd_addr")
+      statsdAddress = reader.metricsAddress("telemetry.statsd_address", usual: .datagram)
+      statsiteAddress = reader.metricsAddress("telemetry.statsite_address", usual: .stream)
+      dogstatsdAddress = reader.metricsAddress("telemetry.dogstatsd_addr", usual: .datagram)
       dogstatsdTags = reader.strings("telemetry.dogstatsd_tags")
       retryFailedConnection = reader.bool("telemetry.retry_failed_connection")
       circonus = [:]
@@ -198,6 +199,18 @@ extension RuntimeConfiguration {
 }
 
 extension SettingReader {
+  /// Nil if the option is empty.
+  fileprivate mutating func metricsAddress(_ path: String, usual: MetricsAddress.Transport) -> MetricsAddress? {
+    let text = string(path)
+    guard !text.isEmpty else { return nil }
+    do {
+      return try MetricsAddress(text, usual: usual)
+    } catch {
+      problem("\(path): \(Redaction.hidden(inURLs: text).goQuoted): \(error)")
+      return nil
+    }
+  }
+
   /// The URL of a collector, or "".
   fileprivate mutating func collector(_ path: String) -> String {
     let url = string(path)

@@ -173,11 +173,11 @@ extension SettingTable {
       "Prefix of all metric names."),
     Setting(
       "telemetry.statsd_address", .string, default: "", reload: .telemetry, debug: "Telemetry.StatsdAddr",
-      "statsd server (UDP), host:port."
+      "statsd server (UDP): host, host:port, or unix:// and a path. The port defaults to 8125."
     ),
     Setting(
       "telemetry.statsite_address", .string, default: "", reload: .telemetry, debug: "Telemetry.StatsiteAddr",
-      "statsite server (TCP), host:port."),
+      "statsite server (TCP), in the same forms as statsd_address."),
     Setting("telemetry.otlp.endpoint", .string, default: "", traits: [.ours], "OTLP collector for metrics."),
     Setting(
       "telemetry.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
@@ -210,7 +210,7 @@ extension SettingTable {
       "Logs HTTP requests that take longer, other than blocking queries; 0s logs none."),
     Setting(
       "telemetry.dogstatsd_addr", .string, default: "", reload: .telemetry, debug: "Telemetry.DogstatsdAddr",
-      "DogStatsD server (UDP), host:port."),
+      "DogStatsD server (UDP), in the same forms as statsd_address."),
     Setting(
       "telemetry.dogstatsd_tags", .strings, default: [], reload: .telemetry, debug: "Telemetry.DogstatsdTags",
       "Tags to add to all metrics, name:value."),

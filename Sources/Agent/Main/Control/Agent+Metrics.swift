@@ -30,9 +30,9 @@ extension RuntimeConfiguration.Telemetry {
   /// The configured metrics servers.
   var targets: [MetricsTarget] {
     var targets: [MetricsTarget] = []
-    if !statsdAddress.isEmpty { targets.append(.statsd(statsdAddress)) }
-    if !statsiteAddress.isEmpty { targets.append(.statsite(statsiteAddress)) }
-    if !dogstatsdAddress.isEmpty { targets.append(.dogstatsd(dogstatsdAddress, tags: dogstatsdTags)) }
+    if let statsdAddress { targets.append(MetricsTarget(statsdAddress)) }
+    if let statsiteAddress { targets.append(MetricsTarget(statsiteAddress)) }
+    if let dogstatsdAddress { targets.append(MetricsTarget(dogstatsdAddress, tags: dogstatsdTags)) }
     return targets
   }
 }

@@ -7,13 +7,15 @@ import Synchronization
 #endif
 
 /// A metrics server.
-package enum MetricsTarget: Sendable, Equatable {
-  /// Over UDP (`statsd_address`).
-  case statsd(String)
-  /// Over TCP (`statsite_address`).
-  case statsite(String)
-  /// Over UDP, with tags (`dogstatsd_addr`, `dogstatsd_tags`).
-  case dogstatsd(String, tags: [String])
+package struct MetricsTarget: Sendable, Equatable {
+  let address: MetricsAddress
+  /// Added to all metrics for DogStatsD (`dogstatsd_tags`); nil for statsd and statsite, which have no tags.
+  let tags: [String]?
+
+  package init(_ address: MetricsAddress, tags: [String]? = nil) {
+    self.address = address
+    self.tags = tags
+  }
 }
 
 /// Ends intervals on time and sends metrics, on its own thread, until the process exits.
@@ -110,37 +112,24 @@ package final class MetricsDriver: Sendable {
 private final class TargetConnection {
   private let connection: MetricsConnection
   private let lines: MetricsLines
-  private let packetLimit: Int
-  private let name: String
+  private let address: MetricsAddress
   private var isBroken = false
 
   init(_ target: MetricsTarget, settings: MetricsSettings) {
-    var dialect = MetricsLines.Dialect.plain
-    switch target {
-    case .statsd(let address):
-      name = address
-      connection = MetricsConnection(.udp, address: address)
-      packetLimit = MetricsConnection.datagramLimit
-    case .statsite(let address):
-      name = address
-      connection = MetricsConnection(.tcp, address: address)
-      packetLimit = 64 * 1024
-    case .dogstatsd(let address, let tags):
-      name = address
-      connection = MetricsConnection(.udp, address: address)
-      packetLimit = MetricsConnection.datagramLimit
-      dialect = .tagged(tags)
-    }
-    lines = MetricsLines(dialect: dialect, settings: settings)
+    address = target.address
+    connection = MetricsConnection(address)
+    lines = MetricsLines(dialect: target.tags.map { .tagged($0) } ?? .plain, settings: settings)
   }
 
   func send(_ changes: [MetricChange], _ logger: Logger) {
-    var packer = LinePacker(limit: packetLimit)
+    var packer = LinePacker(limit: connection.packetLimit)
     for change in changes {
       for line in lines.lines(change) { packer.add(line) }
     }
     let succeeded = connection.send(packer.packets)
-    if !succeeded, !isBroken { logger.warning("failed to send metrics", metadata: ["address": "\(name)"]) }
+    if !succeeded, !isBroken {
+      logger.warning("failed to send metrics", metadata: ["address": "\(address)", "error": "\(connection.problem)"])
+    }
     isBroken = !succeeded
   }
 }

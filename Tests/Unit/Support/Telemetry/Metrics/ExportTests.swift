@@ -111,15 +111,18 @@ private struct Missing: Error {}
     }
   }
   #expect(bound)
-  let connection = MetricsConnection(.udp, address: "127.41.1.1:\(UInt16(bigEndian: address.sin_port))")
+  let connection = MetricsConnection(
+    try MetricsAddress("127.41.1.1:\(UInt16(bigEndian: address.sin_port))", usual: .datagram))
   #expect(connection.send([Array("consul.a:1.000000|c\n".utf8)]))
   var buffer = [UInt8](repeating: 0, count: 100)
   let count = recv(receiver, &buffer, buffer.count, 0)
   #expect(String(decoding: buffer.prefix(max(count, 0)), as: UTF8.self) == "consul.a:1.000000|c\n")
 }
 
-@Test func unreachableServersAreNoError() {
-  #expect(!MetricsConnection(.tcp, address: "127.41.1.2:1").send([[1]]))
+@Test func unreachableServersAreNoError() throws {
+  let connection = MetricsConnection(try MetricsAddress("127.41.1.2:1", usual: .stream))
+  #expect(!connection.send([[1]]))
+  #expect(connection.problem == "Connection refused")
 }
 
 @Test func swiftMetricsCountIntoTheRegistry() {
