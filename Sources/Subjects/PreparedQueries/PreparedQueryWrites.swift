@@ -69,6 +69,18 @@ extension PreparedQuery {
 
 /// Validates a prepared query before it is committed.
 package enum PreparedQueryRules {
+  /// Why a server could not take over this query from another one; nil if it can.
+  package static func problem(ofStored query: PreparedQuery) -> String? {
+    var query = query
+    query.token = ""
+    do throws(StateError) {
+      if query.isTemplate { _ = try QueryTemplate(query) }
+    } catch {
+      return "\(error)"
+    }
+    return problem(query)
+  }
+
   static func problem(_ query: PreparedQuery) -> String? {
     if !query.hasName, query.session.isEmpty { return "it has neither a name nor a session: set Name or Session" }
     if query.token == PreparedQueryApply.hiddenToken {

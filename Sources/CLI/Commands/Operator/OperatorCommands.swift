@@ -13,6 +13,7 @@ enum OperatorCommands {
     entries: [
       .group("autopilot", "Manages autopilot", AutopilotCommands.group),
       .command("diagnose", "Finds what is wrong with the datacenter") { DiagnosisCommands.diagnose },
+      .command("preflight", "Lists what would not work after a migration from Consul") { PreflightCommand.command },
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
       .group("usage", "Shows usage statistics", UsageCommands.group),

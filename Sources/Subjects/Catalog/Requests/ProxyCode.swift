@@ -66,7 +66,7 @@ extension StateSnapshot {
 
 extension ConfigEntry {
   /// Whether it contains code although its kind needs only service permissions.
-  var hasProxyCode: Bool {
+  package var hasProxyCode: Bool {
     guard let defaults = self.as(ServiceDefaults.self) else { return false }
     let upstreams = (defaults.upstreamConfig?.overrides ?? []) + [defaults.upstreamConfig?.defaults].compactMap(\.self)
     return defaults.envoyExtensions.contains(where: \.isCode)

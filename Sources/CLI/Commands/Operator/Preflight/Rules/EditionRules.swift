@@ -1,0 +1,57 @@
+import Model
+
+/// The features of Consul and Consul Enterprise that Proconsul does not have at all.
+enum EditionRules {
+  /// A feature of Consul Enterprise with an endpoint that lists its objects. Other editions answer 404.
+  struct Feature {
+    let name: String
+    let path: String
+    /// The field that names an object.
+    var key = "Name"
+    let remedy: String
+  }
+
+  static let features = [
+    Feature(
+      name: "namespaces", path: "/v1/namespaces",
+      remedy: "Move their services, keys and ACLs to the default namespace, and delete them."),
+    Feature(
+      name: "admin partitions", path: "/v1/partitions",
+      remedy: "Move their agents and data to the default partition, or to datacenters of their own."),
+    Feature(
+      name: "network areas", path: "/v1/operator/area", key: "PeerDatacenter",
+      remedy: "Federate these datacenters with retry_join_wan instead."),
+  ]
+
+  static func enterprise(item: String? = nil) -> PreflightFinding {
+    PreflightFinding(
+      .blocker, .enterprise, "Consul Enterprise cannot share a datacenter with Proconsul.",
+      remedy: "Change to Consul's community edition first, or copy the data to a new datacenter.", item: item)
+  }
+
+  static func gatewayFederation(item: String) -> PreflightFinding {
+    PreflightFinding(
+      .blocker, .members, "WAN federation through mesh gateways is not supported.",
+      remedy: "Let the servers of all datacenters reach each other directly, and federate them with retry_join_wan.",
+      item: item)
+  }
+
+  static func findings(_ feature: Feature, _ objects: [Dynamic]) -> [PreflightFinding] {
+    let names = objects.compactMap { $0[feature.key]?.string }.filter { $0 != "default" }
+    return [enterprise()]
+      + names.map {
+        PreflightFinding(.blocker, .enterprise, "Proconsul has no \(feature.name).", remedy: feature.remedy, item: $0)
+      }
+  }
+
+  static func findings(peering: Dynamic) -> [PreflightFinding] {
+    let isOver = ["DELETING", "TERMINATED"].contains(peering["State"]?.string)
+    return isOver ? [] : [self.peering(item: peering["Name"]?.string ?? "")]
+  }
+
+  static func peering(item: String) -> PreflightFinding {
+    PreflightFinding(
+      .blocker, .peerings, "Cluster peering is not supported: no data or traffic would flow to or from peers.",
+      remedy: "Connect the clusters by WAN federation instead, and delete the peerings.", item: item)
+  }
+}

@@ -1,0 +1,102 @@
+import Basics
+import Model
+import ProconsulAgentConfiguration
+import ProconsulCertificates
+import ProconsulMeshRules
+import ProconsulSubjects
+
+/// Config entries and the CA, judged by the rules for writing them.
+enum MeshRules {
+  /// The kinds to ask for: those that users write, and those that only Consul has.
+  static var entryKinds: [String] {
+    let foreign = ["control-plane-request-limit", "rate-limit", "inference-gateway"]
+    return ConfigEntryKind.allCases.filter { !$0.traits.isServerManaged }.map(\.rawValue)
+      + foreign.filter { ConfigEntryKind(rawValue: $0) == nil }
+  }
+
+  /// - Parameter shown: an element of `GET /v1/config/KIND`.
+  static func findings(entry shown: Dynamic) -> [PreflightFinding] {
+    let kindName = shown["Kind"]?.string ?? ""
+    let item = "\(kindName)/\(shown["Name"]?.string ?? kindName)"
+    guard let kind = ConfigEntryKind(rawValue: kindName) else {
+      return [.rejected(.configEntries, "it has no config entries of kind \(kindName)", item: item)]
+    }
+    let known = KnownFields(shown, kind.type)
+    let findings = known.findings(.configEntries, item: item)
+    do throws(ConfigEntryError) {
+      let entry = try ConfigEntry(body: known.value).prepared()
+      return findings + differences(entry, shown: shown, item: item)
+    } catch {
+      return findings + [.rejected(.configEntries, error, item: item)]
+    }
+  }
+
+  /// Valid entries that work differently (reference/differences.md, "Known problems").
+  private static func differences(_ entry: ConfigEntry, shown: Dynamic, item: String) -> [PreflightFinding] {
+    var findings = entry.hasProxyCode ? [proxyCode(.configEntries, item: item)] : []
+    func add(_ text: String, remedy: String) {
+      findings.append(PreflightFinding(.blocker, .configEntries, text, remedy: remedy, item: item))
+    }
+    switch entry.kind {
+    case .proxyDefaults:
+      findings += self.findings(proxyConfig: DynamicMap(shown["Config"]?.object ?? .init()), .configEntries, item: item)
+    case .mesh:
+      if ["Incoming", "Outgoing"].contains(where: { shown["TLS"]?[$0]?["TLSMinVersion"] == "TLSv1_3" }) {
+        add("Calls between Envoys fail with TLSMinVersion TLSv1_3.", remedy: "Lower it to TLSv1_2.")
+      }
+    case .jwtProvider:
+      let address = shown["JSONWebKeySet"]?["Remote"]?["URI"]?.string.flatMap { WebAddress($0) }
+      if let address, IPAddress(address.host) == nil {
+        add("Envoy cannot load a remote key set that is given by host name.", remedy: "Use a local key set.")
+      }
+    case .ingressGateway:
+      let services = (shown["Listeners"]?.array ?? []).flatMap { $0["Services"]?.array ?? [] }
+      if shown["TLS"]?["Enabled"] == true, services.contains(where: { $0["Name"] == "*" }) {
+        add("With the service \"*\", the certificate does not cover NAME.ingress.consul.", remedy: "List the services.")
+      }
+    default: break
+    }
+    return findings
+  }
+
+  static func findings(proxyConfig: DynamicMap, _ area: PreflightFinding.Area, item: String) -> [PreflightFinding] {
+    guard let template = proxyConfig["envoy_bootstrap_json_tpl"]?.string, !template.isEmpty else { return [] }
+    do {
+      _ = try BootstrapTemplate.fill(template, ["ProxyID": "proxy", "ProxyCluster": "service"])
+      return []
+    } catch {
+      return [.rejected(area, error.text, item: item)]
+    }
+  }
+
+  static func proxyCode(_ area: PreflightFinding.Area, item: String) -> PreflightFinding {
+    PreflightFinding(
+      .warning, area, "Writing Lua, Wasm or envoy_…_json options requires mesh:write.",
+      remedy: "Add mesh = \"write\" to the tokens that write them. What is stored keeps working.", item: item)
+  }
+
+  /// - Parameter shown: the response of `GET /v1/connect/ca/configuration`.
+  static func findings(caConfiguration shown: Dynamic) -> [PreflightFinding] {
+    let provider = shown["Provider"]?.string ?? ""
+    return ReportedConfiguration(caProvider: provider, config: shown["Config"]?.object ?? DynamicObject()).errors.map {
+      PreflightFinding(
+        .blocker, .ca, "Proconsul could not issue certificates with this CA configuration: \($0)",
+        remedy: "Change it with \"consul connect ca set-config\".", item: provider)
+    }
+  }
+
+  /// - Parameter root: an element of `Roots` in `GET /v1/connect/ca/roots`.
+  static func findings(root: Dynamic) -> [PreflightFinding] {
+    let chain = [root["RootCert"] ?? ""] + (root["IntermediateCerts"]?.array ?? [])
+    do throws(CertificatesError) {
+      for pem in chain { _ = try SignedCertificate(pem: pem.string ?? "") }
+      return []
+    } catch {
+      return [
+        PreflightFinding(
+          root["Active"] == true ? .blocker : .warning, .ca, "Proconsul cannot use a CA certificate: \(error)",
+          remedy: "Rotate the root to an RSA key, or an EC key of 256 bits or more.", item: root["ID"]?.string)
+      ]
+    }
+  }
+}
