@@ -38,13 +38,23 @@ struct DebugCapture: Sendable {
     } catch is CancellationError {}
   }
 
+  /// Captures the present metrics and one diagnosis.
+  func sample(_ targets: [String]) async throws {
+    if targets.contains("metrics") { try await fetch("metrics", "/v1/agent/metrics") }
+    if targets.contains("diagnosis") { try await diagnose() }
+  }
+
   private func diagnose(every interval: GoDuration) async throws {
     while true {
-      let time = DebugCommand.fileTime(WallClock.seconds)
-      try await fetch("diagnosis-\(time)", "/v1/operator/diagnose")
-      try await fetch("requests-\(time)", "/v1/agent/requests")
+      try await diagnose()
       try await Task.sleep(for: interval.duration)
     }
+  }
+
+  private func diagnose() async throws {
+    let time = DebugCommand.fileTime(WallClock.seconds)
+    try await fetch("diagnosis-\(time)", "/v1/operator/diagnose")
+    try await fetch("requests-\(time)", "/v1/agent/requests")
   }
 
   private func stream(_ name: String, _ request: APIRequest) async throws {

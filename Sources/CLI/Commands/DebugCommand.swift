@@ -9,6 +9,10 @@ enum DebugCommand {
     "duration", "How long to capture logs and metrics: at least 10s, by default 2m.")
   private static let intervalFlag = Flag<GoDuration?>.optionalDuration(
     "interval", "Time between two diagnoses: at least 5s, by default 30s.")
+  private static let sinceFlag = Flag<GoDuration?>.optionalDuration(
+    "since",
+    "Also collect the log of this much time before now, from the agent's log_file and the systemd journal. Run it on the "
+      + "agent's machine. Without -duration, the command then does not wait for anything new.")
   private static let capture = Flag.strings(
     "capture",
     "What to capture: agent, host, members, metrics, logs or diagnosis. May be given several times; by default all.")
@@ -33,9 +37,10 @@ enum DebugCommand {
         redacted. The log has the names of keys and the output of checks, so read it before you share the archive.
 
             $ consul debug -duration=5m -capture=metrics -capture=logs
+            $ consul debug -since=1h
         """,
       clientFlags: ClientFlags.connection,
-      flags: [durationFlag.any, intervalFlag.any, capture.any, output.any, archive.any],
+      flags: [durationFlag.any, intervalFlag.any, sinceFlag.any, capture.any, output.any, archive.any],
       run: run)
   }
 
@@ -59,15 +64,17 @@ enum DebugCommand {
       throw CommandFailure("Unknown -capture target: \(unknown)")
     }
     let client = try invocation.client()
+    let history = try history(invocation, wanted, agent: client.configuration.address)
+    let waits = history == nil || invocation[durationFlag] != nil
     let agent = try await explaining("error querying target agent") { try await client.agent.describe() }
     let now = Int64(time(nil))
     let path = invocation[output].isEmpty ? "consul-debug-\(fileTime(now))" : invocation[output]
     let console = invocation.console
     console.out(
       "==> Collecting \(wanted.joined(separator: ", ")) of \(agent["Config"]?["NodeName"]?.string ?? "the agent")")
-    console.out("    for \(duration); interrupt to stop earlier.")
+    if waits { console.out("    for \(duration); interrupt to stop earlier.") }
     let files = DebugFiles()
-    files.set("index.json", index(agent, wanted, duration, interval))
+    files.set("index.json", index(agent, wanted, waits ? duration : .zero, interval))
     if wanted.contains("agent") {
       files.set("agent.json", pretty(agent))
       files.set("ports.json", pretty(ports(of: agent)))
@@ -79,9 +86,28 @@ enum DebugCommand {
       try await capture.fetch("members", "/v1/agent/members", ["wan": isServer ? "1" : nil])
       if isServer { try await capture.fetch("members-lan", "/v1/agent/members") }
     }
-    try await capture.follow(wanted, for: duration, every: interval)
+    let logFile = agent["DebugConfig"]?["Logging"]?["LogFilePath"]?.string ?? ""
+    await history?.capture(logFile: logFile, into: files, console)
+    if waits {
+      try await capture.follow(wanted, for: duration, every: interval)
+    } else {
+      try await capture.sample(wanted)
+    }
     try save(files, to: path, isArchive: invocation[archive], time: now, console)
     return 0
+  }
+
+  /// Nil without `-since`.
+  private static func history(_ invocation: Invocation, _ wanted: [String], agent: AgentAddress) throws -> DebugHistory?
+  {
+    guard let since = invocation[sinceFlag] else { return nil }
+    guard since > .zero else { throw CommandFailure("-since must be positive, such as 1h") }
+    guard wanted.contains("logs") else { throw CommandFailure("-since applies to the log: add -capture=logs") }
+    guard DebugHistory.isLocal(agent) else {
+      throw CommandFailure(
+        "-since reads logs on this machine: run it beside the agent, with an IP address or localhost in -http-addr")
+    }
+    return DebugHistory(start: Timestamp(unixSeconds: Int64(time(nil)) - since.nanoseconds / 1_000_000_000))
   }
 
   // MARK: - Files

@@ -32,6 +32,26 @@ enum ServicesCommands {
     "tagged-address", placeholder: "tag=address",
     "Tagged address, such as lan=10.0.0.1:80 or wan=[2001:db8::1]:80. May be given several times.")
 
+  /// An agent has services only in its own datacenter, so `-datacenter` must name that one.
+  private static func agent(_ invocation: Invocation) async throws -> AgentEndpoint {
+    let client = try invocation.client()
+    guard let wanted = invocation[ClientFlags.datacenter], !wanted.isEmpty else { return client.agent }
+    var own = try? await client.agent.describe()["Config"]?["Datacenter"]?.string
+    if own == nil {
+      // This list needs no permission, but a server. It begins with the agent's datacenter.
+      own = try? await client.perform(APIRequest("GET", "/v1/catalog/datacenters")).json().array?.first?.string
+    }
+    guard let own else {
+      invocation.console.err("[WARN] cannot verify that the agent is in datacenter \(wanted.goQuoted)")
+      return client.agent
+    }
+    guard own == wanted.lowercased() else {
+      throw CommandFailure(
+        "The agent is in datacenter \(own.goQuoted), not \(wanted.goQuoted): pass an agent of that one as -http-addr")
+    }
+    return client.agent
+  }
+
   // MARK: - Register
 
   static var register: Command {
@@ -44,13 +64,13 @@ enum ServicesCommands {
             $ consul services register -name=web -port=80
             $ consul services register web.hcl
         """,
-      clientFlags: ClientFlags.connection,
+      clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [
         address.any, id.any, kind.any, meta.any, name.any, port.any, socket.any, tag.any, taggedAddress.any,
       ]
     ) { invocation in
       let definitions = try definitions(invocation)
-      let agent = try invocation.client().agent
+      let agent = try await agent(invocation)
       for definition in definitions {
         let name = definition["Name"]?.string ?? ""
         try await explaining("Error registering service \"\(name)\"") { try await agent.register(service: definition) }
@@ -131,7 +151,7 @@ enum ServicesCommands {
             $ consul services deregister -id=web
             $ consul services deregister web.hcl
         """,
-      clientFlags: ClientFlags.connection,
+      clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [id.any]
     ) { invocation in
       guard !invocation[id].isEmpty || !invocation.arguments.isEmpty else {
@@ -143,7 +163,7 @@ enum ServicesCommands {
       let ids =
         invocation[id].isEmpty
         ? try services(in: invocation.arguments).map { $0.id.isEmpty ? $0.name : $0.id } : [invocation[id]]
-      let agent = try invocation.client().agent
+      let agent = try await agent(invocation)
       for id in ids {
         try await explaining("Error deregistering service \"\(id)\"") { try await agent.deregister(service: id) }
         invocation.console.out("Deregistered service: \(id)")

@@ -66,11 +66,15 @@ enum ACLFlags {
       throw CommandFailure("-templated-policy and -templated-policy-file conflict: pass only one")
     }
     if !invocation[templateFile].isEmpty { return try templates(inFile: invocation[templateFile]) }
-    guard !invocation[template].isEmpty else { return [] }
+    return invocation[template].isEmpty ? [] : [try template(named: invocation[template], invocation)]
+  }
+
+  /// A templated policy with the variables of `-var`.
+  static func template(named name: String, _ invocation: Invocation) throws -> ACLTemplatedPolicy {
     var policy = ACLTemplatedPolicy()
-    policy.templateName = invocation[template]
+    policy.templateName = name
     policy.templateVariables = try variables(invocation[variable])
-    return [policy]
+    return policy
   }
 
   /// Nil when there are none.

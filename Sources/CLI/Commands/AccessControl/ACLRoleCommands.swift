@@ -119,7 +119,7 @@ enum ACLRoleCommands {
     Command(
       usage: "Usage: consul acl role update [options]",
       about: "Updates a role. Policies and identities are added to the existing ones, unless -no-merge is given.",
-      clientFlags: ClientFlags.query, flags: output + contents + [id.any, name.any, noMerge.any]
+      clientFlags: ClientFlags.query, flags: output + contents + TemplateChange.flags + [id.any, name.any, noMerge.any]
     ) { invocation in
       guard !invocation[id].isEmpty else {
         throw CommandFailure("Missing -id: pass the id of the role to update")
@@ -132,6 +132,7 @@ enum ACLRoleCommands {
       guard let current else { throw CommandFailure("Role not found with ID \(id.goQuoted)") }
       let given = try await given(invocation)
       var role = invocation[noMerge] ? given : merged(current, given, invocation)
+      try TemplateChange(invocation).apply(to: &role.templatedPolicies)
       role.id = id
       role.name = invocation[name].isEmpty ? current.name : invocation[name]
       let changed = try await explaining("Error updating role \(id.goQuoted)") { [role] in

@@ -212,7 +212,6 @@ enum ACLTokenCommands {
   private static let appendRoleName = Flag.strings("append-role-name", "Name of a role to add.")
   private static let appendService = Flag.strings("append-service-identity", "Service identity to add.")
   private static let appendNode = Flag.strings("append-node-identity", "Node identity to add.")
-  private static let appendTemplate = Flag.string("append-templated-policy", "Templated policy to add.")
   private static let noMerge = ["policies", "roles", "service-identities", "node-identities"].map {
     Flag.bool("merge-\($0)", "Deprecated: use the -append-… flags.")
   }
@@ -227,9 +226,9 @@ enum ACLTokenCommands {
             $ consul acl token update -accessor-id 986193 -description "reads all keys" -append-policy-name kv-read
         """,
       clientFlags: ClientFlags.query,
-      flags: output + contents + noMerge.map(\.any) + [
+      flags: output + contents + noMerge.map(\.any) + TemplateChange.flags + [
         accessor.any, oldID.any, appendPolicyID.any, appendPolicyName.any, appendRoleID.any, appendRoleName.any,
-        appendService.any, appendNode.any, appendTemplate.any,
+        appendService.any, appendNode.any,
       ]
     ) { invocation in
       let word = accessorWord(invocation, warning: hint)
@@ -269,11 +268,6 @@ enum ACLTokenCommands {
       (keepsNodes ? token.nodeIdentities : []) + nodes + (try ACLFlags.nodes(invocation[ACLFlags.nodeIdentity]))
     let templates = try ACLFlags.templates(invocation)
     if !templates.isEmpty { token.templatedPolicies = templates }
-    if !invocation[appendTemplate].isEmpty {
-      var policy = ACLTemplatedPolicy()
-      policy.templateName = invocation[appendTemplate]
-      policy.templateVariables = try ACLFlags.variables(invocation[ACLFlags.variable])
-      token.templatedPolicies.append(policy)
-    }
+    try TemplateChange(invocation).apply(to: &token.templatedPolicies)
   }
 }

@@ -19,7 +19,7 @@ enum ExportCommand {
 
             $ consul services export -name=web -consumer-peers=other-cluster
         """,
-      clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [name.any, peers.any, partitions.any]
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [name.any, peers.any, partitions.any]
     ) { invocation in
       let service = invocation[name]
       if service.isEmpty { throw CommandFailure("Missing the required -name flag") }
@@ -33,7 +33,8 @@ enum ExportCommand {
       var entry = ExportedServices()
       entry.common.name = partition
       do {
-        let old = try await client.configEntries.read(ExportedServices.kind.rawValue, partition)
+        let old = try await client.configEntries.read(
+          ExportedServices.kind.rawValue, partition, invocation.queryOptions)
         entry = old.as(ExportedServices.self) ?? entry
       } catch ClientError.unexpectedStatus(404, _) {
       } catch {

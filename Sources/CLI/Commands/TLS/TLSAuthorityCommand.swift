@@ -52,6 +52,7 @@ enum TLSAuthorityCommand {
   private static func template(_ invocation: Invocation) throws -> CertificateTemplate {
     let serial = CertificateSerial.random()
     let given = invocation[commonName]
+    // The subject is part of the recorded output that the scenario tls/ca-create compares.
     let subject = SubjectName([
       (.country, "US"), (.state, "CA"), (.locality, "San Francisco"), (.street, "101 Second Street"),
       (.postalCode, "94105"), (.organization, "HashiCorp Inc."),

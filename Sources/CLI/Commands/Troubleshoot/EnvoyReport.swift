@@ -32,6 +32,11 @@ struct EnvoyReport {
     (configuration["configs"]?.array ?? []).flatMap { $0[list]?.array ?? [] }
   }
 
+  /// The service that the proxy represents.
+  var service: String? {
+    (configuration["configs"]?.array ?? []).lazy.compactMap { $0["bootstrap"]?["node"]?["cluster"]?.string }.first
+  }
+
   /// The services that can be reached, in the order of Envoy's listeners.
   var upstreams: [Upstream] {
     let listeners = entries("dynamic_listeners").compactMap { $0["active_state"]?["listener"] }

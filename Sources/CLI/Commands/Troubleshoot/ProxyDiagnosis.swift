@@ -6,6 +6,13 @@ struct ProxyDiagnosis {
     case name(String)
     /// A virtual address.
     case address(String)
+
+    func matches(_ upstream: EnvoyReport.Upstream) -> Bool {
+      switch self {
+      case .name(let name): upstream.addresses.isEmpty && upstream.name == name
+      case .address(let address): upstream.addresses.contains(address)
+      }
+    }
   }
 
   enum Finding: Equatable {
@@ -52,12 +59,7 @@ struct ProxyDiagnosis {
   }
 
   private static func path(to target: Target, in envoy: EnvoyReport) -> [Finding] {
-    let found = envoy.upstreams.first { upstream in
-      switch target {
-      case .name(let name): upstream.addresses.isEmpty && upstream.name == name
-      case .address(let address): upstream.addresses.contains(address)
-      }
-    }
+    let found = envoy.upstreams.first(where: target.matches)
     guard let found else {
       let advice = "Run \"consul troubleshoot upstreams\" to see which there are"
       switch target {

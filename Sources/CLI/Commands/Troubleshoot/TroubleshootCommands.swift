@@ -40,6 +40,18 @@ enum TroubleshootCommands {
     }
   }
 
+  private static let serverViewHelp = """
+    With -http-addr, -token or another flag for the agent, it also asks the servers how many instances are healthy, and
+    whether intentions allow the calls.
+    """
+
+  private static func showServerView(
+    of upstreams: [EnvoyReport.Upstream], in envoy: EnvoyReport, _ invocation: Invocation
+  ) async throws {
+    guard let view = try ServerView(invocation) else { return }
+    invocation.console.out(Lines.join(try await view.lines(for: upstreams, of: envoy.service)))
+  }
+
   // MARK: - Upstreams
 
   private static var upstreams: Command {
@@ -48,10 +60,14 @@ enum TroubleshootCommands {
       about: """
         Lists what programs on this host reach through their Envoy: upstreams of its registration by name, and for a
         transparent proxy the addresses of services with their clusters.
+
+        \(serverViewHelp)
         """,
-      flags: [admin.any]
+      clientFlags: ClientFlags.query, flags: [admin.any]
     ) { invocation in
-      invocation.console.out(list(try await report(invocation).upstreams))
+      let envoy = try await report(invocation)
+      invocation.console.out(list(envoy.upstreams))
+      try await showServerView(of: envoy.upstreams, in: envoy, invocation)
       return 0
     }
   }
@@ -93,15 +109,18 @@ enum TroubleshootCommands {
         Examines certificates, configuration and endpoints of the Envoy on this host for one upstream.
 
             $ consul troubleshoot proxy -upstream-ip 240.0.0.1
+
+        \(serverViewHelp)
         """,
-      flags: [admin.any, address.any, name.any]
+      clientFlags: ClientFlags.query, flags: [admin.any, address.any, name.any]
     ) { invocation in
       if invocation[address].isEmpty == invocation[name].isEmpty {
         throw CommandFailure("Exactly one of -upstream-ip and -upstream-envoy-id is required")
       }
       let target: ProxyDiagnosis.Target =
         invocation[address].isEmpty ? .name(invocation[name]) : .address(invocation[address])
-      let diagnosis = ProxyDiagnosis(of: target, in: try await report(invocation), at: WallClock.now())
+      let envoy = try await report(invocation)
+      let diagnosis = ProxyDiagnosis(of: target, in: envoy, at: WallClock.now())
       invocation.console.out(Lines.join(["==> Validation"] + diagnosis.lines))
       if diagnosis.isGood {
         invocation.console.out(
@@ -111,6 +130,7 @@ enum TroubleshootCommands {
           -> With a transparent proxy, compare the address that the program resolves with -upstream-ip
           """)
       }
+      try await showServerView(of: envoy.upstreams.filter(target.matches), in: envoy, invocation)
       return 0
     }
   }

@@ -31,14 +31,14 @@ package struct LogRotation: Sendable, Equatable {
 
 /// The names of log files: the current one as configured (`consul.log`), archived ones with the time of rotation
 /// (`consul-1700000000000000000.log`).
-struct LogFileNames: Equatable {
-  let directory: String
+package struct LogFileNames: Equatable {
+  package let directory: String
   private let stem: String
   private let suffix: String
 
   /// - Parameter path: As configured (`log_file`). A path ending with a slash is a directory; names without an extension get
   ///   `.log`.
-  init(_ path: String) {
+  package init(_ path: String) {
     let slash = path.lastIndex(of: "/")
     directory = slash.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
     var name = slash.map { String(path[path.index(after: $0)...]) } ?? path
@@ -51,13 +51,13 @@ struct LogFileNames: Equatable {
   private func path(_ name: String) -> String { (directory == "/" ? "" : directory) + "/\(name)" }
 
   /// The current file.
-  var current: String { path(stem + suffix) }
+  package var current: String { path(stem + suffix) }
 
   /// - Parameter end: the time of rotation.
   func finished(_ end: Int64) -> String { path("\(stem)-\(end)\(suffix)") }
 
   /// The archived files of this log among `names`, oldest first.
-  func ours(_ names: [String]) -> [String] {
+  package func ours(_ names: [String]) -> [String] {
     names.compactMap { name -> (Int64, String)? in
       guard name.hasPrefix(stem + "-"), name.hasSuffix(suffix), name.utf8.count > stem.utf8.count + suffix.utf8.count
       else { return nil }
