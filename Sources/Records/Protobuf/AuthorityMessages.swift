@@ -31,6 +31,7 @@ extension IssuedCertificate: ProtobufMessage {
     $0.field(7, \.agentURI)
     $0.field(8, \.validAfter)
     $0.field(9, \.validBefore)
+    $0.emptyMessage(10)
     $0.indexes(11, \.createIndex, \.modifyIndex)
     $0.field(12, \.kind)
     $0.field(13, \.kindURI)

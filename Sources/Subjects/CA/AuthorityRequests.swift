@@ -48,6 +48,7 @@ package struct CARoots: ProtobufMessage, Record {
     $0.field("ActiveRootID", \.activeID, number: 1)
     $0.field("TrustDomain", \.trustDomain, number: 2)
     $0.field("Roots", \.roots, number: 3)
+    $0.message.emptyMessage(4)
   }
   package static let layout = schema.message
 }

@@ -60,6 +60,28 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
             assert stored["Config"]["ACL"]["Tokens"]["Agent"] == token
             assert int(stored["CARoots"]["Roots"][0]["RaftIndex"]["CreateIndex"]) > 0
 
+        if server_kind == "binary":
+            client.stop()
+            file.write_text(json.dumps(in_format_of_0_2(stored)))
+            client.binary = binary
+            client.start()
+            serves(client, "upgraded")
+            wait_until("the file is rewritten", lambda: "RaftIndex" in file.read_text())
+            client.binary = consul
+            client.restart()
+            serves(client, "moved-back")
+
+
+def in_format_of_0_2(stored):
+    """Plain numbers, no `RaftIndex`, a field that Consul 1.8 rejects, and the TLS version as in configuration files."""
+    for record in *stored["CARoots"]["Roots"], stored["Certificate"]:
+        record |= {name: int(index) for name, index in record.pop("RaftIndex").items()}
+    for root in stored["CARoots"]["Roots"]:
+        root["SerialNumber"] = int(root["SerialNumber"])
+    stored["Config"]["Partition"] = ""
+    stored["Config"]["TLS"]["MinVersion"] = "TLSv1_1"
+    return stored
+
 
 def test_auto_encrypt_with_a_ca_file_leaves_the_grpc_port_in_plaintext(binary, tmp_path):
     files = server_certificate(binary, tmp_path)

@@ -31,9 +31,14 @@ final class AutoConfiguration: Sendable {
   static func obtain(_ configuration: RuntimeConfiguration, _ logger: Logger) async throws -> AutoConfiguration? {
     guard configuration.autoConfig.enabled else { return nil }
     let path = try DataDirectory.prepare(configuration).map { "\($0)/auto-config.json" }
-    if let path, let kept = try load(path, for: configuration, logger) {
+    if let path, let text = try SmallFile.read(path, limit: 1 << 20),
+      let kept = load(text, from: path, for: configuration, logger)
+    {
       logger.info("auto_config: using the persisted configuration", metadata: ["file": "\(path)"])
-      return AutoConfiguration(kept, path: path)
+      let restored = AutoConfiguration(kept, path: path)
+      // Consul would not start with a file in the format of Proconsul 0.2.
+      if !text.contains("\"RaftIndex\"") { restored.saveSoon() }
+      return restored
     }
     let new = AutoConfiguration(try await AutoConfigClient(configuration).requestUntilAnswered(logger), path: path)
     try new.save()
@@ -42,9 +47,8 @@ final class AutoConfiguration: Sendable {
 
   /// A damaged file, or one of another agent, is ignored.
   private static func load(
-    _ path: String, for configuration: RuntimeConfiguration, _ logger: Logger
-  ) throws(AgentError) -> AutoConfigResponse? {
-    guard let text = try SmallFile.read(path, limit: 1 << 20) else { return nil }
+    _ text: String, from path: String, for configuration: RuntimeConfiguration, _ logger: Logger
+  ) -> AutoConfigResponse? {
     guard let response = try? AutoConfigResponse(file: Array(text.utf8)),
       response.certificate?.privateKeyPEM.isEmpty == false
     else {
@@ -66,7 +70,8 @@ final class AutoConfiguration: Sendable {
     // Two threads may save at the same time. The last one writes the latest state.
     try saving.withLock { _ in
       Result { () throws(AgentError) in
-        let response = state.withLock { $0.response }
+        var response = state.withLock { $0.response }
+        response.config.normalize()
         guard let text = try? response.file() else {
           throw .configuration("auto_config: the response of the servers cannot be stored as JSON")
         }

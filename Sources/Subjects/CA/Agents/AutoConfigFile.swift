@@ -3,6 +3,8 @@ import Model
 /// `auto-config.json`: the response in protobuf's JSON mapping, as Consul stores it (wire/protobuf.md, "JSON").
 extension AutoConfigResponse {
   private static let indexNames = ["CreateIndex", "ModifyIndex"]
+  /// Messages that Consul always writes, by the field that has them. Their content has no meaning here.
+  private static let placeholders = ["CARoots": "QueryMeta", "Certificate": "EnterpriseMeta"]
 
   /// Reads a file of Consul, or of any release of this program.
   ///
@@ -18,7 +20,13 @@ extension AutoConfigResponse {
   package func file() throws(JSONError) -> String {
     var writer = JSONWriter()
     encodeJSON(&writer, [])
-    return Self.nestingIndexes(try Dynamic(json: writer.finish())).json
+    var document = Self.nestingIndexes(try Dynamic(json: writer.finish())).object ?? DynamicObject()
+    for (field, placeholder) in Self.placeholders {
+      guard var members = document[field]?.object else { continue }
+      members[placeholder] = [:]
+      document[field] = .object(members)
+    }
+    return Dynamic.object(document).json
   }
 
   private static func hoistingIndexes(_ value: Dynamic) -> Dynamic {

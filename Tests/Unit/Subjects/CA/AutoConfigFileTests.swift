@@ -43,6 +43,7 @@ import Testing
       ])
     #expect(written["Certificate"]?["RaftIndex"] == ["CreateIndex": "20", "ModifyIndex": "20"])
     #expect(written["Certificate"]?["CreateIndex"] == nil)
+    #expect(written["Certificate"]?["EnterpriseMeta"] == [:] && written["CARoots"]?["QueryMeta"] == [:])
     #expect(try AutoConfigResponse(file: bytes) == read)
   }
 
