@@ -5,7 +5,8 @@ import Testing
 
 @Suite struct CompletionTests {
   @Test(arguments: [
-    ("consul oper", ["operator"]), ("consul operator ", ["autopilot", "diagnose", "raft", "requests", "usage"]),
+    ("consul oper", ["operator"]),
+    ("consul operator ", ["autopilot", "diagnose", "preflight", "raft", "requests", "usage"]),
     ("consul operator raft l", ["list-peers"]), ("consul operator raft list-peers -st", ["-stale"]),
     ("consul kv get -det", ["-detailed"]), ("consul nonsense ", []), ("consul", []),
     ("consul -auto", ["-autocomplete-install", "-autocomplete-uninstall"]),

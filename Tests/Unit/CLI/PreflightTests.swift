@@ -68,7 +68,6 @@ import Testing
   }
 
   @Test(arguments: [
-    #"{"Kind": "mesh", "TLS": {"Incoming": {"TLSMinVersion": "TLSv1_3"}}}"#,
     #"{"Kind": "service-resolver", "Name": "a", "PrioritizeByLocality": {"Mode": "failover"}}"#,
     #"{"Kind": "service-defaults", "Name": "a", "Namespace": "billing"}"#,
     #"{"Kind": "jwt-provider", "Name": "a", "JSONWebKeySet": {"Remote": {"URI": "https://issuer.example/keys"}}}"#,

@@ -27,6 +27,8 @@ package struct ReportedConfiguration: Sendable {
       takeTLS(debugConfig["TLS"]?[name] ?? debugConfig, block: block)
     }
     if let segments = debugConfig["Segments"], !segments.isEmptyValue { values["segments"] = segments }
+    // Its options are not shown in full, and the stored CA configuration is the one in force.
+    values["connect.ca_provider"] = nil
     if values.bool("auto_config.enabled") { values["auto_config.intro_token"] = Self.hidden }
   }
 
@@ -39,7 +41,10 @@ package struct ReportedConfiguration: Sendable {
       if let number = value.int { config[name] = .string(GoDuration(nanoseconds: number).description) }
     }
     // The API may withhold Vault's token.
-    if caProvider == "vault", config["AuthMethod"] == nil { config["Token"] = Self.hidden }
+    let hasCredentials = config.contains { ["token", "authmethod", "auth_method"].contains($0.key.lowercased()) }
+    if caProvider == "vault", !hasCredentials { config["Token"] = Self.hidden }
+    // A secondary datacenter needs fewer options. Consul has already required the others of a primary one.
+    values["primary_datacenter"] = "another"
     values["connect.ca_provider"] = .string(caProvider)
     values["connect.ca_config"] = .object(config)
   }

@@ -24,6 +24,10 @@ import Testing
     #expect(configuration.ineffective.map(\.path) == [])
   }
 
+  @Test func aCAProviderIsNotJudgedWithoutItsOptions() throws {
+    #expect(try reported(changing: DynamicObject([("ConnectCAProvider", "vault")])).errors == [])
+  }
+
   @Test func errorsOfSeveralBlocksAreAllListed() throws {
     let changes: Dynamic = ["RaftProtocol": 2, "SegmentName": "dmz", "Telemetry": ["StatsdAddr": "http://a"]]
     let errors = try reported(changing: changes.object ?? DynamicObject()).errors
@@ -42,6 +46,8 @@ import Testing
     }
     #expect(errors("consul", ["LeafCertTTL": 7_200_000_000_000, "RotationPeriod": "2160h", "PrivateKey": .null]) == [])
     #expect(errors("vault", ["Address": "https://vault", "RootPKIPath": "root", "IntermediatePKIPath": "leaf"]) == [])
+    let login: Dynamic = ["Type": "kubernetes", "Params": ["role": "consul"]]
+    #expect(errors("vault", ["Address": "https://vault", "IntermediatePKIPath": "leaf", "AuthMethod": login]) == [])
     #expect(errors("consul", ["LeafCertTTL": "1m"]).count == 1)
     #expect(errors("other", [:]).count == 1)
   }

@@ -40,10 +40,6 @@ enum MeshRules {
     switch entry.kind {
     case .proxyDefaults:
       findings += self.findings(proxyConfig: DynamicMap(shown["Config"]?.object ?? .init()), .configEntries, item: item)
-    case .mesh:
-      if ["Incoming", "Outgoing"].contains(where: { shown["TLS"]?[$0]?["TLSMinVersion"] == "TLSv1_3" }) {
-        add("Calls between Envoys fail with TLSMinVersion TLSv1_3.", remedy: "Lower it to TLSv1_2.")
-      }
     case .jwtProvider:
       let address = shown["JSONWebKeySet"]?["Remote"]?["URI"]?.string.flatMap { WebAddress($0) }
       if let address, IPAddress(address.host) == nil {
