@@ -1,3 +1,4 @@
+import Model
 import ProconsulHCL
 
 /// Why a configuration cannot be used.
@@ -20,7 +21,8 @@ package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvert
     switch self {
     case .syntax(let source, let error): "failed to parse \(source): \(error)"
     case .source(let source, let error): "failed to parse \(source): \(error)"
-    case .unknownKeys(let keys): Self.list(keys.map { "invalid config key \($0)" })
+    case .unknownKeys(let keys):
+      Self.list(keys.map { "invalid config key \($0)" + (EnterpriseMesh.refusal(ofField: $0).map { ": \($0)" } ?? "") })
     case .wrongTypes(let messages):
       "\(messages.count) error(s) decoding:\n\n" + messages.map { "* \($0)" }.joined(separator: "\n")
     case .invalidValues(let messages): Self.list(messages)

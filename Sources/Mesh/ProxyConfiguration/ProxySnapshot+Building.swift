@@ -17,6 +17,7 @@ extension ProxySnapshot {
       registration.service.proxyKind == .sidecar
       ? sidecar(registration, from: &inputs) : gateway(registration, from: &inputs)
     snapshot.removeDuplicates()
+    snapshot.limitRequestHeaders(by: registration.service.proxy.value.config)
     return snapshot
   }
 

@@ -160,6 +160,12 @@ package struct HTTPHandling: Record {
   package var tellsCaller = false
   /// How paths are normalized before intentions and routes are applied; nil leaves them as they are.
   package var normalization: RequestNormalization?
+  /// The limit on a request's headers in KiB; 0 keeps the proxy's default of 60.
+  package var maxRequestHeadersKB = 0
+  /// The `server` header of responses; "" keeps the proxy's default.
+  package var serverName = ""
+  /// Whether the proxy adds neither `server` nor `x-envoy-…` headers.
+  package var suppressesProxyHeaders = false
   /// Envoy's tracing configuration, as JSON.
   package var envoyTracingJSON = ""
   package var builtIn = BuiltInRequestOptions()
@@ -172,6 +178,9 @@ package struct HTTPHandling: Record {
     $0.field("RouteTable", \.routeTable, .omitEmpty)
     $0.field("TellsCaller", \.tellsCaller, .omitEmpty)
     $0.field("Normalization", \.normalization, .omitEmpty)
+    $0.field("MaxRequestHeadersKB", \.maxRequestHeadersKB, .omitEmpty)
+    $0.field("ServerName", \.serverName, .omitEmpty)
+    $0.field("SuppressesProxyHeaders", \.suppressesProxyHeaders, .omitEmpty)
     $0.field("EnvoyTracingJSON", \.envoyTracingJSON, .omitEmpty)
     $0.field("BuiltIn", \.builtIn, .omitEmpty)
   }

@@ -8,7 +8,7 @@ extension NodeService {
       if port == 0 { problems.append("the \(kind) has no Port; set the port on which it accepts connections") }
       problems += gatewayProblems
     case .ingressGateway, .apiGateway: problems += gatewayProblems
-    case nil: break
+    case nil: problems += [EnterpriseMesh.refusal(ofKind: kind)].compactMap(\.self)
     }
     if connect.value.native, port == 0, socketPath.isEmpty {
       problems.append("the mesh cannot reach this native service; give it a Port or a SocketPath")

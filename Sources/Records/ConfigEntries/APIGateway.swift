@@ -3,7 +3,11 @@ public struct APIGateway: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.apiGateway
 
   public var common = ConfigEntryFields(kind)
+  /// The TLS settings of listeners that have none of their own.
+  public var tls = GatewayTLSConfig()
   public var listeners: [APIGatewayListener] = []
+  /// The limits for services whose routes set none. A limit of 0 keeps the proxy's default.
+  public var defaults: UpstreamLimits?
   public var status = GatewayStatus()
 
   public init() {}
@@ -11,7 +15,9 @@ public struct APIGateway: ConfigEntryRecord {
   public static let schema = Schema<APIGateway>("structs.APIGatewayConfigEntry") {
     $0.kind(\.common)
     $0.name(\.common)
+    $0.field("TLS", \.tls, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Listeners", \.listeners, .nullWhenEmpty)
+    $0.field("Defaults", \.defaults, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Status", \.status)
     $0.history(\.common)
   }
@@ -28,11 +34,13 @@ public struct APIGatewayListener: Record {
   public var name = ""
   public var hostname = ""
   public var port = 0
-  /// `http` or `tcp`.
+  /// `tcp`, `http`, `http2` or `grpc`.
   public var `protocol` = ""
   public var tls = APIGatewayTLS()
   public var override: APIGatewayPolicy?
   public var `default`: APIGatewayPolicy?
+  /// KiB; nil or 0 falls back to the proxy's `max_request_headers_kb`.
+  public var maxRequestHeadersKB: UInt32?
 
   public init() {}
 
@@ -44,12 +52,15 @@ public struct APIGatewayListener: Record {
     $0.field("TLS", \.tls)
     $0.field("Override", \.override, .omitEmpty)
     $0.field("Default", \.default, .omitEmpty)
+    $0.field("MaxRequestHeadersKB", \.maxRequestHeadersKB, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
 /// The certificates, TLS versions and cipher suites of a listener.
 public struct APIGatewayTLS: Record {
   public var certificates: [ResourceReference] = []
+  /// Instead of `certificates`.
+  public var sds: GatewayTLSSDSConfig?
   public var maxVersion = ""
   public var minVersion = ""
   public var cipherSuites: [String] = []
@@ -58,6 +69,7 @@ public struct APIGatewayTLS: Record {
 
   public static let schema = Schema<APIGatewayTLS>("structs.APIGatewayTLSConfiguration") {
     $0.field("Certificates", \.certificates, .nullWhenEmpty)
+    $0.field("SDS", \.sds, [.omitEmpty, .omitEmptyOnWire])
     $0.field("MaxVersion", \.maxVersion)
     $0.field("MinVersion", \.minVersion)
     $0.field("CipherSuites", \.cipherSuites, .nullWhenEmpty)

@@ -68,6 +68,7 @@ public struct HTTPHeaderMatch: Record {
   public var match = ""
   public var name = ""
   public var value = ""
+  public var invert = false
 
   public init() {}
 
@@ -75,6 +76,7 @@ public struct HTTPHeaderMatch: Record {
     $0.field("Match", \.match)
     $0.field("Name", \.name)
     $0.field("Value", \.value)
+    $0.field("Invert", \.invert, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
@@ -197,9 +199,14 @@ public struct TimeoutFilter: Record {
 /// A weighted backend of a rule.
 public struct HTTPService: Record {
   public var name = ""
-  public var weight = 0
+  /// A service with 0 gets no requests, unless all services of the rule have 0.
+  public var weight = 1
   public var filters = HTTPFilters()
   public var responseFilters = HTTPResponseFilters()
+  /// They take precedence over the gateway's `defaults`.
+  public var limits: UpstreamLimits?
+  /// The certificate that the gateway presents for this route.
+  public var tls: GatewayServiceTLSConfig?
 
   public init() {}
 
@@ -208,6 +215,8 @@ public struct HTTPService: Record {
     $0.field("Weight", \.weight)
     $0.field("Filters", \.filters)
     $0.field("ResponseFilters", \.responseFilters)
+    $0.field("Limits", \.limits, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("TLS", \.tls, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
@@ -242,10 +251,16 @@ extension TCPRoute: ConfigEntryDefinition, StatusRecord {
 /// The service that a route leads to.
 public struct TCPService: Record {
   public var name = ""
+  /// They take precedence over the gateway's `defaults`.
+  public var limits: UpstreamLimits?
+  /// The certificate that the gateway presents for this route.
+  public var tls: GatewayServiceTLSConfig?
 
   public init() {}
 
   public static let schema = Schema<TCPService>("structs.TCPService") {
     $0.field("Name", \.name)
+    $0.field("Limits", \.limits, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("TLS", \.tls, [.omitEmpty, .omitEmptyOnWire])
   }
 }

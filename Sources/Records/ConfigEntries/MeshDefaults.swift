@@ -61,6 +61,8 @@ public struct MeshDirectionalTLSConfig: Record {
   public var tlsMinVersion = ""
   public var tlsMaxVersion = ""
   public var cipherSuites: [String] = []
+  /// The groups for the key exchange, in order of preference.
+  public var ecdhCurves: [String] = []
 
   public init() {}
 
@@ -68,6 +70,7 @@ public struct MeshDirectionalTLSConfig: Record {
     $0.field("TLSMinVersion", \.tlsMinVersion, .omitEmpty)
     $0.field("TLSMaxVersion", \.tlsMaxVersion, .omitEmpty)
     $0.field("CipherSuites", \.cipherSuites, .omitEmpty)
+    $0.field("ECDHCurves", \.ecdhCurves, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 

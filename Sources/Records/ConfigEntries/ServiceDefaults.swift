@@ -27,6 +27,8 @@ public struct ServiceDefaults: ConfigEntryRecord {
   public var balanceInboundConnections = ""
   public var rateLimits: RateLimits?
   public var envoyExtensions: [EnvoyExtension] = []
+  /// KiB; nil or 0 falls back to `max_request_headers_kb` of the proxy defaults.
+  public var maxRequestHeadersKB: UInt32?
 
   public init() {}
 
@@ -48,6 +50,7 @@ public struct ServiceDefaults: ConfigEntryRecord {
     $0.field("BalanceInboundConnections", \.balanceInboundConnections, .omitEmpty)
     $0.field("RateLimits", \.rateLimits, .omitEmpty)
     $0.field("EnvoyExtensions", \.envoyExtensions, .omitEmpty)
+    $0.field("MaxRequestHeadersKB", \.maxRequestHeadersKB, [.omitEmpty, .omitEmptyOnWire])
     $0.history(\.common)
   }
 }
@@ -108,6 +111,8 @@ public struct UpstreamLimits: Record {
   public var maxConnections: Int?
   public var maxPendingRequests: Int?
   public var maxConcurrentRequests: Int?
+  /// For API gateways, which have no other place for it. That of an `UpstreamConfig` takes precedence.
+  public var passiveHealthCheck: PassiveHealthCheck?
 
   public init() {}
 
@@ -115,6 +120,7 @@ public struct UpstreamLimits: Record {
     $0.field("MaxConnections", \.maxConnections, .omitEmpty)
     $0.field("MaxPendingRequests", \.maxPendingRequests, .omitEmpty)
     $0.field("MaxConcurrentRequests", \.maxConcurrentRequests, .omitEmpty)
+    $0.field("PassiveHealthCheck", \.passiveHealthCheck, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
@@ -127,6 +133,12 @@ public struct PassiveHealthCheck: Record {
   /// Percent.
   public var maxEjectionPercent: UInt32?
   public var baseEjectionTime: GoDuration?
+  /// Takes precedence over `maxFailures`; 0 ejects no instance for 5xx responses.
+  public var consecutive5xx: UInt32?
+  /// Counts only 502, 503, 504 and failed connections.
+  public var consecutiveGatewayFailure: UInt32?
+  /// Percent; nil is 0.
+  public var enforcingConsecutiveGatewayFailure: UInt32?
 
   public init() {}
 
@@ -136,6 +148,10 @@ public struct PassiveHealthCheck: Record {
     $0.field("EnforcingConsecutive5xx", \.enforcingConsecutive5xx, .omitEmpty)
     $0.field("MaxEjectionPercent", \.maxEjectionPercent, .omitEmpty)
     $0.field("BaseEjectionTime", \.baseEjectionTime, .omitEmpty)
+    $0.field("Consecutive5xx", \.consecutive5xx, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("ConsecutiveGatewayFailure", \.consecutiveGatewayFailure, [.omitEmpty, .omitEmptyOnWire])
+    $0.field(
+      "EnforcingConsecutiveGatewayFailure", \.enforcingConsecutiveGatewayFailure, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 

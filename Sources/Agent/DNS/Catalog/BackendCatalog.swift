@@ -39,6 +39,13 @@ package struct BackendCatalog: DNSCatalog {
       askCached(CatalogNodeServices(node: name), place.datacenter, options, loop, completion) { found in
         found.map { .node($0.node) } ?? .notFound
       }
+    case .service(let lookup) where lookup.place.peer.isEmpty && lookup.kind == .apiGateway:
+      var query = HealthServiceNodes(service: lookup.name)
+      query.apiGateway = true
+      askCached(query, lookup.place.datacenter, options, loop, completion) { found in
+        // A server that does not know this query returns the service itself.
+        .instances(found.filter { $0.service.value.kind == ServiceKind.apiGateway })
+      }
     case .service(let lookup) where lookup.place.peer.isEmpty:
       var query = HealthServiceNodes(
         service: lookup.name, tags: lookup.tag.map { [$0] } ?? [], connect: lookup.kind == .mesh)

@@ -37,6 +37,8 @@ package struct ServiceLookup: Hashable, Sendable {
     case mesh
     /// The ingress gateways that expose the service.
     case ingress
+    /// The API gateways that have a route to the service.
+    case apiGateway
   }
 
   package var name: String

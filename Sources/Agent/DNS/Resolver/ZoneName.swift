@@ -32,6 +32,11 @@ enum ZoneName: Equatable {
         }
       }
     }
+    // After the other keywords, because a datacenter or peer may have this name.
+    if let index = labels.lastIndex(of: "api-gateway") {
+      self.init(labels[..<index], keyword: labels[index], suffix: labels[(index + 1)...])
+      return
+    }
     if labels == ["dc"] || labels == ["peer"] {
       self = .parent(.local)
       return
@@ -61,6 +66,8 @@ enum ZoneName: Equatable {
       self = .service(ServiceLookup(name: last, kind: .mesh, place: place))
     case "ingress":
       self = .service(ServiceLookup(name: last, kind: .ingress, place: place))
+    case "api-gateway":
+      self = .service(ServiceLookup(name: last, kind: .apiGateway, place: place))
     case "virtual":
       self = .virtual(last, place)
     default:

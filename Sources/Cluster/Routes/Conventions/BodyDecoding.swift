@@ -16,7 +16,11 @@ extension Request {
     do throws(DecodingError) {
       return try Value(from: value, context)
     } catch {
-      throw .badRequest("Request decode failed: \(error.apiText(Value.schema.name))")
+      let text = "Request decode failed: \(error.apiText(Value.schema.name))"
+      if case .unknownField(_, let name) = error, let reason = EnterpriseMesh.refusal(ofField: name) {
+        throw .badRequest("\(text): \(reason)")
+      }
+      throw .badRequest(text)
     }
   }
 

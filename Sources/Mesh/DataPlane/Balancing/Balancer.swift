@@ -145,16 +145,19 @@ struct Balancer {
   /// `PassiveHealthCheck`.
   ///
   /// - Returns: the duration of the ejection, if this causes one.
-  mutating func record(_ instance: Instance, succeeded: Bool, latency: TimeAmount, at now: NIODeadline) -> TimeAmount? {
+  mutating func record(_ instance: Instance, _ outcome: Outcome, latency: TimeAmount, at now: NIODeadline)
+    -> TimeAmount?
+  {
     instance.observe(latency: latency, at: now)
-    instance.consecutiveFailures = succeeded ? 0 : instance.consecutiveFailures + 1
-    guard !succeeded, let settings = outlierDetection, instance.ejectedUntil <= now, hasAvailableInstance(at: now)
+    instance.consecutiveFailures = outcome == .success ? 0 : instance.consecutiveFailures + 1
+    instance.consecutiveGatewayFailures = outcome == .gatewayFailure ? instance.consecutiveGatewayFailures + 1 : 0
+    guard outcome != .success, let settings = outlierDetection, instance.ejectedUntil <= now,
+      hasAvailableInstance(at: now)
     else { return nil }
-    let threshold = settings.maxFailures == 0 ? 5 : Int(settings.maxFailures)
     let mayEjectMore = ejectedCount * 100 < instances.count * Int(settings.maxEjectionPercent ?? 10)
-    guard instance.consecutiveFailures >= threshold, mayEjectMore else { return nil }
+    guard mayEjectMore, isOutlier(instance, settings) else { return nil }
     instance.consecutiveFailures = 0
-    guard UInt32.random(in: 0..<100, using: &random) < settings.enforcingConsecutive5xx ?? 100 else { return nil }
+    instance.consecutiveGatewayFailures = 0
 
     let base = max(settings.baseEjectionTime ?? .zero, .zero).timeout(default: .seconds(30))
     // Each ejection lasts longer than the last, unless the instance has stayed in for the base time since.
@@ -164,5 +167,19 @@ struct Balancer {
     instance.ejectedUntil = now + duration
     nextRefresh = .distantPast
     return duration
+  }
+
+  /// Whether one of the instance's counts has reached its threshold, and is enforced this time. Such a count starts again.
+  private mutating func isOutlier(_ instance: Instance, _ settings: PassiveHealthCheck) -> Bool {
+    func ejects(_ count: inout Int, at threshold: UInt32, percent: UInt32) -> Bool {
+      guard threshold > 0, percent > 0, count >= threshold else { return false }
+      count = 0
+      return UInt32.random(in: 0..<100, using: &random) < percent
+    }
+    let gatewayThreshold = settings.consecutiveGatewayFailure ?? 5
+    let gatewayPercent = settings.enforcingConsecutiveGatewayFailure ?? 0
+    if ejects(&instance.consecutiveGatewayFailures, at: gatewayThreshold, percent: gatewayPercent) { return true }
+    let threshold = settings.consecutive5xx ?? (settings.maxFailures == 0 ? 5 : settings.maxFailures)
+    return ejects(&instance.consecutiveFailures, at: threshold, percent: settings.enforcingConsecutive5xx ?? 100)
   }
 }

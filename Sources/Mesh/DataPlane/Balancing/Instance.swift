@@ -16,6 +16,7 @@ final class Instance {
   /// Requests or TCP connections in flight.
   var activeCount = 0
   var consecutiveFailures = 0
+  var consecutiveGatewayFailures = 0
   var ejectionCount = 0
   var ejectedUntil = NIODeadline.distantPast
   /// Created for the first request.

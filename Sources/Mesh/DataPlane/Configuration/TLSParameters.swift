@@ -13,11 +13,17 @@ struct TLSParameters: Hashable, Sendable {
   private let minimumVersion: String
   private let maximumVersion: String
   private let cipherSuites: [String]
+  private let curves: [String]
   /// For ALPN.
   var protocols: [String] = []
 
   private static let versions: [String: TLSVersion] = [
     "TLSv1_0": .tlsv1, "TLSv1_1": .tlsv11, "TLSv1_2": .tlsv12, "TLSv1_3": .tlsv13,
+  ]
+
+  private static let knownCurves: [String: NIOTLSCurve] = [
+    "X25519MLKEM768": .x25519_MLKEM768, "X25519": .x25519, "P-256": .secp256r1, "P-384": .secp384r1,
+    "P-521": .secp521r1,
   ]
 
   /// For TLS 1.2, unless a config entry names others: those with forward secrecy and authenticated encryption.
@@ -34,6 +40,7 @@ struct TLSParameters: Hashable, Sendable {
     minimumVersion = settings.tlsMinVersion
     maximumVersion = settings.tlsMaxVersion
     cipherSuites = settings.cipherSuites
+    curves = settings.ecdhCurves
   }
 
   /// Reads files.
@@ -75,6 +82,12 @@ struct TLSParameters: Hashable, Sendable {
     settings.minimumTLSVersion = Self.versions[minimumVersion] ?? .tlsv12
     settings.maximumTLSVersion = Self.versions[maximumVersion]
     settings.cipherSuites = (cipherSuites.isEmpty ? Self.defaultCipherSuites : cipherSuites).joined(separator: ":")
+    if !curves.isEmpty {
+      settings.curves = try curves.map { name in
+        guard let curve = Self.knownCurves[name] else { throw ProxyError("there is no curve \(name.goQuoted)") }
+        return curve
+      }
+    }
     settings.applicationProtocols = protocols
     return try NIOSSLContext(configuration: settings)
   }

@@ -179,7 +179,7 @@ final class DownstreamConnection {
       startTCPProxy(chain)
       return
     }
-    let detector = ProtocolDetector.http(connection) { [self] stream in
+    let detector = ProtocolDetector.http(connection, maxHeadSize: chain.maxHeadSize) { [self] stream in
       stream.delegate = Exchange(downstream: stream, source: self, worker: worker)
     }
     connection.setDelegate(detector)

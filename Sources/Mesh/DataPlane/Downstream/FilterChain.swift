@@ -1,5 +1,6 @@
 import Model
 import NIOSSL
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// What a listener does with the connections that match: TLS, intentions, and then either TCP proxying or HTTP filters.
@@ -26,6 +27,12 @@ final class FilterChain {
 
   var isTCP: Bool { http == nil }
   var requiresClientCertificate: Bool { settings.tls?.requiresCaller == true }
+
+  /// The limit on a request's headers, in bytes.
+  var maxHeadSize: Int {
+    guard let limit = settings.http?.maxRequestHeadersKB, limit > 0 else { return Head.maxSize }
+    return min(limit, RequestHeaderLimit.maximum) << 10
+  }
 
   /// What a client may do; nil if the chain does not enforce intentions.
   func policy(for peer: PeerIdentity?) -> RBACPolicy? {
@@ -55,5 +62,6 @@ final class FilterChain {
   /// Whether a connection that was accepted by another chain can continue under this one.
   func isCompatible(with other: FilterChain) -> Bool {
     settings.tls?.requiresCaller == other.settings.tls?.requiresCaller && isTCP == other.isTCP
+      && maxHeadSize == other.maxHeadSize
   }
 }

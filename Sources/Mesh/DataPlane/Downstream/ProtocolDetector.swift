@@ -14,12 +14,16 @@ final class ProtocolDetector: ConnectionDelegate {
   }
 
   /// Chooses between HTTP/1 and HTTP/2.
-  static func http(_ connection: Connection, onRequest: @escaping (any HTTPStream) -> Void) -> ProtocolDetector {
+  static func http(
+    _ connection: Connection, maxHeadSize: Int = Head.maxSize, onRequest: @escaping (any HTTPStream) -> Void
+  ) -> ProtocolDetector {
     ProtocolDetector(connection) { bytes in
       guard let start = bytes.getString(at: bytes.readerIndex, length: 4) else { return nil }
       // The HTTP/2 preface begins with a method that HTTP/1 does not have (RFC 9113 section 3.4).
-      if start == "PRI " { return try HTTP2Connection(connection, role: .server(onRequest: onRequest)) }
-      return try HTTP1Server(connection, onRequest: onRequest)
+      if start == "PRI " {
+        return try HTTP2Connection(connection, role: .server(onRequest: onRequest), maxHeadSize: maxHeadSize)
+      }
+      return try HTTP1Server(connection, maxHeadSize: maxHeadSize, onRequest: onRequest)
     }
   }
 

@@ -27,7 +27,7 @@ struct TCPProxy {
     }
     instance.activeCount += 1
     ConnectAttempt.start(to: instance.endpoint, in: chosen) { upstream in
-      chosen.recordOutcome(of: instance, succeeded: upstream != nil, since: start)
+      chosen.record(upstream == nil ? .gatewayFailure : .success, of: instance, since: start)
       if let upstream {
         upstream.onClose.append { instance.activeCount -= 1 }
         Tunnel.join(downstream: downstream, upstream: upstream, info: info)

@@ -16,7 +16,7 @@ final class HTTP1Client: HTTP1Connection, ConnectionDelegate, HTTPStream, Channe
   private static let getRequest = HTTPRequestHead(version: .http1_1, method: .GET, uri: "/")
   private static let headRequest = HTTPRequestHead(version: .http1_1, method: .HEAD, uri: "/")
 
-  private let decoder = HTTPResponseDecoder(limitConfiguration: HTTP1Connection.limits)
+  private let decoder = HTTPResponseDecoder(limitConfiguration: HTTP1Connection.limits())
   /// Called when the connection can take another request.
   private let onIdle: (HTTP1Client) -> Void
   private var state = State.idle(wasUsed: false)

@@ -21,10 +21,10 @@ class HTTP1Connection {
     case unframed
   }
 
-  static var limits: NIOHTTPDecoderLimitConfiguration {
+  static func limits(maxHeadSize: Int = Head.maxSize) -> NIOHTTPDecoderLimitConfiguration {
     var limits = NIOHTTPDecoderLimitConfiguration()
-    limits.maxHeaderFieldSize = Head.maxSize
-    limits.maxHeaderListSize = Head.maxSize
+    limits.maxHeaderFieldSize = maxHeadSize
+    limits.maxHeaderListSize = maxHeadSize
     return limits
   }
 

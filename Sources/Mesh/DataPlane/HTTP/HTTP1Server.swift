@@ -17,7 +17,7 @@ final class HTTP1Server: HTTP1Connection, ConnectionDelegate, HTTPStream, Channe
 
   private static let maxUndecodedInput = 1 << 20
 
-  private let decoder = HTTPRequestDecoder(limitConfiguration: HTTP1Connection.limits)
+  private let decoder: HTTPRequestDecoder
   /// Gives the stream a delegate for a new request.
   private let onRequest: (any HTTPStream) -> Void
   private var request = RequestState.complete
@@ -30,7 +30,9 @@ final class HTTP1Server: HTTP1Connection, ConnectionDelegate, HTTPStream, Channe
   private var headStartedAt: NIODeadline?
   private var idleTimeout = Timeouts.downstreamIdle
 
-  init(_ connection: Connection, onRequest: @escaping (any HTTPStream) -> Void) throws {
+  init(_ connection: Connection, maxHeadSize: Int = Head.maxSize, onRequest: @escaping (any HTTPStream) -> Void) throws
+  {
+    decoder = HTTPRequestDecoder(limitConfiguration: Self.limits(maxHeadSize: maxHeadSize))
     self.onRequest = onRequest
     super.init(connection)
     try connection.channel.pipeline.syncOperations.addHandler(self)

@@ -62,24 +62,28 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
   /// Until the peer's settings arrive, the minimum that RFC 9113 recommends.
   private var peerMaxConcurrentStreams = 100
   private var window = ReceiveWindow()
+  private var earlyAck = EarlySettingsAck()
 
-  init(_ connection: Connection, role: Role) throws {
+  init(_ connection: Connection, role: Role, maxHeadSize: Int = Head.maxSize) throws {
     self.connection = connection
     self.role = role
     isServer = if case .server = role { true } else { false }
     connection.flushesPipeline = true
-    try connection.channel.pipeline.syncOperations.addHandlers(makeCodec(), self)
+    try connection.channel.pipeline.syncOperations.addHandlers(makeCodec(maxHeadSize: maxHeadSize), self)
     write(.windowUpdate(windowSizeIncrement: ReceiveWindow.size), on: .rootStream)
   }
 
-  private func makeCodec() -> NIOHTTP2Handler {
+  private func makeCodec(maxHeadSize: Int) -> NIOHTTP2Handler {
     var settings = NIOHTTP2Handler.ConnectionConfiguration()
     settings.initialSettings = [
       HTTP2Setting(parameter: .maxConcurrentStreams, value: Self.maxConcurrentStreams),
-      HTTP2Setting(parameter: .maxHeaderListSize, value: Head.maxSize),
+      HTTP2Setting(parameter: .maxHeaderListSize, value: maxHeadSize),
       HTTP2Setting(parameter: .initialWindowSize, value: HTTP2Stream.windowSize),
     ]
     if !isServer { settings.initialSettings.append(HTTP2Setting(parameter: .enablePush, value: 0)) }
+    // Enough frames of 16 KiB for the largest head.
+    settings.maximumSequentialContinuationFrames = max(
+      settings.maximumSequentialContinuationFrames, maxHeadSize >> 14 + 1)
     settings.controlFrameRateLimit.windowLength = .milliseconds(20)
     // Stops rapid resets (CVE-2023-44487), yet allows for the cancellations of many clients behind another proxy. Upstreams
     // are exempt: they can reset only streams that the proxy has opened, and some do so after every response.
@@ -183,7 +187,8 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
 
   func received(_ bytes: ByteBuffer) {
     window.bytesSinceCheck += bytes.readableBytes
-    connection.context?.fireChannelRead(NIOAny(bytes))
+    let input = isServer ? earlyAck.rewrite(bytes) : bytes
+    connection.context?.fireChannelRead(NIOAny(input))
     connection.scheduleFlush()
   }
 

@@ -2,7 +2,7 @@ import Basics
 
 /// The head of a request or a response, independent of the HTTP version.
 final class Head {
-  /// The limit for all header fields together, in bytes.
+  /// The default limit for all header fields together, in bytes.
   static let maxSize = 60 << 10
 
   var method = ""

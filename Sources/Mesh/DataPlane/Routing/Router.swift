@@ -5,10 +5,13 @@ import ProconsulProxySpec
 /// A route table, compiled and linked to one worker's clusters.
 final class Router {
   private let worker: Worker
+  /// There, a prefix that is rewritten to `/` leaves no `//` behind. A `service-router` replaces it literally.
+  private let isAPIGateway: Bool
   private var virtualHosts: [(domain: String, routes: [Route])] = []
 
   init(_ table: RouteTable, worker: Worker) {
     self.worker = worker
+    isAPIGateway = worker.configuration.snapshot.kind == ServiceKind.apiGateway
     for host in table.hosts {
       var routes: [Route] = []
       for route in host.routes {
@@ -35,7 +38,9 @@ final class Router {
     }
     if let rewrite = route.prefixRewrite {
       request.headers["x-envoy-original-path"] = request.target
-      request.path = rewrite.replacement + request.path.dropping(bytes: rewrite.matchedLength)
+      let rest = request.path.dropping(bytes: rewrite.matchedLength)
+      let stripsPrefix = isAPIGateway && rewrite.replacement == "/" && rest.begins(with: "/")
+      request.path = stripsPrefix ? rest : rewrite.replacement + rest
       guard request.isWellFormedRequest else { return .reject(.malformed) }
     }
     target.requestMutations.apply(to: request)

@@ -81,9 +81,9 @@ final class Cluster {
   }
 
   /// Feeds the latency estimate and outlier detection.
-  func recordOutcome(of instance: Instance, succeeded: Bool, since start: NIODeadline) {
+  func record(_ outcome: Outcome, of instance: Instance, since start: NIODeadline) {
     let now = worker.loop.now
-    guard let ejection = balancer.record(instance, succeeded: succeeded, latency: now - start, at: now) else { return }
+    guard let ejection = balancer.record(instance, outcome, latency: now - start, at: now) else { return }
     stats.ejections += 1
     worker.logger.warning(
       "ejected an instance that keeps failing",

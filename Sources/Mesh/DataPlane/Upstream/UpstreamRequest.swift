@@ -71,7 +71,7 @@ final class UpstreamRequest: StreamDelegate {
   func received(_ part: Part) {
     guard let exchange else { return }
     if case .head(let response, _) = part {
-      cluster.recordOutcome(of: instance, succeeded: response.status < 500, since: startedAt)
+      cluster.record(Outcome(status: response.status), of: instance, since: startedAt)
     }
     if part.ends { release() }
     exchange.upstreamReceived(part)
@@ -82,7 +82,7 @@ final class UpstreamRequest: StreamDelegate {
     // After any other failure, there is no live stream to reset.
     if failure == .timeout { cancel() } else { release() }
     if failure == .connectFailure || failure == .reset || failure == .timeout {
-      cluster.recordOutcome(of: instance, succeeded: false, since: startedAt)
+      cluster.record(.gatewayFailure, of: instance, since: startedAt)
     }
     exchange.upstreamFailed(failure)
   }

@@ -54,6 +54,7 @@ extension ServiceRouteHTTPMatch {
     header = match.headers.map { header in
       var result = ServiceRouteHTTPMatchHeader()
       result.name = header.name
+      result.invert = header.invert
       switch header.match {
       case "exact": result.exact = header.value
       case "prefix": result.prefix = header.value
@@ -77,7 +78,7 @@ extension ServiceRouteHTTPMatch {
 }
 
 extension ProxyRoute {
-  /// - Parameter backends: the route to each service of the rule.
+  /// - Parameter backends: the route to each service of the rule. Their weights are above 0.
   init(_ rule: HTTPRouteRule, _ backends: [(service: HTTPService, route: ProxyRoute)]) {
     self.init()
     handling.requestHeaders = HTTPHeaderModifiers(rule.filters.headers)

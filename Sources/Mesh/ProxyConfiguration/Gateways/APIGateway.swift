@@ -1,66 +1,108 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
+import ProconsulSubjects
+
+extension ProxyInputs {
+  mutating func listeners(of gateway: APIGateway) -> [AttachedListener] {
+    let bound = entry(BoundAPIGateway.self, gateway.name)
+    return AttachedListener.all(of: gateway, bound) { answer(ConfigEntryGet($0, $1)) ?? nil }
+  }
+}
+
+/// What all ports of an API gateway share.
+private struct APIContext {
+  let gateway: Gateway
+  let limits: RouteLimits
+  let headers: ProxyHeaders
+}
 
 extension ProxySnapshot {
   /// Adds the listeners of an API gateway, with the routes that the servers have bound to them.
   mutating func addAPI(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    let entry = inputs.entry(APIGateway.self, gateway.name)
-    let bound = inputs.entry(BoundAPIGateway.self, gateway.name)
-    var ports: [APIPort] = []
-    for settings in entry?.listeners ?? [] {
-      guard let binding = bound?.listeners.first(where: { $0.name == settings.name }) else { continue }
-      // Listeners that share a port have the same protocol and host name.
-      if let place = ports.firstIndex(where: { $0.number == settings.port }) {
-        ports[place].listeners.append((settings, binding))
-      } else {
-        ports.append(APIPort(number: settings.port, protocol: settings.protocol, listeners: [(settings, binding)]))
-      }
-    }
-    for port in ports {
+    guard let entry = inputs.entry(APIGateway.self, gateway.name) else { return }
+    let attached = inputs.listeners(of: entry)
+    let context = APIContext(
+      gateway: gateway, limits: RouteLimits(attached, defaults: entry.defaults), headers: ProxyHeaders(gateway))
+    problems += context.headers.problems
+    for port in APIPort.all(attached, defaults: entry.tls) {
       let presented = port.certificates.compactMap { ProxyCertificate($0, from: &inputs) }
       // Never fall back to plaintext because a certificate is missing.
-      if port.requiresTLS, presented.isEmpty {
+      if port.namesCertificates, presented.isEmpty {
         closed.append("port \(port.number): none of its certificates exists")
         continue
       }
-      let found =
-        ServiceProtocol(rawValue: port.protocol) == .http
-        ? httpChain(to: port, presented.first, of: gateway, from: &inputs)
-        : tcpChain(to: port, of: gateway, from: &inputs)
-      guard case (let name, var filterChain)? = found else { continue }
-      if !presented.isEmpty { filterChain.tls = port.tls(presented) }
-      listeners += gateway.listeners(name, port.number, [filterChain], readsServerName: !presented.isEmpty)
+      let added =
+        ServiceProtocol.hasRequests(port.protocol)
+        ? httpListeners(at: port, presented, context, from: &inputs)
+        : tcpListeners(at: port, presented, context, from: &inputs)
+      if added.isEmpty { continue }
+      listeners += added
       certificates += presented.filter { !certificates.contains($0) }
     }
   }
 
-  /// The filter chain of an HTTP port; nil if no route is bound to it.
-  private mutating func httpChain(
-    to port: APIPort, _ certificate: ProxyCertificate?, of gateway: Gateway, from inputs: inout some ProxyInputs
-  ) -> (listener: String, ListenerChain)? {
+  /// The listeners of an HTTP port; empty if no route is bound to it. Hosts with their own certificate are selected by SNI.
+  private mutating func httpListeners(
+    at port: APIPort, _ presented: [ProxyCertificate], _ context: APIContext, from inputs: inout some ProxyInputs
+  ) -> [ProxyListener] {
+    let gateway = context.gateway
     var hosts = RoutedHosts()
-    for (settings, binding) in port.listeners {
-      for reference in binding.routes {
-        guard let route = inputs.entry(HTTPRoute.self, reference.name) else { continue }
-        let routes = route.rules.flatMap { self.routes($0, of: gateway, from: &inputs) }
-        for host in settings.hosts(of: route) { hosts.add(routes, to: host, name: "\(gateway.name)-\(settings.name)") }
+    var secrets = HostSecrets()
+    for listener in port.listeners {
+      for route in listener.httpRoutes {
+        let source = route.rules.flatMap(\.services).compactMap { port.secret(of: $0.tls) }.first
+        guard canServe(route.name, with: source) else { continue }
+        let routes = route.rules.flatMap { self.routes($0, context, from: &inputs) }
+        for host in listener.hosts(of: route) {
+          hosts.add(routes, to: host, name: "\(gateway.name)-\(listener.settings.name)")
+          guard let source, !secrets.assign(source, to: host) else { continue }
+          problems.append("route \(route.name): its TLS.SDS is ignored, because an earlier route sets one for \(host)")
+        }
       }
     }
-    if hosts.all.isEmpty { return nil }
-    let table = "\(port.number)"
-    routeTables.append(gateway.routeTable(table, hosts.all.map { $0.virtualHost(port: port.number) }))
-    return ("http", gateway.httpChain("http", table, label: certificate?.name ?? table))
+
+    func chain(_ table: String, _ tls: ListenerTLS?) -> ListenerChain {
+      var chain = gateway.httpChain(port.protocol, table, label: presented.first?.name ?? table)
+      chain.tls = tls
+      chain.http?.maxRequestHeadersKB = port.maxRequestHeadersKB
+      context.headers.apply(to: &chain)
+      return chain
+    }
+    func table(_ name: String, _ hosts: [RoutedHosts.Host]) -> RouteTable {
+      gateway.routeTable(name, hosts.map { context.headers.applied(to: $0.virtualHost(port: port.number)) })
+    }
+
+    if hosts.all.isEmpty { return [] }
+    let name = "\(port.number)"
+    routeTables.append(table(name, hosts.all))
+    var chains = secrets.named.map { host, source in
+      var named = chain(name, port.tls(source))
+      named.match.serverNames = [host]
+      return named
+    }
+    let general = secrets.general.map(port.tls) ?? port.tls(presented)
+    if general != nil || chains.isEmpty {
+      chains.append(chain(name, general))
+    } else if case let open = hosts.all.filter({ !secrets.covers($0.host) }), !open.isEmpty {
+      // A host with a certificate must not be reachable without TLS.
+      routeTables.append(table("\(name)_plaintext", open))
+      chains.append(chain("\(name)_plaintext", nil))
+    }
+    let readsServerName = !presented.isEmpty || !secrets.named.isEmpty
+    return gateway.listeners(port.protocol, port.number, chains, readsServerName: readsServerName)
   }
 
   /// The routes of a rule, one per match. Adds the clusters that they lead to.
   private mutating func routes(
-    _ rule: HTTPRouteRule, of gateway: Gateway, from inputs: inout some ProxyInputs
+    _ rule: HTTPRouteRule, _ context: APIContext, from inputs: inout some ProxyInputs
   ) -> [ProxyRoute] {
     var backends: [(service: HTTPService, route: ProxyRoute)] = []
-    for service in rule.services {
+    for service in rule.weightedServices {
+      // A service without weight keeps its cluster, so that it is ready when it gets one.
+      let parts = add(service.name, context.limits.config(of: service.name), of: context.gateway, from: &inputs)
       // The rule replaces the service's router, so only the router's default route applies.
-      guard let route = add(service.name, of: gateway, from: &inputs)?.routes.last else { continue }
+      guard let route = parts?.routes.last, service.weight > 0 else { continue }
       backends.append((service, route))
     }
     if backends.isEmpty { return [] }
@@ -73,40 +115,26 @@ extension ProxySnapshot {
     }
   }
 
-  /// The filter chain of a TCP port. It uses one route to one service; the servers report a conflict if there are more.
-  private mutating func tcpChain(
-    to port: APIPort, of gateway: Gateway, from inputs: inout some ProxyInputs
-  ) -> (listener: String, ListenerChain)? {
-    let reference = port.listeners.lazy.flatMap { $0.binding.routes }.first
-    let route = reference.flatMap { inputs.entry(TCPRoute.self, $0.name) }
-    guard let service = route?.services.first else { return nil }
-    let parts = add(service.name, of: gateway, from: &inputs)
-    return parts.flatMap { gateway.tcpChain($0) }.map { (service.name, $0) }
-  }
-}
-
-/// A port and the listeners bound to it.
-private struct APIPort {
-  let number: Int
-  let `protocol`: String
-  var listeners: [(settings: APIGatewayListener, binding: BoundAPIGatewayListener)]
-
-  var requiresTLS: Bool { listeners.contains { !$0.settings.tls.certificates.isEmpty } }
-
-  /// Without duplicates.
-  var certificates: [ResourceReference] {
-    listeners.flatMap(\.binding.certificates).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+  /// The listeners of a TCP port. They use one route to one service; the servers report a conflict if there are more.
+  private mutating func tcpListeners(
+    at port: APIPort, _ presented: [ProxyCertificate], _ context: APIContext, from inputs: inout some ProxyInputs
+  ) -> [ProxyListener] {
+    guard let route = port.listeners.flatMap(\.tcpRoutes).first, let service = route.services.first else { return [] }
+    let source = port.secret(of: service.tls)
+    guard canServe(route.name, with: source),
+      let parts = add(service.name, context.limits.config(of: service.name), of: context.gateway, from: &inputs),
+      var chain = context.gateway.tcpChain(parts)
+    else { return [] }
+    chain.tls = source.map(port.tls) ?? port.tls(presented)
+    return context.gateway.listeners(service.name, port.number, [chain], readsServerName: !presented.isEmpty)
   }
 
-  func tls(_ certificates: [ProxyCertificate]) -> ListenerTLS {
-    var tls = ListenerTLS()
-    if let settings = listeners.first?.settings.tls {
-      tls.versions.tlsMinVersion = settings.minVersion
-      tls.versions.tlsMaxVersion = settings.maxVersion
-      tls.versions.cipherSuites = settings.cipherSuites
-    }
-    tls.certificates = certificates.map(\.name)
-    return tls
+  /// Whether a route's own certificate, if it has one, can be fetched. If not, the route is recorded as closed.
+  private mutating func canServe(_ route: String, with source: GatewayTLSSDSConfig?) -> Bool {
+    guard source?.clusterName == "" else { return true }
+    let reason = "route \(route): TLS.SDS has no ClusterName; set it in the route, the listener or the gateway"
+    if !closed.contains(reason) { closed.append(reason) }
+    return false
   }
 }
 
@@ -123,15 +151,5 @@ extension ProxyCertificate {
       certificate = entry.certificate
       privateKey = Secret(entry.privateKey)
     }
-  }
-}
-
-extension APIGatewayListener {
-  /// The route's host names that this listener accepts.
-  fileprivate func hosts(of route: HTTPRoute) -> [String] {
-    let general = hostname.isEmpty ? "*" : hostname.lowercased()
-    if route.hostnames.isEmpty { return [general] }
-    return route.hostnames.map { $0.lowercased() }
-      .filter { general == "*" || $0 == general || (general.hasPrefix("*.") && $0.hasSuffix(general.dropFirst())) }
   }
 }

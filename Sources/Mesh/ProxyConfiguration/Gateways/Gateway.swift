@@ -16,8 +16,7 @@ extension ProxySnapshot {
   /// The snapshot of a gateway of any kind.
   static func gateway(_ registration: ProxyRegistration, from inputs: inout some ProxyInputs) -> ProxySnapshot {
     let service = registration.service
-    let entry = service.proxyKind == .ingressGateway ? inputs.entry(IngressGateway.self, service.service) : nil
-    let hosts = entry?.certifiedHosts(datacenter: registration.datacenter, domain: registration.domain) ?? []
+    let hosts = registration.certifiedHosts(from: &inputs)
     // A single server name would make the CA reject the whole certificate.
     let refused = hosts.filter(ServerNames(domain: registration.domain).areCovered)
     var snapshot = ProxySnapshot(
@@ -43,6 +42,21 @@ extension ProxySnapshot {
       snapshot.closed.append("bind address \(name): \(place.address.goQuoted) is not an IP address")
     }
     return snapshot
+  }
+}
+
+extension ProxyRegistration {
+  /// The DNS names for the mesh certificate of a gateway that presents it to clients outside the mesh.
+  fileprivate func certifiedHosts(from inputs: inout some ProxyInputs) -> [String] {
+    switch service.proxyKind {
+    case .ingressGateway:
+      let entry = inputs.entry(IngressGateway.self, service.service)
+      return entry?.certifiedHosts(datacenter: datacenter, domain: domain) ?? []
+    case .apiGateway:
+      guard let entry = inputs.entry(APIGateway.self, service.service) else { return [] }
+      return entry.dnsNames(of: inputs.listeners(of: entry), datacenter: datacenter, domain: domain)
+    case .terminatingGateway, .meshGateway, .sidecar, nil: return []
+    }
   }
 }
 

@@ -17,6 +17,10 @@ struct GatewayOptions: Record {
   /// Whether `keepAlive` applies to connections that leave the mesh or the datacenter.
   var enableKeepAlive = false
   var keepAlive = TCPKeepAlive()
+  /// For API gateways: whether to hide the `server` and `x-envoy-…` headers. It takes precedence over `serverHeaderName`.
+  var suppressEnvoyHeaders = false
+  /// For API gateways: the value of the `server` header.
+  var serverHeaderName = ""
 
   /// The options that determine where the gateway listens.
   static let binding = ["bind_addresses", "no_default_bind", "bind_tagged_addresses"].flatMap {
@@ -31,6 +35,8 @@ struct GatewayOptions: Record {
     $0.field("EnvoyGatewayNoDefaultBind", \.noDefaultBind, aliases: ["EnvoyMeshGatewayNoDefaultBind"])
     $0.field("EnvoyDNSDiscoveryType", \.dnsDiscoveryType)
     $0.field("EnvoyGatewayRemoteTCPEnableKeepalive", \.enableKeepAlive)
+    $0.field("EnvoySuppressEnvoyHeaders", \.suppressEnvoyHeaders)
+    $0.field("EnvoyServerHeaderName", \.serverHeaderName)
     $0.embed(\.keepAlive, prefix: "EnvoyGatewayRemoteTCPKeepalive")
   }
 }

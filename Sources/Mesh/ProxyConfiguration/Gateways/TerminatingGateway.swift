@@ -27,7 +27,8 @@ extension ProxySnapshot {
       if let leaf { certificates.append(ProxyCertificate(name, leaf)) }
       let service = LinkedServiceParts(
         link: link, protocol: ServiceProtocol.of(defaults, global), resolver: resolver, callers: callers,
-        certificates: leaf == nil ? [] : [name], scope: gateway.scope)
+        certificates: leaf == nil ? [] : [name], maxRequestHeadersKB: Int(defaults?.maxRequestHeadersKB ?? 0),
+        scope: gateway.scope)
       for cluster in clusters.map(service.cluster) {
         self.clusters.append(cluster)
         chains.append(service.chain(to: cluster))
@@ -46,6 +47,8 @@ private struct LinkedServiceParts {
   let callers: CallerPolicy
   /// The names of the certificates with the service's identity.
   let certificates: [String]
+  /// 0 falls back to the gateway's option.
+  let maxRequestHeadersKB: Int
   let scope: MeshScope
 
   var hasRequests: Bool { ServiceProtocol.hasRequests(`protocol`) }
@@ -84,6 +87,7 @@ private struct LinkedServiceParts {
     http.routeTable = cluster.name
     http.tellsCaller = scope.forwardsClientCert(`protocol`)
     http.normalization = scope.normalization
+    http.maxRequestHeadersKB = maxRequestHeadersKB
     chain.http = http
     return chain
   }

@@ -20,7 +20,14 @@ struct MeshScope {
   /// TLS settings for connections from other proxies.
   var incomingTLS: MeshDirectionalTLSConfig { settings.tls?.incoming ?? MeshDirectionalTLSConfig() }
   /// TLS settings for connections to other proxies.
-  var outgoingTLS: MeshDirectionalTLSConfig { settings.tls?.outgoing ?? MeshDirectionalTLSConfig() }
+  var outgoingTLS: MeshDirectionalTLSConfig {
+    var tls = settings.tls?.outgoing ?? MeshDirectionalTLSConfig()
+    // Envoy calls with TLS 1.2 unless it is told otherwise. That version has no post-quantum key exchange, and fails if the
+    // curves lack that of the certificate.
+    let needsTLS13 = [tls, incomingTLS].contains { !$0.ecdhCurves.isEmpty || $0.tlsMinVersion == "TLSv1_3" }
+    if needsTLS13, ["", "TLS_AUTO"].contains(tls.tlsMaxVersion) { tls.tlsMaxVersion = "TLSv1_3" }
+    return tls
+  }
   /// Whether to pass the caller's identity in `x-forwarded-client-cert`. gRPC services do not get the header.
   func forwardsClientCert(_ protocol: String) -> Bool {
     ServiceProtocol(rawValue: `protocol`) != .grpc && settings.http?.sanitizeXForwardedClientCert != true

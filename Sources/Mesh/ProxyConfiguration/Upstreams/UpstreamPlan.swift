@@ -19,6 +19,7 @@ struct UpstreamPlan {
     self.upstream = upstream
     var config = UpstreamConfig(opaque: upstream.config)
     config.protocol = config.protocol.lowercased()
+    config.passiveHealthCheck = config.passiveHealthCheck ?? config.limits?.passiveHealthCheck
     self.config = config
     if upstream.knownType == .preparedQuery {
       destination = .query

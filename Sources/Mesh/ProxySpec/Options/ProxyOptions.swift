@@ -15,6 +15,8 @@ package struct ProxyOptions: Record {
   /// Milliseconds; 0 disables the timeout, nil keeps the proxy's default.
   package var localIdleTimeoutMs: Int?
   package var maxInboundConnections = 0
+  /// KiB; 0 keeps the proxy's default.
+  package var maxRequestHeadersKB = 0
   /// "" or `exact_balance`.
   package var balanceInboundConnections = ""
   /// Milliseconds.
@@ -36,6 +38,7 @@ package struct ProxyOptions: Record {
     $0.field("LocalRequestTimeoutMs", \.localRequestTimeoutMs)
     $0.field("LocalIdleTimeoutMs", \.localIdleTimeoutMs)
     $0.field("MaxInboundConnections", \.maxInboundConnections)
+    $0.field("MaxRequestHeadersKB", \.maxRequestHeadersKB)
     $0.field("BalanceInboundConnections", \.balanceInboundConnections)
     $0.field("XDSFetchTimeoutMs", \.xdsFetchTimeoutMs)
     $0.field("EnvoyPublicListenerJSON", \.envoyPublicListenerJSON)

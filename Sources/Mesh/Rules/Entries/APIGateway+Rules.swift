@@ -16,7 +16,12 @@ extension APIGateway: EntryRules {
     try require(!listeners.isEmpty, "Listeners is empty; add a listener with a Name, a Port and a Protocol")
     try checkNames()
     try checkPorts()
-    for listener in listeners { try listener.check() }
+    try TLSRules.check(
+      minimum: tls.tlsMinVersion, maximum: tls.tlsMaxVersion, suites: tls.cipherSuites, prefix: "TLS: ")
+    // A cluster alone is useful, because listeners and routes inherit it.
+    if let sds = tls.sds, !sds.certResource.isEmpty { try sds.check(gateway: tls, "gateway") }
+    try defaults?.check("Defaults")
+    for listener in listeners { try listener.check(gateway: tls) }
     try requireName()
   }
 
@@ -47,10 +52,12 @@ extension APIGateway: EntryRules {
 }
 
 extension APIGatewayListener {
-  fileprivate func check() throws(ConfigEntryError) {
+  fileprivate func check(gateway: GatewayTLSConfig) throws(ConfigEntryError) {
+    // Consul 1.21 refuses `grpc`. Proxies serve such a listener if a newer leader has stored it.
     try require(
-      [.tcp, .http].contains(ServiceProtocol(rawValue: `protocol`)),
-      "an API gateway cannot listen for \(`protocol`.goQuoted); set Protocol to http or tcp")
+      [.tcp, .http, .http2].contains(ServiceProtocol(rawValue: `protocol`)),
+      "an API gateway cannot listen for \(`protocol`.goQuoted); set Protocol to tcp, http or http2, which also carries "
+        + "gRPC")
     try require(
       hostname.isEmpty || ServiceProtocol.hasRequests(`protocol`),
       "a tcp listener cannot match a Hostname; remove it, or use the http protocol")
@@ -71,6 +78,27 @@ extension APIGatewayListener {
         !certificate.name.isEmpty, "a certificate of a listener has no Name; name the config entry that holds it")
     }
     try TLSRules.check(minimum: tls.minVersion, maximum: tls.maxVersion, suites: tls.cipherSuites)
+    let place = "listener \(name.goQuoted)"
+    let versions = tls.versions(gateway: gateway)
+    try TLSRules.check(
+      minimum: versions.tlsMinVersion, maximum: versions.tlsMaxVersion, suites: [],
+      prefix: "\(place), with the gateway's TLS: ")
+    try tls.sds?.check(gateway: gateway, place)
+    try require(
+      tls.certificates.isEmpty || tls.sds?.certResource.isEmpty != false,
+      "the \(place) has both TLS.Certificates and TLS.SDS; keep one")
+    if let problem = RequestHeaderLimit.problem(maxRequestHeadersKB) { throw ConfigEntryError("\(place): \(problem)") }
+  }
+}
+
+extension APIGatewayTLS {
+  /// The versions and cipher suites of a listener. Unset fields fall back to the gateway's.
+  package func versions(gateway: GatewayTLSConfig) -> MeshDirectionalTLSConfig {
+    var versions = MeshDirectionalTLSConfig()
+    versions.tlsMinVersion = minVersion.isEmpty ? gateway.tlsMinVersion : minVersion
+    versions.tlsMaxVersion = maxVersion.isEmpty ? gateway.tlsMaxVersion : maxVersion
+    versions.cipherSuites = cipherSuites.isEmpty ? gateway.cipherSuites : cipherSuites
+    return versions
   }
 }
 

@@ -38,6 +38,7 @@ struct EntryReader {
     if folded == "namespace" || folded.hasSuffix(".namespace") {
       return text + ": namespaces are not supported; remove the key"
     }
+    if let reason = EnterpriseMesh.refusal(ofField: path) { return "\(text): \(reason)" }
     // Only the API gateway kinds have an empty `JWT` field.
     let isGatewayToken = !underscores && folded.contains(".jwt.")
     return isGatewayToken ? text + ": API gateways do not verify JWTs; require them in intentions instead" : text
@@ -51,7 +52,9 @@ struct EntryReader {
     var unknownKeys: [String] = []
     for (key, value) in members {
       guard let index = index(of: key, in: fields) else {
-        unknownKeys.append(Self.member(path, key))
+        // Clients of newer releases send null for the Enterprise fields that they do not use.
+        let isUnused = value == .null && EnterpriseMesh.refusal(ofField: key) != nil
+        if !isUnused { unknownKeys.append(Self.member(path, key)) }
         continue
       }
       written.append((index, value))

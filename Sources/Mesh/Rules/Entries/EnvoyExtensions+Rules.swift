@@ -6,6 +6,7 @@ enum EnvoyExtensionRules {
     extensions.enumerated().compactMap { index, item in
       let place = "invalid EnvoyExtensions[\(index)]"
       if item.name.isEmpty { return "\(place): Name is required" }
+      if let reason = EnterpriseMesh.refusal(ofExtension: item.name) { return "\(place)[\(item.name)]: \(reason)" }
       guard let rules = builtIn[item.name] else {
         let names = builtIn.keys.sorted().joined(separator: ", ")
         return "\(place)[\(item.name)]: unknown extension; use one of \(names)"

@@ -5,9 +5,7 @@ extension HTTPRoute: EntryRules {
     parents.normalizeParents()
     for rule in rules.indices {
       for match in rules[rule].matches.indices { rules[rule].matches[match].normalize() }
-      for service in rules[rule].services.indices where rules[rule].services[service].weight <= 0 {
-        rules[rule].services[service].weight = 1
-      }
+      rules[rule].services = rules[rule].weightedServices
     }
   }
 
@@ -24,9 +22,41 @@ extension HTTPRoute: EntryRules {
     }
     for (rule, content) in rules.enumerated() {
       for (index, match) in content.matches.enumerated() { try match.check("Rule[\(rule)], Match[\(index)]") }
+      for (index, service) in content.services.enumerated() {
+        try checkBackend(service.limits, service.tls, "Rule[\(rule)], Services[\(index)]")
+      }
     }
+    let secrets = rules.flatMap(\.services).compactMap(\.tls?.sds).filter { !$0.isEmptyValue }
+    try require(
+      secrets.allSatisfy { $0 == secrets.first },
+      "the services differ in TLS.SDS, but a certificate is selected by host name before any rule applies; give them the "
+        + "same, or use separate routes with their own Hostnames")
     try requireName()
   }
+}
+
+extension HTTPRouteRule {
+  /// The services with the weights that apply. Clients send 0 for a weight that is not set, so it means no requests only
+  /// beside another weight.
+  package var weightedServices: [HTTPService] {
+    let hasWeights = services.contains { $0.weight > 0 }
+    return services.map { service in
+      var service = service
+      if service.weight < 0 || !hasWeights { service.weight = 1 }
+      return service
+    }
+  }
+}
+
+/// The cluster of a certificate may come from the listener or the gateway, so only proxies can tell that it is missing.
+private func checkBackend(
+  _ limits: UpstreamLimits?, _ tls: GatewayServiceTLSConfig?, _ place: String
+) throws(ConfigEntryError) {
+  try limits?.check("\(place): Limits")
+  guard let sds = tls?.sds else { return }
+  try require(
+    sds.clusterName.isEmpty || !sds.certResource.isEmpty,
+    "\(place): TLS.SDS names a cluster but no certificate; add CertResource")
 }
 
 extension TCPRoute: EntryRules {
@@ -36,6 +66,7 @@ extension TCPRoute: EntryRules {
     try checkMeta()
     try checkParents(parents)
     try require(services.count <= 1, "a tcp-route leads to a single service; remove the others from Services")
+    for service in services { try checkBackend(service.limits, service.tls, "Services[0]") }
     try requireName()
   }
 }

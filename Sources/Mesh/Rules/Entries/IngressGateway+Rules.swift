@@ -79,7 +79,7 @@ extension IngressService {
 
 extension GatewayTLSSDSConfig {
   /// Missing parts may be set for the whole gateway, except for the certificate.
-  fileprivate func check(gateway: GatewayTLSConfig, _ place: String) throws(ConfigEntryError) {
+  func check(gateway: GatewayTLSConfig, _ place: String) throws(ConfigEntryError) {
     try require(
       clusterName.isEmpty || !certResource.isEmpty,
       "TLS.SDS names a cluster but no certificate; add CertResource to the \(place)")

@@ -8,6 +8,7 @@ extension MeshDefaults: EntryRules {
       try TLSRules.check(
         minimum: settings.tlsMinVersion, maximum: settings.tlsMaxVersion, suites: settings.cipherSuites,
         prefix: "TLS.\(direction): ")
+      try TLSRules.check(curves: settings.ecdhCurves, maximum: settings.tlsMaxVersion, prefix: "TLS.\(direction): ")
     }
     try http?.incoming?.requestNormalization?.check()
   }

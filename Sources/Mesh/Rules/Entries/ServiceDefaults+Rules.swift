@@ -21,6 +21,7 @@ extension ServiceDefaults: EntryRules {
     if !balanceModes.contains(balanceInboundConnections) {
       problems.append("unknown BalanceInboundConnections \(balanceInboundConnections); use exact_balance, or omit it")
     }
+    if let problem = RequestHeaderLimit.problem(maxRequestHeadersKB) { problems.append(problem) }
     problems += upstreamConfig?.problems ?? []
     problems += destination?.problems ?? []
     if upstreamConfig != nil, destination != nil {
@@ -78,7 +79,7 @@ extension UpstreamConfig {
 
   fileprivate var problems: [String] {
     var problems = passiveHealthCheck?.problems ?? []
-    problems += limits?.problems ?? []
+    problems += limits?.problems(in: "Limits") ?? []
     if !balanceModes.contains(balanceOutboundConnections) {
       problems.append("unknown BalanceOutboundConnections \(balanceOutboundConnections); use exact_balance, or omit it")
     }
@@ -87,14 +88,19 @@ extension UpstreamConfig {
 }
 
 extension UpstreamLimits {
-  fileprivate var problems: [String] {
-    var problems: [String] = []
-    if let maxConnections, maxConnections < 0 { problems.append("Limits.MaxConnections must be 0 or more") }
-    if let maxPendingRequests, maxPendingRequests < 0 { problems.append("Limits.MaxPendingRequests must be 0 or more") }
-    if let maxConcurrentRequests, maxConcurrentRequests < 0 {
-      problems.append("Limits.MaxConcurrentRequests must be 0 or more")
-    }
-    return problems
+  /// - Parameter field: the path of the limits in their entry.
+  fileprivate func problems(in field: String) -> [String] {
+    let limits = [
+      ("MaxConnections", maxConnections), ("MaxPendingRequests", maxPendingRequests),
+      ("MaxConcurrentRequests", maxConcurrentRequests),
+    ]
+    let negative = limits.filter { ($0.1 ?? 0) < 0 }.map { "\($0.0) must be 0 or more" }
+    return (negative + (passiveHealthCheck?.problems ?? [])).map { "\(field).\($0)" }
+  }
+
+  /// - Parameter field: the path of the limits in their entry.
+  func check(_ field: String) throws(ConfigEntryError) {
+    if let problem = problems(in: field).first { throw ConfigEntryError(problem) }
   }
 }
 
@@ -104,6 +110,9 @@ extension PassiveHealthCheck {
     if interval < .zero { problems.append("PassiveHealthCheck.Interval must be 0 or more") }
     if let enforcingConsecutive5xx, enforcingConsecutive5xx > 100 {
       problems.append("PassiveHealthCheck.EnforcingConsecutive5xx is above 100 percent; lower it")
+    }
+    if let enforcingConsecutiveGatewayFailure, enforcingConsecutiveGatewayFailure > 100 {
+      problems.append("PassiveHealthCheck.EnforcingConsecutiveGatewayFailure is above 100 percent; lower it")
     }
     if let maxEjectionPercent, maxEjectionPercent > 100 {
       problems.append("PassiveHealthCheck.MaxEjectionPercent is above 100 percent; lower it")

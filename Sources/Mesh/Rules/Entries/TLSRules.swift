@@ -1,6 +1,6 @@
 import Model
 
-/// TLS versions and cipher suites in config entries.
+/// TLS versions, cipher suites and curves in config entries.
 enum TLSRules {
   /// In ascending order, after the one for no limit.
   static let versions = ["TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2", "TLSv1_3"]
@@ -15,6 +15,25 @@ enum TLSRules {
     "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA", "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
     "TLS_RSA_WITH_AES_256_GCM_SHA384", "TLS_RSA_WITH_AES_256_CBC_SHA",
   ]
+
+  /// The groups for the key exchange that both Envoy and the built-in proxy have, by Envoy's names.
+  static let curves = [postQuantumCurve, "X25519", "P-256", "P-384", "P-521"]
+  /// It exists only in TLS 1.3.
+  private static let postQuantumCurve = "X25519MLKEM768"
+
+  /// - Parameter prefix: the location, including the separator before the error.
+  static func check(curves names: [String], maximum: String, prefix: String) throws(ConfigEntryError) {
+    var seen: Set<String> = []
+    for name in names {
+      try require(
+        curves.contains(name),
+        "\(prefix)ECDHCurves lists the unknown curve \(name.goQuoted); choose from \(curves.joined(separator: ", "))")
+      try require(seen.insert(name).inserted, "\(prefix)ECDHCurves lists \(name) twice; remove one")
+    }
+    try require(
+      names != [postQuantumCurve] || ["", "TLS_AUTO", "TLSv1_3"].contains(maximum),
+      "\(prefix)\(postQuantumCurve) needs TLSv1_3; raise TLSMaxVersion, or add another curve")
+  }
 
   /// - Parameter prefix: the location, including the separator before the error.
   static func check(

@@ -45,10 +45,14 @@ struct GatewayBinding<Source: ConfigEntrySource> {
       return GatewayCondition(
         "Accepted", false, "NoUpstreamServicesTargeted", "the route has no services; add one")
     }
+    let listeners = route.parents.flatMap { parent in
+      source.entry(APIGateway.self, parent.name)?.listeners(named: parent.sectionName) ?? []
+    }
     for service in route.serviceNames {
       let message: String
       switch meshProtocol(of: service) {
       case .success(route.listenerProtocol): continue
+      case .success(let other) where route.needsHTTP2(for: other) && listeners.contains(where: \.speaksHTTP2): continue
       case .success: message = "route protocol does not match targeted service protocol"
       case .failure(let error): message = error.description
       }
@@ -84,17 +88,19 @@ struct GatewayBinding<Source: ConfigEntrySource> {
       )
     }
     // A route without a listener name is attached to all listeners with its protocol.
-    let named = gateway.listeners.filter { parent.sectionName.isEmpty || $0.name == parent.sectionName }
-    let fitting = named.filter { $0.protocol == route.listenerProtocol }
+    let named = gateway.listeners(named: parent.sectionName)
+    let protocols = route.serviceNames.compactMap { try? meshProtocol(of: $0).get() }
+    let wanted = protocols.contains(where: route.needsHTTP2) ? ServiceProtocol.http2.rawValue : route.listenerProtocol
+    let fitting = named.filter { $0.protocol == wanted || ($0.speaksHTTP2 && ServiceProtocol.hasRequests(wanted)) }
     let attachment = Attachment(
       route: ResourceReference(type(of: route).kind, route.name), services: route.serviceNames)
     for listener in fitting { attachments[gateway.name, default: [:]][listener.name, default: []].append(attachment) }
     guard fitting.isEmpty else { return nil }
     let problem: String
     if let listener = named.first, !parent.sectionName.isEmpty {
-      problem = "listener \(listener.name) does not speak \(route.listenerProtocol); choose another SectionName"
+      problem = "listener \(listener.name) does not speak \(wanted); choose another SectionName"
     } else {
-      problem = "no \(route.listenerProtocol) listener matches '\(parent.sectionName)'; add one, or change SectionName"
+      problem = "no \(wanted) listener matches '\(parent.sectionName)'; add one, or change SectionName"
     }
     return ("FailedToBind", "gateway \(gateway.name) cannot take route \(route.name): \(problem)")
   }
@@ -172,6 +178,17 @@ struct GatewayBinding<Source: ConfigEntrySource> {
   }
 }
 
+extension APIGateway {
+  /// - Parameter name: "" for all.
+  fileprivate func listeners(named name: String) -> [APIGatewayListener] {
+    listeners.filter { name.isEmpty || $0.name == name }
+  }
+}
+
+extension APIGatewayListener {
+  fileprivate var speaksHTTP2: Bool { ServiceProtocol(rawValue: `protocol`)?.isHTTP2 == true }
+}
+
 extension BoundServices {
   fileprivate mutating func add(_ route: ResourceReference, to service: String) {
     if !self[service].contains(route) { self[service].append(route) }
@@ -182,10 +199,17 @@ extension BoundServices {
 protocol GatewayRoute: StatusRecord {
   /// The gateways and listeners of the route.
   var parents: [ResourceReference] { get }
-  /// The required protocol of listeners and services.
+  /// The protocol of listeners and services, unless they use HTTP/2.
   var listenerProtocol: String { get }
   /// Distinct services in order of first appearance.
   var serviceNames: [String] { get }
+}
+
+extension GatewayRoute {
+  /// Whether the route can lead to a service with this protocol, but only from listeners for HTTP/2.
+  fileprivate func needsHTTP2(for protocol: String) -> Bool {
+    ServiceProtocol.hasRequests(listenerProtocol) && ServiceProtocol(rawValue: `protocol`)?.isHTTP2 == true
+  }
 }
 
 extension HTTPRoute: GatewayRoute {

@@ -122,11 +122,14 @@ extension UpstreamLimits {
 extension PassiveHealthCheck {
   fileprivate var message: Dynamic {
     func percent(_ value: UInt32?) -> Dynamic? { value.map { .int(Int64(min($0, 100))) } }
+    func count(_ value: UInt32?) -> Dynamic? { value.map { .int(Int64($0)) } }
     func time(_ value: GoDuration?) -> Dynamic? { value.flatMap { $0 > .zero ? .duration($0) : nil } }
     return .message([
       "interval": time(interval),
-      "consecutive5xx": .number(maxFailures),
+      "consecutive5xx": count(consecutive5xx) ?? .number(maxFailures),
       "enforcingConsecutive5xx": percent(enforcingConsecutive5xx),
+      "consecutiveGatewayFailure": count(consecutiveGatewayFailure),
+      "enforcingConsecutiveGatewayFailure": percent(enforcingConsecutiveGatewayFailure),
       "maxEjectionPercent": percent(maxEjectionPercent),
       "baseEjectionTime": time(baseEjectionTime),
     ])

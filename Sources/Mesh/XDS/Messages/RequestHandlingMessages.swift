@@ -16,6 +16,9 @@ extension Translation {
         "httpFilters": .array(filters(requests, of: chain)),
         "tracing": tracing[requests.envoyTracingJSON] ?? defaultTracing,
         "http2ProtocolOptions": isHTTP2(requests.protocol) ? [:] : nil,
+        "maxRequestHeadersKb": .number(requests.maxRequestHeadersKB),
+        "serverName": .text(requests.serverName),
+        "serverHeaderTransformation": requests.suppressesProxyHeaders ? "PASS_THROUGH" : nil,
         "upgradeConfigs": [["upgradeType": "websocket"]],
         "accessLog": filterLog,
         "earlyHeaderMutationExtensions": requests.tellsCaller ? [Self.forgedCallerRemoval] : nil,
@@ -77,7 +80,10 @@ extension Translation {
     let codec = Dynamic.part("envoy.filters.http.upstream_codec", "filters.http.upstream_codec.v3.UpstreamCodec")
     let router = Dynamic.part(
       "envoy.filters.http.router", "filters.http.router.v3.Router",
-      ["upstreamHttpFilters": upstreamFilters.isEmpty ? nil : .array(upstreamFilters + [codec])])
+      [
+        "suppressEnvoyHeaders": .flag(requests.suppressesProxyHeaders),
+        "upstreamHttpFilters": upstreamFilters.isEmpty ? nil : .array(upstreamFilters + [codec]),
+      ])
     return filters + [router]
   }
 

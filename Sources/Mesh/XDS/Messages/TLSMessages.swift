@@ -113,6 +113,7 @@ extension MeshDirectionalTLSConfig {
       "tlsMinimumProtocolVersion": version(tlsMinVersion),
       "tlsMaximumProtocolVersion": version(tlsMaxVersion),
       "cipherSuites": .list(cipherSuites.map { Self.envoyNames[$0] ?? $0 }),
+      "ecdhCurves": .list(ecdhCurves),
     ])
   }
 

@@ -349,11 +349,10 @@ package final class CAManager: CertificateSigner {
     }
   }
 
-  /// The DNS names by which external clients reach a service: the hosts of an ingress gateway.
+  /// The DNS names by which external clients reach a service: the hosts of an ingress or API gateway.
   private func hosts(of identity: SPIFFEIdentity) -> [String] {
-    guard case .service(_, _, let name) = identity.kind, let entry = store.current.entry(IngressGateway.self, name)
-    else { return [] }
-    return IngressGateway.dnsNames(of: entry.listeners, datacenter: datacenter, domain: settings.domain)
+    guard case .service(_, _, let name) = identity.kind else { return [] }
+    return store.current.dnsNames(ofGateway: name, datacenter: datacenter, domain: settings.domain)
   }
 
   private func finish(

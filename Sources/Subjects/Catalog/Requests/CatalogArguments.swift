@@ -53,6 +53,7 @@ package struct ServiceSpecificRequest: SelectiveRequest {
   package var tagFilter = false
   package var connect = false
   package var ingress = false
+  package var apiGateway = false
   package var mergeCentralConfig = false
   /// 1: only passing instances; 2: all but critical ones.
   package var healthFilterType = 0
@@ -74,6 +75,7 @@ package struct ServiceSpecificRequest: SelectiveRequest {
     $0.field("TagFilter", \.tagFilter)
     $0.field("Connect", \.connect)
     $0.field("Ingress", \.ingress)
+    $0.field("APIGateway", \.apiGateway, [.omitEmpty, .omitEmptyOnWire])
     $0.field("MergeCentralConfig", \.mergeCentralConfig)
     $0.field("HealthFilterType", \.healthFilterType)
     $0.field("Source", \.source)

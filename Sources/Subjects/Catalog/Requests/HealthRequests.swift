@@ -12,6 +12,8 @@ package struct HealthServiceNodes: CacheableQuery {
   package var connect: Bool
   /// Returns the ingress gateways that expose the service instead.
   package var ingress = false
+  /// Returns the API gateways that have a route to the service instead. Older servers return the service's instances.
+  package var apiGateway = false
   /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
   /// Filters instances by health.
@@ -30,16 +32,20 @@ package struct HealthServiceNodes: CacheableQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceInstance]> {
     let found =
-      ingress
-      ? state.ingressNodes(service, peer: peer)
-      : state.healthServiceNodes(service, peer: peer, tags: tags, connect: connect)
+      if ingress {
+        state.ingressNodes(service, peer: peer)
+      } else if apiGateway {
+        state.apiGatewayNodes(service, peer: peer)
+      } else {
+        state.healthServiceNodes(service, peer: peer, tags: tags, connect: connect)
+      }
     let selected = found.map { selection.apply(to: health.apply(to: $0), in: state) { $0.node } }
     return mergesConfiguration ? selected.merged(in: state) : selected
   }
 
   /// A token that cannot read a service cannot see its proxies or gateways either.
   package func limit(_ reply: inout [ServiceInstance], to reader: Reader) throws(ServerError) -> Bool {
-    if connect || ingress, !reader.allows(.serviceRead(service), at: peer) { throw .permissionDenied("") }
+    if connect || ingress || apiGateway, !reader.allows(.serviceRead(service), at: peer) { throw .permissionDenied("") }
     return reply.limit(to: reader)
   }
 
@@ -52,6 +58,7 @@ package struct HealthServiceNodes: CacheableQuery {
     var request = ServiceSpecificRequest(service, tags: tags, selection: selection)
     request.connect = connect
     request.ingress = ingress
+    request.apiGateway = apiGateway
     request.mergeCentralConfig = mergesConfiguration
     request.peerName = peer
     return request
@@ -61,6 +68,7 @@ package struct HealthServiceNodes: CacheableQuery {
     try self.init(
       service: request.requiredName(), tags: request.wantedTags, connect: request.connect, selection: request.selection)
     ingress = request.ingress
+    apiGateway = request.apiGateway
     mergesConfiguration = request.mergeCentralConfig
     peer = request.peerName
     health = HealthFilter(rawValue: request.healthFilterType) ?? .all

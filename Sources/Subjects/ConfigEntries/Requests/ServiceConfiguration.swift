@@ -115,6 +115,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
       ("local_connect_timeout_ms", Self.number(own.localConnectTimeoutMs)),
       ("local_request_timeout_ms", Self.number(own.localRequestTimeoutMs)),
       ("max_inbound_connections", Self.number(own.maxInboundConnections)),
+      ("max_request_headers_kb", Self.number(Int(own.maxRequestHeadersKB ?? 0))),
       ("balance_inbound_connections", Self.text(own.balanceInboundConnections)),
     ]
     for case (let name, let value?) in values { config[name] = value }

@@ -23,7 +23,7 @@ extension ConfigEntryRequest: RecordCommand {
 
   package static var contentFeatures: [LogFeature] {
     ConfigEntryKind.allCases.map(LogFeature.entry) + ConfigEntryOp.allCases.compactMap(LogFeature.operation)
-      + IntentionRequest.contentFeatures
+      + IntentionRequest.contentFeatures + LogFeature.entryFields
   }
 
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {

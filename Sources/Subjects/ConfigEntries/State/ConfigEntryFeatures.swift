@@ -35,7 +35,7 @@ extension ConfigEntry {
   }
 
   private var contentFeatures: [LogFeature] {
-    guard let intentions = self.as(ServiceIntentions.self) else { return [] }
+    guard let intentions = self.as(ServiceIntentions.self) else { return fieldFeatures }
     let own = intentions.jwt == nil ? nil : LogFeature.tokenOfCaller
     return ([own] + intentions.sources.flatMap { $0.features }).compactMap { $0 }
   }

@@ -79,6 +79,14 @@ extension Tables {
           $0.name == anyService ? isOutsideMesh(service) : $0.name.isSameName(as: service)
         }
       }.map(\.common.name)
+    case .apiGateway:
+      // A bound gateway also lists the former services of its routes.
+      let candidates = entries(BoundAPIGateway.self).filter { gateway in
+        gateway.services.routes.contains { $0.service.isSameName(as: service) }
+      }
+      return candidates.map(\.common.name).filter { name in
+        attachedListeners(of: name).flatMap(\.services).contains { $0.name.isSameName(as: service) }
+      }
     default: return []
     }
   }
@@ -142,6 +150,14 @@ extension StateSnapshot {
   package func ingressNodes(_ service: String, peer: String = "") -> QueryResult<[ServiceInstance]> {
     gatewayInstances(.ingressGateway, leadingTo: ServiceKey(service, peer: peer), checks: true)
       .map { complete($0, checks: true) }
+  }
+
+  /// The instances of the API gateways that have a route to a service, with their checks.
+  package func apiGatewayNodes(_ service: String, peer: String = "") -> QueryResult<[ServiceInstance]> {
+    var result = gatewayInstances(.apiGateway, leadingTo: ServiceKey(service, peer: peer), checks: true)
+    result.index = max(result.index, configEntryIndex)
+    result.watch += [ConfigEntryKind.apiGateway, .boundAPIGateway, .httpRoute, .tcpRoute].map { .configEntries($0) }
+    return result.map { complete($0, checks: true) }
   }
 
   /// The instances of the gateways of a kind that expose a service. Imported services have none.

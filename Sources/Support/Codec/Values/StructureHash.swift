@@ -77,13 +77,16 @@ extension StructureHash {
 
 /// Records whose schemas have the names of Consul's structures.
 extension StructureHash {
+  /// A field that MessagePack omits while it is unset does not count then either, so adding one changes no hash.
+  ///
   /// - Parameter except: fields to ignore.
   public init<Value: Record>(_ record: Value, except: Set<String> = []) {
     let name = String(Value.schema.name.split(separator: ".").last ?? "")
     let fields = Value.schema.fields.filter { !except.contains($0.name) }
     let namespace = Self.hasNamespace(name) ? [("EnterpriseMeta", StructureHash("EnterpriseMeta", [:]))] : []
     self = withUnsafePointer(to: record) { record in
-      StructureHash(name).joined(with: fields.map { ($0.name, StructureHash($0, of: record)) } + namespace)
+      let present = fields.filter { !$0.options.contains(.omitEmptyOnWire) || !$0.isEmpty(record) }
+      return StructureHash(name).joined(with: present.map { ($0.name, StructureHash($0, of: record)) } + namespace)
     }
   }
 

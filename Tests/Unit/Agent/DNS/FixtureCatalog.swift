@@ -13,6 +13,7 @@ final class FixtureCatalog: DNSCatalog, ResolverContext {
     /// Mesh instances by their destination service.
     var mesh: [String: [String]] = [:]
     var ingress: [String: [String]] = [:]
+    var apiGateways: [String: [String]] = [:]
     var virtualAddresses: [String: DNSAddress] = [:]
     var queries: [String: (service: String, ttl: Duration?)] = [:]
     var upstream: [DNSQuestion: [DNSRecord]] = [:]
@@ -109,6 +110,7 @@ extension FixtureCatalog.Content {
     case .typical: names = [lookup.name]
     case .mesh: names = mesh[lookup.name] ?? []
     case .ingress: names = ingress[lookup.name] ?? []
+    case .apiGateway: names = apiGateways[lookup.name] ?? []
     }
     return instances.compactMap { node, service, status in
       guard names.contains(where: { $0.lowercased() == service.service.lowercased() }) else { return nil }

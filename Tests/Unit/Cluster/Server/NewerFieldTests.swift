@@ -27,9 +27,9 @@ import Testing
       """#)
   }
 
-  private static let route = #"{"Name": "r", "Rules": [{"Matches": [{"Headers": [{"Name": "a", "Invert": true}]}]}]}"#
+  private static let route = #"{"Name": "r", "Rules": [{"Matches": [{"Headers": [{"Name": "a", "Negate": true}]}]}]}"#
   private static let ports = UnknownField("Ports", of: "structs.NodeService")
-  private static let invert = UnknownField("Invert", of: "structs.HTTPHeaderMatch")
+  private static let invert = UnknownField("Negate", of: "structs.HTTPHeaderMatch")
 
   private static func wrapped(_ parts: [UInt8]...) -> [UInt8] {
     var writer = MessagePackWriter()

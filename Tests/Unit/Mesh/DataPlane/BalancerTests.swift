@@ -29,7 +29,7 @@ import Testing
 
   private func fail(_ port: Int, _ balancer: inout Balancer, after time: TimeAmount = .zero) -> TimeAmount? {
     (0..<5).compactMap { _ in
-      balancer.record(balancer.instances[port], succeeded: false, latency: .zero, at: start + time)
+      balancer.record(balancer.instances[port], .serverError, latency: .zero, at: start + time)
     }
     .first
   }
@@ -73,6 +73,25 @@ import Testing
     #expect(Set(choices(&balancer)) == [1, 2])
     #expect(Set(choices(&balancer, after: .seconds(30))) == [0, 1, 2])
     #expect(fail(0, &balancer, after: .seconds(31)) == .seconds(60))
+  }
+
+  /// `ejectedAt` counts the responses from 1.
+  @Test(
+    arguments: [
+      (#""MaxFailures": 2"#, [500, 500], 2),
+      (#""MaxFailures": 2, "Consecutive5xx": 3"#, [500, 503, 500], 3),
+      (#""Consecutive5xx": 0"#, [500, 500, 500, 500, 500, 500], nil),
+      (#""ConsecutiveGatewayFailure": 2"#, [502, 503, 504], nil),
+      (#""ConsecutiveGatewayFailure": 2, "EnforcingConsecutiveGatewayFailure": 100"#, [502, 500, 503, 504], 4),
+      (#""ConsecutiveGatewayFailure": 2, "EnforcingConsecutiveGatewayFailure": 100"#, [502, 200, 503, 505], nil),
+      (#""Consecutive5xx": 0, "EnforcingConsecutiveGatewayFailure": 100"#, [503, 503, 503, 503, 503], 5),
+    ] as [(String, [Int], Int?)])
+  func eachCountHasItsOwnThreshold(settings: String, statuses: [Int], ejectedAt: Int?) throws {
+    let check = try PassiveHealthCheck(json: "{\(settings)}".utf8)
+    var balancer = balancer(.roundRobin, weights: [1, 1, 1]) { $0.passiveHealthCheck = check }
+    let instance = balancer.instances[0]
+    let ejections = statuses.map { balancer.record(instance, Outcome(status: $0), latency: .zero, at: start) }
+    #expect(ejections.firstIndex { $0 != nil }.map { $0 + 1 } == ejectedAt)
   }
 
   @Test func allGetRequestsAgainWhenMostAreEjected() {

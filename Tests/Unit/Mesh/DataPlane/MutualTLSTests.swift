@@ -22,6 +22,17 @@ import Testing
     #expect(proxy.dialedPorts.isEmpty == !isAllowed)
   }
 
+  /// The client has the default curves, which lack P-521.
+  @Test(arguments: [(["P-521"], false), (["P-521", "X25519"], true), (["X25519MLKEM768"], true), (["P-1"], false)])
+  func `Only the listed curves are accepted`(curves: [String], connects: Bool) throws {
+    let proxy = try TestProxy(.tcp) { snapshot in
+      try snapshot.requireMutualTLS(ca)
+      snapshot.chain.tls?.versions.ecdhCurves = curves
+    }
+    _ = try proxy.connect(tls: web)
+    #expect(proxy.dialedPorts.isEmpty == !connects)
+  }
+
   @Test func `A certificate that has expired by the proxy's clock is rejected`() throws {
     let proxy = try TestProxy(.tcp) { try $0.requireMutualTLS(ca) }
     proxy.unixSeconds += 2 * 86400

@@ -139,6 +139,22 @@ import Testing
     #expect(Self.conditions(status) == example.conditions)
   }
 
+  @Test(
+    arguments: [
+      ("http", "", ["h1", "h2"]), ("grpc", "", ["h2"]), ("http2", "h2", ["h2"]), ("grpc", "h1", []), ("tcp", "", []),
+    ] as [(String, String, [String])])
+  func aServiceThatNeedsHTTP2IsBoundOnlyToSuchListeners(protocol: String, section: String, bound: [String]) throws {
+    let gateway = #"""
+      {"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "h1", "Port": 1, "Protocol": "http"},
+      {"Name": "h2", "Port": 2, "Protocol": "http2"}, {"Name": "raw", "Port": 3, "Protocol": "tcp"}]}
+      """#
+    let entries = try Self.settled([
+      gateway, Texts.defaults("web", `protocol`), Self.httpRoute("r", "web", section: section),
+    ])
+    #expect(entries.entry(BoundAPIGateway.self, "gw")?.listeners.filter { !$0.routes.isEmpty }.map(\.name) == bound)
+    #expect(Self.ofRoute(entries).first?.hasPrefix("Accepted True") == !bound.isEmpty)
+  }
+
   @Test func boundRoutesAreListedWithTheirServices() throws {
     var entries = try Self.settled([
       Self.gateway, Texts.defaults("web", "http"), Texts.defaults("other", "http"),

@@ -67,7 +67,7 @@ package final class HealthViews: HealthStreams {
   /// Whether streaming supports a query. Distances, gateways and peers are known to servers only.
   package func answers(_ query: HealthServiceNodes) -> Bool {
     guard query.selection.near.isEmpty, !query.service.isEmpty, !query.ingress, query.peer.isEmpty,
-      !query.mergesConfiguration
+      !query.mergesConfiguration, !query.apiGateway
     else { return false }
     return state.withLock { state in
       guard let until = state.refusedUntil else { return !state.isOver }

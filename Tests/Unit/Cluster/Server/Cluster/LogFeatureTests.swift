@@ -108,8 +108,8 @@ import Testing
       types.filter { type in Subjects.commands.feature(ofType: type).map { !$0.isKnown(to: software) } ?? false } == [])
   }
 
-  @Test func thisReleaseAndTheOneThatItStandsInForKnowEverything() throws {
-    for build in [Release.build, "\(Release.version):abcdef01"] {
+  @Test func thisReleaseAndTheNewestOfConsulKnowEverything() throws {
+    for build in [Release.build, "2.1.0:abcdef01"] {
       let software = try #require(ServerSoftware(build: build))
       #expect(Subjects.features.filter { !$0.isKnown(to: software) } == [])
     }

@@ -31,10 +31,10 @@ import Testing
         + "ports"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "grpc"}]}"#,
-      "an API gateway cannot listen for \"grpc\"; set Protocol to http or tcp"),
+      "an API gateway cannot listen for \"grpc\"; set Protocol to tcp, http or http2, which also carries gRPC"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80}]}"#,
-      "an API gateway cannot listen for \"\"; set Protocol to http or tcp"),
+      "an API gateway cannot listen for \"\"; set Protocol to tcp, http or http2, which also carries gRPC"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 0, "Protocol": "http"}]}"#,
       "listener Port 0 is out of range; use 1 to 65535"),
