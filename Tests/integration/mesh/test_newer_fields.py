@@ -2,6 +2,7 @@
 import concurrent.futures
 import http.client
 import ssl
+import subprocess
 
 import grpc
 import pytest
@@ -79,6 +80,9 @@ def test_an_api_gateway_applies_matches_weights_limits_and_header_options(mesh):
     assert ask(address, "/v1/x")[1]["path"] == {"builtin": "/x", "envoy": "//x"}[mesh.kind]
 
     assert who(address, headers=large(80)) == "web"
+    fields = [f"-H{name}: {value}" for name, value in large(62).items()]
+    curl = ["curl", "-sf", "-m30", "--noproxy", "*", "--http2-prior-knowledge", *fields, f"http://{address}"]
+    assert b'"who": "web"' in subprocess.run(curl, capture_output=True, check=False).stdout
     assert who(mesh.at(9081), headers=large(62)) == 431
     assert who(address, headers={**large(62), "x-plan": "new"}) == 431, "the sidecar of next has the default limit"
 
