@@ -53,11 +53,9 @@ extension APIGateway: EntryRules {
 
 extension APIGatewayListener {
   fileprivate func check(gateway: GatewayTLSConfig) throws(ConfigEntryError) {
-    // Consul 1.21 refuses `grpc`. Proxies serve such a listener if a newer leader has stored it.
     try require(
-      [.tcp, .http, .http2].contains(ServiceProtocol(rawValue: `protocol`)),
-      "an API gateway cannot listen for \(`protocol`.goQuoted); set Protocol to tcp, http or http2, which also carries "
-        + "gRPC")
+      [.tcp, .http, .http2, .grpc].contains(ServiceProtocol(rawValue: `protocol`)),
+      "an API gateway cannot listen for \(`protocol`.goQuoted); set Protocol to tcp, http, http2 or grpc")
     try require(
       hostname.isEmpty || ServiceProtocol.hasRequests(`protocol`),
       "a tcp listener cannot match a Hostname; remove it, or use the http protocol")

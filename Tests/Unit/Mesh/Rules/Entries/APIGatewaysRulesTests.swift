@@ -30,11 +30,11 @@ import Testing
       "listeners \"a\" and \"b\" share a port but differ in Protocol or Hostname; align them or use separate "
         + "ports"),
     Refusal(
-      #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "grpc"}]}"#,
-      "an API gateway cannot listen for \"grpc\"; set Protocol to tcp, http or http2, which also carries gRPC"),
+      #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80, "Protocol": "udp"}]}"#,
+      "an API gateway cannot listen for \"udp\"; set Protocol to tcp, http, http2 or grpc"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 80}]}"#,
-      "an API gateway cannot listen for \"\"; set Protocol to tcp, http or http2, which also carries gRPC"),
+      "an API gateway cannot listen for \"\"; set Protocol to tcp, http, http2 or grpc"),
     Refusal(
       #"{"Kind": "api-gateway", "Name": "gw", "Listeners": [{"Name": "a", "Port": 0, "Protocol": "http"}]}"#,
       "listener Port 0 is out of range; use 1 to 65535"),
