@@ -249,8 +249,14 @@ let mesh: [Target] = [
 /// What runs on every node.
 let agent: [Target] = [
   module(
+    "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin",
+    ["Basics", "CryptoExtras", "Model", "ProconsulAuthentication", "ProconsulJWT", "Yams"]),
+  module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
-    ["Basics", "Model", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules", "ProconsulTelemetry"]),
+    [
+      "Basics", "Model", "ProconsulCloudJoin", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules",
+      "ProconsulTelemetry",
+    ]),
   module(
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
@@ -282,11 +288,12 @@ let agent: [Target] = [
     [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
       "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulChecks", "ProconsulCommit", "ProconsulControlPlane", "ProconsulDNS",
-      "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI",
-      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxyConfiguration",
-      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSubjects",
-      "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
+      "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit", "ProconsulControlPlane",
+      "ProconsulDNS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip",
+      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
+      "ProconsulServer", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
+      "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -445,6 +452,9 @@ let unitTests: [Target] = [
     "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",
     ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),
   tests(
+    "ProconsulCloudJoinTests", at: "Tests/Unit/Agent/CloudJoin",
+    ["Model", "ProconsulAuthentication", "ProconsulCloudJoin"]),
+  tests(
     "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix",
@@ -508,8 +518,8 @@ let fuzzer: [Target] = [
     "fuzz", at: "Tests/Fuzz",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAgentConfiguration", "ProconsulAuthentication",
-      "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip",
-      "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel",
+      "ProconsulCloudJoin", "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC",
+      "ProconsulGossip", "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel",
       "ProconsulLibFuzzer", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft",
       "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectTestSupport",
       "ProconsulSubjects",

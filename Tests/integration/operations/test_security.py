@@ -226,7 +226,7 @@ def test_credentials_stay_out_of_logs_and_answers(start):
     """Credentials reach neither the log at its most verbose level, nor the agent's description, nor the output of a check."""
     ip = "127.129.8.1"
     url = f"http://ada:hush@{ip}:1/?token=hush"
-    cloud = 'provider=none secret_access_key="a hush" api_key=a/hush'
+    cloud = f'provider=digitalocean api_token="a hush" api_key=a/hush endpoint=http://{ip}:1'
     agent = start(ip, {
         **ACL, "log_level": "trace", "retry_join": [cloud], "retry_join_wan": [cloud], "connect": {"enabled": True},
         "ui_config": {"metrics_proxy": {"base_url": url}, "dashboard_url_templates": {"service": url}},
@@ -240,7 +240,7 @@ def test_credentials_stay_out_of_logs_and_answers(start):
     ):
         agent.request(*request.split())
     output = wait_until("the check's output", lambda: agent.get("/v1/agent/checks")["web"]["Output"])
-    for line in "Failed to invoke watch handler", "cloud auto-join is not supported", "/v1/agent/join/":
+    for line in "Failed to invoke watch handler", "Cannot discover address", "/v1/agent/join/":
         wait_until(line, lambda line=line: line in log.read_text())
     for text in log.read_text(), json.dumps(agent.get("/v1/agent/self")), output:
         leaks = [line[:300] for line in text.replace(", ", "\n").splitlines() if "hush" in line or ROOT in line]

@@ -37,9 +37,10 @@ package struct ConfigurationLoader: Sendable {
       + [SourceSettings(flags.values)]
     var values = SettingTable.defaults
     if flags.isDevelopment { values.merge(DevelopmentMode.values) }
-    values.merge(automatic)
+    let (fromServers, refusals) = automatic.withoutJoinQueries
+    values.merge(fromServers)
     values.merge(sources.map(\.implied) + sources.map(\.values))
-    let warnings = files.warnings + sources.flatMap(\.warnings)
+    let warnings = files.warnings + refusals + sources.flatMap(\.warnings)
     var builder = RuntimeBuilder(values, isDevelopment: flags.isDevelopment, host: host)
     let configuration = try builder.build(sourcePaths: flags.configPaths)
     return LoadedConfiguration(configuration: configuration, warnings: warnings + builder.warnings)

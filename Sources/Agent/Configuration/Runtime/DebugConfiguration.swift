@@ -1,4 +1,5 @@
 import Model
+import ProconsulCloudJoin
 
 // The configuration as `GET /v1/agent/self` shows it (`DebugConfig`).
 extension RuntimeConfiguration {
@@ -98,6 +99,7 @@ extension RuntimeConfiguration {
         "DNSServiceTTL", .object(DynamicObject(dns.serviceTTL.map { ($0.key, .string($0.value.description)) }))
       ),
       ("RetryJoinLAN", Self.redacted(join: join.lan)), ("RetryJoinWAN", Self.redacted(join: join.wan)),
+      ("PrimaryGateways", Self.redacted(join: join.primaryGateways)),
       ("AutoConfig.ServerAddresses", Self.redacted(join: autoConfig.serverAddresses)), ("Segments", []),
     ]
   }
@@ -151,7 +153,7 @@ extension RuntimeConfiguration {
   }
 
   private static func redacted(join addresses: [String]) -> Dynamic {
-    shown(addresses.map(Redaction.hidden(inJoinAddress:)))
+    shown(addresses.map(JoinEntry.redacted))
   }
 
   /// Any option may hold a URL, and any URL a password.

@@ -3,7 +3,7 @@ import Model
 // How the agent joins the cluster and stays in it.
 extension RuntimeConfiguration {
   package struct Join: Sendable, Equatable {
-    /// Addresses, names or `provider=…` strings, with templates expanded.
+    /// Addresses, names or queries (`JoinEntry`), with templates expanded.
     package var lan: [String]
     package var lanInterval: GoDuration
     /// 0: unlimited.

@@ -1,4 +1,5 @@
 import Model
+import ProconsulCloudJoin
 
 /// Converts merged values to the types of `RuntimeConfiguration` and collects invalid ones.
 struct SettingReader {
@@ -125,12 +126,13 @@ struct SettingReader {
     return nil
   }
 
-  /// Strings with templates expanded; a template may expand to several. Duplicates are dropped.
+  /// Strings with templates expanded; a template may expand to several. Duplicates are dropped. Queries of cloud auto-join are
+  /// kept as they are.
   mutating func expandedStrings(_ path: String) -> [String] {
     var seen: Set<String> = []
     var result: [String] = []
     for text in values.strings(path) {
-      let parts = text.contains("{{") ? words(of: text, named: path) : [text]
+      let parts = text.contains("{{") && !JoinEntry.isQuery(text) ? words(of: text, named: path) : [text]
       result += parts.filter { seen.insert($0).inserted }
     }
     return result

@@ -161,14 +161,15 @@ extension SettingTable {
   static let cluster: [Setting] = [
     Setting(
       "retry_join", .strings, default: [], debug: "RetryJoinLAN",
-      "Agents to join at start, retried until one answers: addresses, names, templates or `provider=…`."),
+      "Agents to join at start, retried until one answers: addresses, names, templates, `provider=…` or `exec=…`."),
     Setting(
       "retry_interval", .duration, default: "30s", debug: "RetryJoinIntervalLAN", "Interval between join attempts."),
     Setting(
       "retry_max", .int, default: 0, debug: "RetryJoinMaxAttemptsLAN",
       "Maximum number of join attempts before the agent exits with an error; 0: unlimited."),
     Setting(
-      "retry_join_wan", .strings, default: [], debug: "RetryJoinWAN", "Servers of other datacenters to join at start."),
+      "retry_join_wan", .strings, default: [], debug: "RetryJoinWAN",
+      "Servers of other datacenters to join at start, in the forms of `retry_join`."),
     Setting(
       "retry_interval_wan", .duration, default: "30s", debug: "RetryJoinIntervalWAN",
       "Interval between attempts to join other datacenters."),

@@ -154,7 +154,7 @@ extension SettingTable {
       "File with the intro token."),
     Setting(
       "auto_config.server_addresses", .strings, default: [], debug: "AutoConfig.ServerAddresses",
-      "Servers to request the configuration from."),
+      "Servers to request the configuration from, in the forms of `retry_join`."),
     Setting(
       "auto_config.dns_sans", .strings, default: [], debug: "AutoConfig.DNSSANs",
       "DNS names to request in the certificate."),

@@ -11,6 +11,7 @@ enum Validation {
     try checkUserInterface(configuration)
     try checkIdentity(configuration, host, &warnings)
     try checkAddresses(configuration)
+    try checkJoinEntries(configuration, &warnings)
     try checkServerRole(configuration, &warnings)
     try checkSecurity(configuration, &warnings)
     try checkMesh(configuration)

@@ -39,9 +39,9 @@ struct AutoConfigClient: Sendable {
         localAddress: ["0.0.0.0", "::"].contains(bind) ? nil : bind))
   }
 
-  /// `host:port` of the configured servers.
-  var servers: [String] {
-    configuration.autoConfig.serverAddresses.filter { !$0.contains("=") }
+  /// `host:port` of the configured and discovered servers.
+  func servers() async -> [String] {
+    await ServerDiscovery("auto_config.server_addresses", configuration.autoConfig.serverAddresses).addresses()
       .map { Self.address($0, port: configuration.ports.server) }
   }
 
@@ -83,6 +83,7 @@ struct AutoConfigClient: Sendable {
     let request = try AutoEncryption.Names(configuration).signingRequest(key)
     var failures = 0
     while true {
+      let servers = await servers()
       if servers.isEmpty { logger.warning("auto_config: no usable server address") }
       for server in servers.shuffled() {
         do {

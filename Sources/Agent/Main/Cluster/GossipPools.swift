@@ -23,6 +23,8 @@ final class GossipPools: Sendable {
   let members: MemberTable
   private let events: UserEvents
   private let shutDown: @Sendable () -> Void
+  let lanDiscovery: ServerDiscovery
+  let wanDiscovery: ServerDiscovery
   private let running = Mutex<Running?>(nil)
   private let logger = LogOutput.logger("agent.gossip")
 
@@ -33,6 +35,8 @@ final class GossipPools: Sendable {
     self.members = members
     self.events = events
     self.shutDown = shutDown
+    lanDiscovery = ServerDiscovery("retry_join", setup.configuration.join.lan)
+    wanDiscovery = ServerDiscovery("retry_join_wan", setup.configuration.join.wan)
   }
 
   private var configuration: RuntimeConfiguration { setup.configuration }
@@ -64,22 +68,22 @@ final class GossipPools: Sendable {
       wan?.forceLeave("\(name).\(configuration.datacenter)")
     }
     let join = configuration.join
-    var joins = [
-      retryJoin(
-        RetryJoin(
-          pool: lan, network: "LAN", addresses: join.lan, interval: join.lanInterval, attempts: join.lanMaxAttempts))
+    var loops = [
+      RetryJoin(
+        pool: lan, network: "LAN", discovery: lanDiscovery, interval: join.lanInterval, attempts: join.lanMaxAttempts)
     ]
     var tasks: [Task<Void, Never>] = []
     if let wan {
-      joins.append(
-        retryJoin(
-          RetryJoin(
-            pool: wan, network: "WAN", addresses: join.wan, interval: join.wanInterval, attempts: join.wanMaxAttempts))
+      loops.append(
+        RetryJoin(
+          pool: wan, network: "WAN", discovery: wanDiscovery, interval: join.wanInterval, attempts: join.wanMaxAttempts)
       )
       tasks.append(Task { await self.flood(wan) })
       tasks.append(Task { await self.measureDistances() })
     }
-    running.withLock { [joins, tasks] in
+    let joins = loops.map(retryJoin)
+    tasks += zip(loops, joins).map { loop, join in Task { if await join.value { await loop.keepDiscovering() } } }
+    running.withLock { [tasks] in
       $0?.joins = joins
       $0?.tasks = tasks
     }
@@ -250,49 +254,5 @@ struct GossipBroadcaster: UserEventBroadcaster {
     } catch {
       throw .notSent("\(error)")
     }
-  }
-}
-
-/// Joins a pool at startup, retrying until an agent answers.
-struct RetryJoin: Sendable {
-  let pool: GossipPool
-  /// The name of the pool in logs.
-  let network: String
-  let addresses: [String]
-  let interval: GoDuration
-  /// 0: unlimited.
-  let attempts: Int
-
-  /// - Returns: false if it gave up or was cancelled.
-  func run() async -> Bool {
-    guard !addresses.isEmpty else { return true }
-    let logger = LogOutput.logger("agent")
-    var attempt = 0
-    while !Task.isCancelled {
-      let result = await pool.join(addresses, ignoresOldEvents: true)
-      if result.joinedCount > 0 {
-        logger.info("(\(network)) joined", metadata: ["number_of_nodes": "\(result.joinedCount)"])
-        // The addresses may be those of all servers, including this one.
-        let isAlone = !pool.members.contains { $0.status == .alive && !$0.name.isSameName(as: pool.settings.name) }
-        if isAlone {
-          logger.info(
-            "(\(network)) no other agent found at the join addresses yet, waiting for others to join")
-        }
-        return true
-      }
-      attempt += 1
-      let reasons = result.failures.map(\.description).joined(separator: "; ")
-      if attempts > 0, attempt >= attempts {
-        logger.critical(
-          "(\(network)) gave up joining the cluster, shutting down",
-          metadata: ["attempts": "\(attempt)", "error": "\(reasons)"])
-        return false
-      }
-      logger.warning(
-        "Join cluster failed, will retry",
-        metadata: ["cluster": "\(network)", "retry_interval": "\(interval)", "error": "\(reasons)"])
-      try? await Task.sleep(for: .nanoseconds(max(interval.nanoseconds, 1_000_000)))
-    }
-    return false
   }
 }

@@ -69,8 +69,8 @@ struct ClusterConnections: Sendable {
         ?? (configuration.autoEncrypt.tls ? Self.encryptionSettings(configuration, credentials, call) : nil)
       encryption = settings.map { [backend, members] settings in
         var settings = settings
-        let configured = settings.candidates()
-        settings.candidates = { Array(Set(configured + Self.addresses(members))) }
+        let configured = settings.candidates
+        settings.candidates = { Array(Set(await configured() + Self.addresses(members))) }
         settings.token = { credentials.agent }
         return AutoEncryption(
           settings, backend: backend, security: security, on: group.next(),
@@ -134,8 +134,8 @@ struct ClusterConnections: Sendable {
       AgentCertificate(
         try await call.autoEncrypt(signingRequest: $0, datacenter: datacenter, token: credentials.agent, at: $1))
     }
-    let configured = Self.serverAddresses(configuration)
-    settings.candidates = { configured }
+    let discovery = ServerDiscovery("retry_join", configuration.join.lan)
+    settings.candidates = { Self.serverAddresses(await discovery.addresses(), configuration) }
     return settings
   }
 
@@ -153,15 +153,15 @@ struct ClusterConnections: Sendable {
       return given
     }
     settings.feature = "auto_config"
-    settings.candidates = { client.servers }
+    settings.candidates = { await client.servers() }
     settings.observe = { automatic.keep($0, $1) }
     return settings
   }
 
   /// Likely server addresses, derived from the join addresses: these are gossip addresses, and the server port is assumed to be
   /// the same as this agent's.
-  private static func serverAddresses(_ configuration: RuntimeConfiguration) -> [String] {
-    configuration.join.lan.filter { !$0.contains("=") }.map { address in
+  private static func serverAddresses(_ joined: [String], _ configuration: RuntimeConfiguration) -> [String] {
+    joined.map { address in
       HostAndPort.join(HostAndPort(address)?.host ?? address, configuration.ports.server)
     }
   }

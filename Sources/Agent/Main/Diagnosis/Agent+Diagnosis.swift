@@ -28,7 +28,8 @@ extension Agent {
       }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
-        reports: reports.sorted { $0.name < $1.name }, members: members.members(), now: own.time, proxies: proxies
+        reports: reports.sorted { $0.name < $1.name }, members: members.members(),
+        discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports, now: own.time, proxies: proxies
       ).diagnosis
     }
   }

@@ -22,12 +22,16 @@ struct Examination {
   var reports: [ServerReport] = []
   /// The LAN pool.
   var members: [ClusterMember] = []
+  /// What the examining agent's queries for servers last returned.
+  var discoveries: [ServerDiscovery.Report] = []
   var now = Timestamp()
   /// The proxies connected to the examining agent.
   var proxies: [ConnectedProxy] = []
 
   var diagnosis: Diagnosis {
-    Diagnosis(consensus + deadMembers + versions + disks + clocks + certificates + descriptors + load + proxyFindings)
+    Diagnosis(
+      consensus + discovery + deadMembers + versions + disks + clocks + certificates + descriptors + load
+        + proxyFindings)
   }
 
   /// `problems`, or one passing finding if there are none.

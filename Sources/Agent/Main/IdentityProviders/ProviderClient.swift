@@ -53,7 +53,7 @@ package struct ProviderClient: ProviderTransport {
     return result
   }
 
-  private static func ask(
+  static func ask(
     _ request: OutboundRequest, through client: HTTPClient
   ) async -> Result<OutboundResponse, OutboundFailure> {
     var sent = HTTPClientRequest(url: request.url)

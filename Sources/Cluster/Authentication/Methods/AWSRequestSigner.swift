@@ -51,7 +51,7 @@ package struct AWSRequestSigner: Sendable {
     var headers =
       [
         ("Content-Type", "application/x-www-form-urlencoded"), ("Host", host), ("X-Amz-Date", digits),
-      ] + more
+      ].filter { usual in !more.contains { $0.name == usual.0 } } + more
     if !sessionToken.isEmpty { headers.append(("X-Amz-Security-Token", sessionToken.revealed)) }
     let sorted = headers.map { (name: $0.0.lowercased(), value: $0.1) }.sorted { bytewiseLess($0.name, $1.name) }
     let names = sorted.map(\.name).joined(separator: ";")

@@ -1,20 +1,20 @@
 /// An XML element (XML 1.0), as far as responses of providers need it: name, text and children. Attributes are skipped and
 /// document types rejected, so that only the five standard entities exist.
-struct XMLElement: Sendable, Equatable {
-  static let sizeLimit = 1 << 20
+package struct XMLElement: Sendable, Equatable {
+  package static let sizeLimit = 1 << 20
   static let depthLimit = 64
 
   /// The name without its namespace prefix.
-  var name = ""
+  package var name = ""
   /// The element's own text; "" if it is empty.
-  var text = ""
-  var children: [XMLElement] = []
+  package var text = ""
+  package var children: [XMLElement] = []
 
   /// The first child with this name.
-  subscript(name: String) -> XMLElement? { children.first { $0.name == name } }
+  package subscript(name: String) -> XMLElement? { children.first { $0.name == name } }
 
   /// The first descendant with this name: the names of results differ, but not their contents.
-  func first(_ name: String) -> XMLElement? {
+  package func first(_ name: String) -> XMLElement? {
     for child in children {
       if child.name == name { return child }
       if let found = child.first(name) { return found }
@@ -27,8 +27,8 @@ extension XMLElement {
   /// Parses an XML document.
   ///
   /// - Throws: `.tooLarge`; `.provider` for invalid XML.
-  init(xml: [UInt8]) throws(AuthenticationError) {
-    guard xml.count <= Self.sizeLimit else { throw .tooLarge(what: "answer", limit: Self.sizeLimit) }
+  package init(xml: [UInt8], limit: Int = sizeLimit) throws(AuthenticationError) {
+    guard xml.count <= limit else { throw .tooLarge(what: "answer", limit: limit) }
     guard String(validating: xml, as: UTF8.self) != nil else { throw .provider("the response is not UTF-8") }
     var reader = XMLReader(xml)
     self = try reader.document()

@@ -226,7 +226,7 @@ package final class GossipPool: Sendable {
     for text in addresses {
       // Its credentials must reach neither a name server nor the log.
       if let provider = JoinAddress.cloudProvider(in: text) {
-        let error = GossipError.unresolvable(host: provider, reason: "cloud auto-join is not supported")
+        let error = GossipError.unresolvable(host: provider, reason: "cloud auto-join works only in retry_join")
         result.failures.append(.init(address: provider, error: error))
         continue
       }

@@ -40,8 +40,8 @@ package final class AutoEncryption: @unchecked Sendable {
 
   package struct Settings: Sendable {
     package var names: Names
-    /// Known server addresses (`host:port`).
-    package var candidates: @Sendable () -> [String] = { [] }
+    /// Finds server addresses (`host:port`), anew for each attempt.
+    package var candidates: @Sendable () async -> [String] = { [] }
     package var token: @Sendable () -> String = { "" }
     /// Requests the first certificate from a server (`host:port`) with a CSR.
     package var firstCertificate: @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
@@ -84,6 +84,7 @@ package final class AutoEncryption: @unchecked Sendable {
   private var failures = 0
   private var timer: Scheduled<Void>?
   private var following: (any PendingQuery)?
+  private var search: Task<Void, Never>?
   private var isRenewing = false
 
   package init(
@@ -109,6 +110,7 @@ package final class AutoEncryption: @unchecked Sendable {
     loop.execute { [self] in
       state = .stopped
       timer?.cancel()
+      search?.cancel()
       following?.cancel()
     }
   }
@@ -121,7 +123,12 @@ package final class AutoEncryption: @unchecked Sendable {
     do throws(CertificatesError) {
       let key = try PrivateKey.generate(.p256)
       let request = try settings.names.signingRequest(key)
-      ask(settings.candidates().shuffled()[...], request, key)
+      search = Task { [self] in
+        let servers = await settings.candidates().shuffled()
+        // The loop may have shut down since.
+        if Task.isCancelled { return }
+        loop.execute { self.ask(servers[...], request, key) }
+      }
     } catch {
       failed("\(error)")
     }

@@ -54,6 +54,12 @@ struct ExaminationTests {
       $0.reports[0].vitals = ServerStats()
       $0.reports[0].vitals?.isIncomplete = true
     },
+    "warning discovery `exec=find` in retry_join fails: no": {
+      $0.discoveries = [.init(option: "retry_join", query: "exec=find", error: "no")]
+    },
+    "warning discovery `exec=find` in retry_join found no address": {
+      $0.discoveries = [.init(option: "retry_join", query: "exec=find")]
+    },
     "warning log s1 dropped 7 log lines": { $0.reports[0].vitals?.droppedLogLines = 7 },
     "warning members 2 alive, 1 failed: s3": { $0.members[2].status = .failed },
     "warning versions The servers run different releases": { $0.members[2].tags["build"] = "1.8.7:abc" },

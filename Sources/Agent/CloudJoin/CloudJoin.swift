@@ -1,0 +1,32 @@
+/// # Cloud auto-join
+///
+/// Finds servers by asking a cloud, DNS or a program: the entries `provider=…` and `exec=…` of `retry_join` and its siblings. This
+/// module parses them (`JoinEntry`) and knows the requests and responses of each provider. It performs no I/O itself: requests,
+/// files, programs and the clock go through a `DiscoveryHost`.
+
+/// Why a query is invalid or has failed. Once it leaves this module, it contains no secret.
+package struct DiscoveryError: Error, Equatable, CustomStringConvertible {
+  package let description: String
+
+  package init(_ description: String) { self.description = description }
+}
+
+/// One way to find servers, with the settings of one query.
+protocol Provider: Sendable {
+  /// Each address is `host` or `host:port`.
+  func addresses(_ lookup: Lookup) async throws -> [String]
+}
+
+extension StringProtocol {
+  var withoutSurroundingSpace: String {
+    let rest = drop(while: \.isWhitespace)
+    return rest.lastIndex { !$0.isWhitespace }.map { String(rest[...$0]) } ?? ""
+  }
+
+  var withoutFinalSlash: String { String(hasSuffix("/") ? dropLast() : self[...]) }
+
+  /// Whether this is not empty, and has only ASCII letters, digits and the characters of `others`.
+  func isName(allowing others: String) -> Bool {
+    !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || others.contains($0)) }
+  }
+}

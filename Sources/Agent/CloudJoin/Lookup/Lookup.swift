@@ -1,0 +1,138 @@
+import Basics
+import Model
+import ProconsulAuthentication
+import Synchronization
+
+/// One run of a query. It holds the steps that providers share, and collects the secrets that pass through them: error responses
+/// may repeat what was sent.
+final class Lookup: Sendable {
+  /// Of one list.
+  static let pageLimit = 1000
+  /// Of one page, in bytes.
+  static let pageSizeLimit = 16 << 20
+
+  let host: any DiscoveryHost
+  private let secrets: Mutex<Set<String>>
+
+  init(_ host: any DiscoveryHost, secrets: [Secret]) {
+    self.host = host
+    self.secrets = Mutex(Set(secrets.map(\.revealed)))
+  }
+
+  /// Nil if unset or empty.
+  func variable(_ name: String) -> String? { host.variables[name].flatMap { $0.isEmpty ? nil : $0 } }
+
+  // MARK: Secrets
+
+  /// The text of a secret, which errors will not show.
+  @discardableResult func use(_ secret: Secret) -> String {
+    secrets.withLock { _ = $0.insert(secret.revealed) }
+    return secret.revealed
+  }
+
+  func hidingSecrets(in text: String) -> String {
+    // Replacing a few letters would garble the message, and show them by their absence.
+    let forms = secrets.withLock { $0 }.filter { $0.utf8.count >= 4 }.flatMap { [$0, FormEncoding.escape($0)] }
+    return forms.sorted { $0.count > $1.count }.reduce(text) { $0.replacing($1, with: "hidden") }
+  }
+
+  // MARK: Files and programs
+
+  func text(ofFile path: String) async throws -> String {
+    guard let content = try await host.read(path) else { throw DiscoveryError("\(path) does not exist") }
+    return String(decoding: content, as: UTF8.self)
+  }
+
+  /// The standard output of a program that succeeds.
+  func output(of command: [String], variables: [String: String] = [:]) async throws -> [UInt8] {
+    let result = try await host.run(command, variables: variables)
+    guard let failure = result.failure else { return result.output }
+    let reason = hidingSecrets(in: String(decoding: result.errors, as: UTF8.self)).withoutSurroundingSpace
+    let excerpt = String(decoding: reason.utf8.prefix(1024), as: UTF8.self)
+    throw DiscoveryError("\(command.first ?? ""): \(failure)" + (excerpt.isEmpty ? "" : ": \(excerpt)"))
+  }
+
+  // MARK: Requests
+
+  /// The route to an API, through the proxy that the environment names.
+  func route(to url: String) throws -> ConnectionRoute {
+    ConnectionRoute(proxy: try HTTPProxy.choose(for: url, host.variables))
+  }
+
+  /// The body of a successful response of an API.
+  func body(of request: OutboundRequest, by route: ConnectionRoute? = nil) async throws -> [UInt8] {
+    var request = request
+    request.answerLimit = Self.pageSizeLimit
+    request.timeout = .seconds(30)
+    return try await successfulBody(of: request, by: route ?? self.route(to: request.url))
+  }
+
+  func json(_ request: OutboundRequest, by route: ConnectionRoute? = nil) async throws -> Dynamic {
+    try Self.object(await body(of: request, by: route), from: request)
+  }
+
+  /// The body of a successful response of a metadata service. A proxy would see its credentials, or answer with those of its own
+  /// machine, so none is used.
+  func metadata(_ request: OutboundRequest) async throws -> [UInt8] {
+    var request = request
+    // Outside of its cloud, nothing answers.
+    request.timeout = .seconds(5)
+    return try await successfulBody(of: request, by: ConnectionRoute())
+  }
+
+  func metadataJSON(_ request: OutboundRequest) async throws -> Dynamic {
+    try Self.object(await metadata(request), from: request)
+  }
+
+  private func successfulBody(of request: OutboundRequest, by route: ConnectionRoute) async throws -> [UInt8] {
+    try Task.checkCancellation()
+    let response: OutboundResponse
+    do {
+      response = try await host.send(request, by: route)
+    } catch {
+      throw DiscoveryError("\(request.summary): \(error.reason)")
+    }
+    guard (200..<300).contains(response.status) else {
+      let reason = ErrorResponse.reason(in: response.body).map { ": \($0)" } ?? ""
+      throw DiscoveryError("\(request.summary): status \(response.status)\(reason)")
+    }
+    return response.body
+  }
+
+  private static func object(_ body: [UInt8], from request: OutboundRequest) throws -> Dynamic {
+    guard let value = try? Dynamic(json: body), value.object != nil else {
+      throw DiscoveryError("\(request.summary): the response is not a JSON object")
+    }
+    return value
+  }
+
+  /// The access token in the response of an OAuth 2.0 token endpoint (RFC 6749, section 5.1).
+  func accessToken(in response: Dynamic) throws -> Secret {
+    guard let token = response["access_token"]?.text else {
+      throw DiscoveryError("the token service sent no access_token")
+    }
+    return Secret(token)
+  }
+
+  /// A GET request with a bearer token.
+  func get(_ url: String, _ parameters: Parameters = [], token: Secret) -> OutboundRequest {
+    .get(url, parameters, headers: [("Authorization", "Bearer \(use(token))")])
+  }
+
+  /// All items of a list. If one page fails, the list does.
+  ///
+  /// - Parameter page: fetches the page at a cursor, or the first one, and returns the cursor of the next.
+  func pages<Item>(_ page: (_ cursor: String?) async throws -> (items: [Item], next: String?)) async throws -> [Item] {
+    var all: [Item] = []
+    var cursor: String?
+    for _ in 0..<Self.pageLimit {
+      let (items, next) = try await page(cursor)
+      all += items
+      guard all.count <= 100_000 else { break }
+      guard let next, !next.isEmpty else { return all }
+      guard next != cursor else { throw DiscoveryError("the API names a page as its own successor") }
+      cursor = next
+    }
+    throw DiscoveryError("the list has more than \(Self.pageLimit) pages or 100000 items: narrow the query")
+  }
+}

@@ -1,0 +1,69 @@
+import Model
+import ProconsulAuthentication
+
+/// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the
+/// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity.
+struct AzureCredentials {
+  private let tenant: String?
+  private let client: String?
+  private let secret: Secret?
+
+  init(_ settings: inout QuerySettings) {
+    tenant = settings.optional("tenant_id")
+    client = settings.optional("client_id")
+    secret = settings.secret("secret_access_key")
+  }
+
+  /// - Parameter resource: the URL of the API that the token is for.
+  func accessToken(for resource: String, _ lookup: Lookup) async throws -> Secret {
+    func signIn(_ tenant: String, _ client: String, _ proof: Parameters) async throws -> Secret {
+      let authority = lookup.variable("AZURE_AUTHORITY_HOST") ?? "https://login.microsoftonline.com"
+      let url = "\(authority.withoutFinalSlash)/\(FormEncoding.escape(tenant))/oauth2/v2.0/token"
+      let form =
+        [("grant_type", "client_credentials"), ("client_id", client), ("scope", "\(resource)/.default")] + proof
+      return try await lookup.accessToken(in: lookup.json(.post(url, form: form)))
+    }
+    let tenant = tenant ?? lookup.variable("ARM_TENANT_ID")
+    let client = client ?? lookup.variable("ARM_CLIENT_ID")
+    if let tenant, let client, let secret = secret?.revealed ?? lookup.variable("ARM_CLIENT_SECRET") {
+      return try await signIn(tenant, client, [("client_secret", lookup.use(Secret(secret)))])
+    }
+    let ownClient = lookup.variable("AZURE_CLIENT_ID") ?? client
+    if let tenant = lookup.variable("AZURE_TENANT_ID") ?? tenant, let ownClient {
+      if let secret = lookup.variable("AZURE_CLIENT_SECRET") {
+        return try await signIn(tenant, ownClient, [("client_secret", lookup.use(Secret(secret)))])
+      }
+      if let path = lookup.variable("AZURE_FEDERATED_TOKEN_FILE") {
+        let assertion = lookup.use(Secret(try await lookup.text(ofFile: path).withoutSurroundingSpace))
+        let type = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+        return try await signIn(tenant, ownClient, [("client_assertion_type", type), ("client_assertion", assertion)])
+      }
+      guard lookup.variable("AZURE_CLIENT_CERTIFICATE_PATH") == nil else {
+        throw DiscoveryError(
+          "AZURE_CLIENT_CERTIFICATE_PATH is not supported: use a client secret or a managed identity")
+      }
+    }
+    do {
+      return try await lookup.accessToken(
+        in: lookup.metadataJSON(managedIdentity(client ?? ownClient, resource, lookup)))
+    } catch {
+      throw DiscoveryError(
+        "no credentials (\(error)): assign a managed identity, or set all of tenant_id, client_id and secret_access_key"
+      )
+    }
+  }
+
+  /// - Parameter client: selects a user-assigned identity.
+  private func managedIdentity(_ client: String?, _ resource: String, _ lookup: Lookup) -> OutboundRequest {
+    let parameters: Parameters = [("resource", resource), ("client_id", client)]
+    // App Service and Container Apps have a service of their own.
+    if let url = lookup.variable("IDENTITY_ENDPOINT"), let proof = lookup.variable("IDENTITY_HEADER") {
+      return .get(
+        url, [("api-version", "2019-08-01")] + parameters, headers: [("X-IDENTITY-HEADER", lookup.use(Secret(proof)))])
+    }
+    let base = lookup.variable("AZURE_POD_IDENTITY_AUTHORITY_HOST") ?? "http://169.254.169.254"
+    return .get(
+      "\(base.withoutFinalSlash)/metadata/identity/oauth2/token", [("api-version", "2018-02-01")] + parameters,
+      headers: [("Metadata", "true")])
+  }
+}

@@ -1,0 +1,69 @@
+import Model
+
+/// A valid `provider=…` or `exec=…` entry.
+package struct DiscoveryQuery: Sendable, CustomStringConvertible {
+  /// In bytes.
+  static let sizeLimit = 16 << 10
+  /// One agent that answers is enough to join, and each address costs a connection.
+  static let addressLimit = 1000
+  /// The length of an error in bytes, with room for 1 KiB of a program's standard error.
+  private static let errorLimit = 1280
+
+  /// The query without its secrets.
+  package let description: String
+  /// What is accepted, as in Consul, but has no effect.
+  package let warnings: [String]
+  private let provider: any Provider
+  private let secrets: [Secret]
+
+  package init(_ text: String) throws(DiscoveryError) {
+    guard text.utf8.count <= Self.sizeLimit else {
+      throw DiscoveryError("the query is longer than \(Self.sizeLimit) bytes: shorten it")
+    }
+    if let command = ProgramProvider.command(in: text) {
+      let program = try ProgramProvider(command)
+      provider = program
+      description = program.redacted
+      secrets = ProgramProvider.secrets(in: command)
+      warnings = []
+      return
+    }
+    var settings = QuerySettings(try QueryPairs(text))
+    provider = try Self.provider(&settings)
+    description = settings.redacted
+    secrets = settings.secrets
+    warnings = settings.warnings
+  }
+
+  private static func provider(_ settings: inout QuerySettings) throws(DiscoveryError) -> any Provider {
+    switch settings.optional("provider") {
+    case "aws": return try AWSProvider(&settings)
+    case "azure": return try AzureProvider(&settings)
+    case "digitalocean": return try DigitalOceanProvider(&settings)
+    case "gce": return try GCEProvider(&settings)
+    case "hcloud": return try HetznerProvider(&settings)
+    case "k8s": return try KubernetesProvider(&settings)
+    case "srv": return try SRVProvider(&settings)
+    case nil: throw DiscoveryError("this is neither an address nor a query: add provider=NAME, or begin with exec=")
+    case let other?:
+      let name = QuerySettings.isKeyName(other) ? "the provider \(other)" : "this provider"
+      throw DiscoveryError(
+        "\(name) is not supported: choose aws, azure, digitalocean, gce, hcloud, k8s or srv, or write "
+          + "\"exec=PROGRAM ARGUMENTS\" with a program that prints the addresses")
+    }
+  }
+
+  /// Asks the provider. Nothing is cached, neither addresses nor credentials.
+  ///
+  /// - Returns: `host` or `host:port` of each server, without duplicates.
+  package func addresses(on host: any DiscoveryHost) async throws(DiscoveryError) -> [String] {
+    let lookup = Lookup(host, secrets: secrets)
+    do {
+      var seen: Set<String> = []
+      return Array(try await provider.addresses(lookup).filter { seen.insert($0).inserted }.prefix(Self.addressLimit))
+    } catch {
+      // Secrets first, so that none is cut in half.
+      throw DiscoveryError(lookup.hidingSecrets(in: "\(error)").shortened(to: Self.errorLimit).printable())
+    }
+  }
+}

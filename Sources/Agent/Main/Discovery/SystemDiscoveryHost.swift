@@ -1,0 +1,55 @@
+import Basics
+import Model
+import NIOPosix
+import ProconsulAuthentication
+import ProconsulCloudJoin
+import ProconsulDNS
+import ProconsulFiles
+import ProconsulTelemetry
+
+/// This machine and its network, for one run of a query.
+struct SystemDiscoveryHost: DiscoveryHost {
+  /// In bytes. A kubeconfig has some kilobytes for each cluster.
+  private static let fileLimit = 4 << 20
+
+  let variables = Environment.all
+  private let clients = DiscoveryClients()
+
+  var now: Timestamp { WallClock.now() }
+
+  func read(_ path: String) async throws -> [UInt8]? {
+    do {
+      return try await NIOThreadPool.singleton.runIfActive {
+        try Files.read(path, limit: Self.fileLimit, waitsForPipes: false)
+      }
+    } catch let error as Files.Failure where error.isMissing {
+      return nil
+    }
+  }
+
+  func send(_ request: OutboundRequest, by route: ConnectionRoute) async throws(OutboundFailure) -> OutboundResponse {
+    try await clients.send(request, by: route)
+  }
+
+  func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult {
+    try await DiscoveryProgram().run(command, variables: variables)
+  }
+
+  func serviceRecords(of name: String, at nameServers: [String]) async throws -> [ServiceTarget] {
+    let question = DNSQuestion(name: try DNSName(name), type: .srv)
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    guard let response = try await DNSClient.ask(question, at: nameServers, on: loop, logger: LogOutput.logger("agent"))
+    else { throw DiscoveryError("no usable response for \(name) from \(nameServers.joined(separator: ", "))") }
+    return response.answers.compactMap { record in
+      guard case .service(_, _, let port, let target) = record.data else { return nil }
+      let addresses = response.additionals.compactMap { additional -> String? in
+        guard case .address(let address) = additional.data, additional.name.isEqual(to: target) else { return nil }
+        return address.description
+      }
+      return ServiceTarget(host: target.description, port: Int(port), addresses: addresses)
+    }
+  }
+
+  /// Closes all connections.
+  func close() async { await clients.close() }
+}
