@@ -1,3 +1,4 @@
+import Model
 import ProconsulAgent
 import ProconsulAgentConfiguration
 
@@ -30,7 +31,9 @@ enum AgentCommand {
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard invocation.arguments.isEmpty else {
-      throw CommandFailure("==> Unexpected extra arguments: [\(invocation.arguments.joined(separator: " "))]")
+      // They may be the rest of a query for `-retry-join` that lacks its quotes.
+      let shown = Redaction.hidden(inJoinAddress: invocation.arguments.joined(separator: " "))
+      throw CommandFailure("==> Unexpected extra arguments: [\(shown)]")
     }
     do {
       return try await Agent.run(ConfigurationLoader(flags: invocation[collected]))

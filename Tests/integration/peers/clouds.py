@@ -88,10 +88,12 @@ class _MockHandler(http.server.BaseHTTPRequestHandler):
         status, body = result if isinstance(result, tuple) else (200, result)
         if not isinstance(body, bytes):
             body = (body if isinstance(body, str) else json.dumps(body)).encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        # The agent may have been stopped meanwhile.
+        with contextlib.suppress(ConnectionError):
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
 
     do_GET = do_POST = do_PUT = respond
 

@@ -72,7 +72,7 @@ def discovered(agent):
 
 
 def findings(agent):
-    return [(it["Status"], it["Text"]) for it in agent.get("/v1/operator/diagnose")["Findings"] if it["Check"] == "discovery"]
+    return [(it["Status"], it["Finding"]) for it in agent.get("/v1/operator/diagnose")["Findings"] if it["Check"] == "discovery"]
 
 
 def assert_no_secrets(*agents):
@@ -134,7 +134,7 @@ def test_ec2_instances_form_a_cluster_with_their_role(binary, tmp_path, mock, mo
         assert any("NextToken" in request.form for request in mock.requests)
         assert [status for status, _ in findings(client)] == ["passing"]
         wait_until("a certificate without gossip", lambda: logged(lonely, "auto_encrypt: received a certificate"))
-        assert len(lonely.get("/v1/agent/members")) == 1
+        assert not logged(lonely, "(LAN) joined")
         assert_no_secrets(*cluster.agents)
 
 
@@ -168,7 +168,7 @@ def test_an_ecs_task_gets_its_configuration_from_a_discovered_server(binary, tmp
     static = {"jwt_validation_pub_keys": [key.as_pem(private=False).decode()], "jwt_supported_algs": ["ES256"], "bound_audiences": ["dc1"]}
     server.config["auto_config"] = {"authorization": {"enabled": True, "static": static}}
     query = f"provider=aws service=ecs ecs_family=servers tag_key=role tag_value=server endpoint={mock.url}"
-    token = jwt.encode({"alg": "ES256"}, {"aud": "dc1", "exp": int(time.time()) + 3600}, key)
+    token = jwt.encode({"alg": "ES256"}, {"aud": "dc1", "iat": int(time.time()), "exp": int(time.time()) + 3600}, key)
     client.config = {
         **LOGGED, "ca_file": server.config["ca_file"], "verify_outgoing": True, "verify_server_hostname": True,
         "acl": {"tokens": {"agent": ROOT_TOKEN}}, "auto_config": {"enabled": True, "intro_token": token, "server_addresses": [query]},
@@ -293,7 +293,7 @@ def test_pods_form_a_cluster_with_each_kind_of_credentials(binary, tmp_path, moc
     with cluster:
         client.put("/v1/kv/joined", "yes")
         expected = {"127.28.1.1", "127.28.2.1:8301"}
-        assert discovered(cluster.servers[0]) == {pods: expected}
+        assert wait_until("a server's query", lambda: discovered(cluster.servers[0])) == {pods: expected}
         errors = {line["query"]: line["error"] for line in logged(client, "Cannot discover address")}
         assert discovered(client) == dict.fromkeys(working, expected), errors
         for query, reason in failing.items():
@@ -486,7 +486,7 @@ def test_programs_that_misbehave_do_not_hold_up_the_agent(binary, tmp_path, mock
 @pytest.mark.parametrize(("entries", "reason"), [
     (["provider=linode api_token=hush"], 'the provider linode is not supported: choose aws, azure, digitalocean, gce, hcloud, k8s or srv, or write "exec='),
     (["127.28.2.1", "provider=azure secret_access_key='hush=='"], "retry_join[1]: the value of pair 2"),
-    ({"provider=aws secret_access_key=hush": 1}, "retry_join"),
+    ([["provider=aws secret_access_key=hush"]], "'retry_join[0]' expected type 'string'"),
 ])
 def test_invalid_queries_are_refused(binary, tmp_path, mock, entries, reason):
     file = tmp_path / "agent.json"
@@ -495,3 +495,8 @@ def test_invalid_queries_are_refused(binary, tmp_path, mock, entries, reason):
         result = subprocess.run([binary, *command], capture_output=True, text=True, check=False, timeout=60)
         output = result.stdout + result.stderr
         assert result.returncode == 1 and reason in output and "hush" not in output, output
+
+
+def test_a_query_without_its_quotes_is_refused_without_its_secret(binary, mock):
+    result = subprocess.run([binary, "agent", "-retry-join", "provider=hcloud", "api_token=hush"], capture_output=True, text=True, check=False, timeout=60)
+    assert result.returncode == 1 and "Unexpected extra arguments: [api_token=hidden]" in result.stderr

@@ -154,7 +154,10 @@ struct DefinitionReader {
   }
 
   static func mismatch(_ path: String, _ value: Dynamic, expected: String) -> String {
-    "'\(path)' expected type '\(expected)', got unconvertible type '\(value.goType)', value: '\(value.goText)'"
+    // A query of cloud auto-join may contain credentials.
+    let text = value.goText
+    let shown = text.contains("provider=") || text.contains("exec=") ? "hidden" : text
+    return "'\(path)' expected type '\(expected)', got unconvertible type '\(value.goType)', value: '\(shown)'"
   }
 
   static func notAMap(_ path: String, _ value: Dynamic) -> String {
