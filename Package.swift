@@ -19,7 +19,9 @@ enum Variant: String {
 let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 
 /// Modules that run once or rarely, and leave the heavy work to others.
-let cold: Set = ["ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates"]
+let cold: Set = [
+  "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulCloudJoin",
+]
 
 /// Modules in which simulations spend their time. For all others, optimising takes longer than running the tests.
 let simulated: Set = [
@@ -151,6 +153,7 @@ let support: [Target] = [
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
+  .systemLibrary(name: "ProconsulLibYAML", path: "Sources/Support/LibYAML", providers: [.apt(["libyaml-dev"])]),
   .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
 ]
 
@@ -250,7 +253,7 @@ let mesh: [Target] = [
 let agent: [Target] = [
   module(
     "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin",
-    ["Basics", "CryptoExtras", "Model", "ProconsulAuthentication", "ProconsulJWT", "Yams"]),
+    ["Basics", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulLibYAML"]),
   module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
     [

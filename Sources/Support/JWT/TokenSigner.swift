@@ -12,9 +12,10 @@ package struct TokenSigner: Sendable {
     self.key = key
   }
 
-  package func sign(_ claims: Dynamic) throws -> String {
-    let header: Dynamic = ["alg": "RS256", "typ": "JWT"]
-    let message = [header, claims].map { Base64URL.encode(Array($0.json.utf8)) }.joined(separator: ".")
+  package func sign(_ claims: Dynamic, keyID: String? = nil) throws -> String {
+    var header = DynamicObject([("alg", "RS256"), ("typ", "JWT")])
+    header["kid"] = keyID.map(Dynamic.string)
+    let message = [.object(header), claims].map { Base64URL.encode(Array($0.json.utf8)) }.joined(separator: ".")
     let signature = try key.signature(for: Array(message.utf8), padding: .insecurePKCS1v1_5)
     return message + "." + Base64URL.encode(signature.rawRepresentation)
   }

@@ -1,4 +1,3 @@
-import CryptoExtras
 import Model
 import ProconsulAuthentication
 import ProconsulJWT
@@ -50,7 +49,7 @@ struct GoogleEnvironment {
     let form: Parameters
     switch try member("type") {
     case "service_account":
-      guard let key = try? _RSA.Signing.PrivateKey(pemRepresentation: member("private_key")) else {
+      guard let key = try TokenSigner(pem: member("private_key")) else {
         throw DiscoveryError("\(path) has no RSA key of at least 2048 bits in private_key")
       }
       let signed = try assertion(of: member("client_email"), for: url, key, id: file["private_key_id"]?.text)
@@ -69,18 +68,14 @@ struct GoogleEnvironment {
 
   /// The token by which a service account proves itself (RFC 7523, section 2.1).
   private func assertion(
-    of account: String, for audience: String, _ key: _RSA.Signing.PrivateKey, id: String?
+    of account: String, for audience: String, _ key: TokenSigner, id: String?
   ) throws -> Secret {
-    var header = DynamicObject([("alg", "RS256"), ("typ", "JWT")])
-    header["kid"] = id.map(Dynamic.string)
     // A token from the future is refused, and this clock may be a little ahead.
     let issued = lookup.host.now.unixSeconds - 10
     let claims: Dynamic = [
       "iss": .string(account), "scope": .string(Self.scope), "aud": .string(audience), "iat": .int(issued),
       "exp": .int(issued + 3600),
     ]
-    let message = [.object(header), claims].map { Base64URL.encode($0.json.utf8) }.joined(separator: ".")
-    let signature = try key.signature(for: Array(message.utf8), padding: .insecurePKCS1v1_5)
-    return Secret("\(message).\(signature.withUnsafeBytes { Base64URL.encode($0) })")
+    return Secret(try key.sign(claims, keyID: id))
   }
 }
