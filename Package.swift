@@ -148,8 +148,8 @@ let support: [Target] = [
   module(
     "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
     [
-      "Basics", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulZlib",
-      "TransportSecurity",
+      "Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulFileDescriptors",
+      "ProconsulZlib", "TransportSecurity",
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
@@ -378,7 +378,7 @@ let unitTests: [Target] = [
     ["Logging", "NIOCore", "NIOEmbedded", "ProconsulFileDescriptors"]),
   tests(
     "ProconsulHTTPServerTests", at: "Tests/Unit/Support/HTTPServer",
-    ["Basics", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOTLS", "ProconsulHTTPServer"]),
+    ["Basics", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOTLS", "ProconsulHTTPServer"]),
   tests(
     "ProconsulJWTTests", at: "Tests/Unit/Support/JWT",
     ["Basics", "ProconsulCodec", "ProconsulJWT", "ProconsulJWTTestSupport"]),

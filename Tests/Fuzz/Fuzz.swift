@@ -13,7 +13,7 @@ enum Fuzz {
       JSONTarget(), FilterTarget(), HCLTarget(), DNSTarget(), MessagePackTarget(), RequestTarget(), ArchiveTarget(),
       LogTarget(), GossipTarget(), RPCTarget(), RaftTarget(), TokenTarget(), KeySetTarget(), BearerTarget(),
       StreamTarget(), EnvoyTarget(), ProxyRequestTarget(isHTTP2: false), ProxyRequestTarget(isHTTP2: true),
-      ProxyIdentityTarget(), JoinQueryTarget(),
+      ProxyIdentityTarget(), JoinQueryTarget(), HTTP2Target(),
     ]
   }
 

@@ -2,11 +2,14 @@ import NIOCore
 
 /// # HTTPServer
 ///
-/// An HTTP/1 server: sockets, TLS, connections, requests and the bytes of responses. It knows nothing of what is served:
+/// An HTTP server: sockets, TLS, connections, requests and the bytes of responses. It knows nothing of what is served:
 /// applications implement a `RequestHandler`.
 ///
 ///     socket ── Connection ── RequestParser ──▸ RequestHandler.receive(request, response)
 ///                   └──────── HeadWriter ◂───── ResponseWriter ◂──────┘
+///
+/// If a TLS handshake selects HTTP/2, an `HTTP2Connection` with its streams takes the place of the `Connection`. Handlers see
+/// no difference.
 ///
 /// An `HTTPServer` has one handler per event loop. What a handler keeps therefore needs no lock, and a request that can be
 /// answered at once is answered on the event loop that received it, without a task or a copy.
@@ -31,7 +34,7 @@ package protocol RequestHandler: Sendable {
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep
   /// Whether a request is served even if its client exceeds the connection limit.
   func isEssential(_ request: IncomingRequest) -> Bool
-  /// A connection was rejected because its client already has `limit` of them.
+  /// A connection or a stream was rejected because its client has used up its `limit` of connections.
   func refusedConnection(from address: String, limit: Int)
 }
 
@@ -48,11 +51,11 @@ package enum NextStep {
   /// streamed there and `finish` receives an empty one.
   case readBody(
     limit: Int, into: (any BodySink)? = nil, finish: (_ body: Result<ByteBuffer, BodyError>) -> Void)
-  /// Rejects the request as malformed and closes the connection.
+  /// Rejects the request as malformed. With HTTP/1, that closes the connection.
   case reject
 }
 
-/// Why a body could not be received. The connection closes after the response if the client may still be sending.
+/// Why a body could not be received. An HTTP/1 connection closes after the response if the client may still be sending.
 package enum BodyError: Error, Equatable {
   /// `size` bytes were received or announced.
   case tooLarge(size: Int)

@@ -66,7 +66,7 @@ struct InterfaceCredentials: Sendable {
   ) -> TLSConfiguration {
     var configuration = TLSConfiguration.makeServerConfiguration(
       certificateChain: certificate.chain.map { .certificate($0) }, privateKey: .privateKey(certificate.key))
-    configuration.applicationProtocols = interface.applicationProtocols
+    configuration.applicationProtocols = interface.applicationProtocols(settings)
     // A client that never sends close_notify must not delay shutdown.
     configuration.shutdownTimeout = .seconds(1)
     configuration.certificateVerification = settings.verifiesIncoming ? .noHostnameVerification : .none

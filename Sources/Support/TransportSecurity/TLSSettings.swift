@@ -6,6 +6,21 @@ public struct TLSSettings: Sendable, Equatable {
     case tls10, tls11, tls12, tls13
   }
 
+  /// A group for the key exchange.
+  package enum Curve: Sendable {
+    case x25519MLKEM768, x25519, p256, p384, p521
+
+    var group: NIOTLSCurve {
+      switch self {
+      case .x25519MLKEM768: .x25519_MLKEM768
+      case .x25519: .x25519
+      case .p256: .secp256r1
+      case .p384: .secp384r1
+      case .p521: .secp521r1
+      }
+    }
+  }
+
   /// PEM file with the trusted CAs. Takes precedence over `authorityDirectory`.
   public var authorityFile = ""
   /// Directory of such files.
@@ -16,6 +31,8 @@ public struct TLSSettings: Sendable, Equatable {
   public var minimumVersion = Version.tls12
   /// IANA names of cipher suites up to TLS 1.2; empty for the library's defaults.
   public var cipherSuites: [String] = []
+  /// The preferred one first; empty for the library's defaults.
+  package var curves: [Curve] = []
   /// Clients must present a certificate from a trusted CA.
   public var verifiesIncoming = false
   /// Servers must present one.
@@ -35,6 +52,12 @@ public struct TLSSettings: Sendable, Equatable {
   public init() {}
 
   public var hasAuthority: Bool { !authorityFile.isEmpty || !authorityDirectory.isEmpty }
+
+  /// Over TLS 1.2, clients end an HTTP/2 connection without ephemeral keys and AEAD (RFC 9113 section 9.2.2).
+  var hasCipherSuiteForHTTP2: Bool {
+    cipherSuites.isEmpty
+      || cipherSuites.contains { $0.hasPrefix("TLS_ECDHE_") && !$0.split(separator: "_").contains("CBC") }
+  }
 
   func outgoingVerification(_ automatic: AutomaticCertificate?) -> CertificateVerification {
     if verifiesServerHostname || automatic?.verifiesServerHostname == true { return .fullVerification }
@@ -68,6 +91,7 @@ public struct TLSSettings: Sendable, Equatable {
       case .tls13: .tlsv13
       }
     if !cipherSuites.isEmpty { configuration.cipherSuites = cipherSuites.joined(separator: ":") }
+    if !curves.isEmpty { configuration.curves = curves.map(\.group) }
   }
 }
 

@@ -19,12 +19,12 @@ public final class TransportSecurity: Sendable {
     case grpc
     case https
 
-    /// The application protocols a server offers (ALPN, RFC 7301).
-    var applicationProtocols: [String] {
+    /// The application protocols a server offers (ALPN, RFC 7301), the preferred one first.
+    func applicationProtocols(_ settings: TLSSettings) -> [String] {
       switch self {
       case .internalRPC: []
       case .grpc: ["h2"]
-      case .https: ["http/1.1"]
+      case .https: settings.hasCipherSuiteForHTTP2 ? ["h2", "http/1.1"] : ["http/1.1"]
       }
     }
   }

@@ -71,6 +71,11 @@ extension RuntimeConfiguration {
     package var useCache: Bool
     /// 0 or less: 1 MiB.
     package var maxHeaderBytes: Int
+    /// For all four timeouts, zero is none.
+    package var readHeaderTimeout: GoDuration
+    package var readTimeout: GoDuration
+    package var writeTimeout: GoDuration
+    package var idleTimeout: GoDuration
     package var disableUnprintableFilter: Bool
     package var disableKeyValidation: Bool
 
@@ -80,6 +85,10 @@ extension RuntimeConfiguration {
       allowWriteFrom = reader.networks("http_config.allow_write_http_from")
       useCache = reader.bool("http_config.use_cache")
       maxHeaderBytes = reader.int("http_config.max_header_bytes")
+      readHeaderTimeout = reader.timeout("http_config.read_header_timeout")
+      readTimeout = reader.timeout("http_config.read_timeout")
+      writeTimeout = reader.timeout("http_config.write_timeout")
+      idleTimeout = reader.timeout("http_config.idle_timeout")
       disableUnprintableFilter = reader.bool("disable_http_unprintable_char_filter")
       disableKeyValidation = reader.bool("disable_kv_key_validation")
     }
@@ -166,6 +175,8 @@ extension RuntimeConfiguration {
 
     package var overload: Overload
     package var httpMaxConnectionsPerClient: Int
+    /// Bytes; 0: the default.
+    package var httpMaxRequestBodySize: Int
     package var httpsHandshakeTimeout: GoDuration
     package var grpcMaxConnectionsPerClient: Int
     package var rpcHandshakeTimeout: GoDuration
@@ -186,6 +197,11 @@ extension RuntimeConfiguration {
     init(_ reader: inout SettingReader) {
       overload = Overload(&reader)
       httpMaxConnectionsPerClient = reader.int("limits.http_max_conns_per_client")
+      httpMaxRequestBodySize = reader.int("limits.http_max_request_body_size")
+      if !(0...1 << 30).contains(httpMaxRequestBodySize) {
+        reader.problem(
+          "limits.http_max_request_body_size: bodies are kept in memory: choose from 0 to \(1 << 30) bytes")
+      }
       grpcMaxConnectionsPerClient = reader.int("limits.grpc_max_conns_per_client")
       httpsHandshakeTimeout = reader.duration("limits.https_handshake_timeout")
       rpcHandshakeTimeout = reader.duration("limits.rpc_handshake_timeout")

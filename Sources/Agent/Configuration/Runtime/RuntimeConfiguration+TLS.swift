@@ -26,6 +26,25 @@ extension RuntimeConfiguration {
       }
     }
 
+    package enum Curve: String, Sendable, CaseIterable {
+      case x25519MLKEM768 = "X25519MLKEM768"
+      case x25519 = "X25519"
+      case p256 = "P-256"
+      case p384 = "P-384"
+      case p521 = "P-521"
+
+      /// Also takes the names that Go and OpenSSL have for the NIST curves, in any case of letters.
+      init?(name: String) {
+        let found = Self.allCases.first { curve in
+          let bits = curve.rawValue.dropFirst(2)
+          let others = curve.rawValue.hasPrefix("P-") ? ["p\(bits)", "curvep\(bits)", "secp\(bits)r1"] : []
+          return (others + [curve.rawValue.lowercased()]).contains(name.lowercased())
+        }
+        guard let found else { return nil }
+        self = found
+      }
+    }
+
     /// TLS settings of one interface, including `tls.defaults`.
     package struct Interface: Sendable, Equatable {
       package var caFile = ""
@@ -35,6 +54,8 @@ extension RuntimeConfiguration {
       package var minVersion = Version.tls12
       /// Cipher suites up to TLS 1.2; empty: the library's defaults.
       package var cipherSuites: [String] = []
+      /// For the key exchange, the preferred one first; empty: the library's defaults.
+      package var curves: [Curve] = []
       package var verifyIncoming = false
       package var verifyOutgoing = false
       package var verifyServerHostname = false
@@ -92,6 +113,24 @@ extension RuntimeConfiguration {
       if let text = values.nonEmptyString("\(block).tls_cipher_suites") {
         interface.cipherSuites = suites(text, interface.minVersion, &reader, "\(block).tls_cipher_suites")
       }
+      if let text = values.nonEmptyString("\(block).tls_ecdh_curves") {
+        interface.curves = curves(text, &reader, "\(block).tls_ecdh_curves")
+      }
+    }
+
+    private static func curves(_ text: String, _ reader: inout SettingReader, _ path: String) -> [Curve] {
+      var curves: [Curve] = []
+      for name in text.split(separator: ",", omittingEmptySubsequences: false).map({
+        AddressTemplate.trimmed(String($0))
+      }) {
+        guard let curve = Curve(name: name) else {
+          let known = Curve.allCases.map(\.rawValue).joined(separator: ", ")
+          reader.problem("\(path): unknown curve \"\(name)\": choose from [\(known)]")
+          continue
+        }
+        if !curves.contains(curve) { curves.append(curve) }
+      }
+      return curves
     }
 
     private static func version(_ text: String, _ reader: inout SettingReader, _ path: String) -> Version? {

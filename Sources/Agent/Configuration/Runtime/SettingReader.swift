@@ -40,6 +40,13 @@ struct SettingReader {
     return interval
   }
 
+  /// A timeout, or zero for none.
+  mutating func timeout(_ path: String) -> GoDuration {
+    let timeout = duration(path)
+    if timeout < .zero { problem("\(path): invalid duration: \"\(timeout)\": use 0s for no timeout") }
+    return timeout
+  }
+
   mutating func durationMap(_ path: String) -> [String: GoDuration] {
     var result: [String: GoDuration] = [:]
     for (key, value) in values.object(path) { result[key] = duration(value.string ?? "", named: "\(path)[\"\(key)\"]") }

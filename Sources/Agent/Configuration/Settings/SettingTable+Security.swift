@@ -117,6 +117,10 @@ extension SettingTable {
         "\(block).tls_cipher_suites", .string, reload: .tls, debug: shown("CipherSuites"),
         "Cipher suites for \(description) up to TLS 1.2, separated by commas."),
       Setting(
+        "\(block).tls_ecdh_curves", .string, reload: .tls,
+        "Key exchange groups for \(description), separated by commas: X25519MLKEM768, X25519, P-256, P-384, P-521; "
+          + "defaults to the first four."),
+      Setting(
         "\(block).verify_incoming", .bool, reload: .tls, debug: shown("VerifyIncoming"),
         "Requires client certificates for \(description)."),
       Setting(

@@ -27,7 +27,11 @@ extension SettingTable {
   static let limits: [Setting] = [
     Setting(
       "limits.http_max_conns_per_client", .int, default: 200, reload: .http, debug: "HTTPMaxConnsPerClient",
-      "Maximum open HTTP and HTTPS connections per client address."),
+      "Maximum open HTTP and HTTPS connections per client address. With HTTP/2, it may have 50 times as many requests."),
+    Setting(
+      "limits.http_max_request_body_size", .int, default: 8_388_608,
+      "Maximum size of a request body, in bytes; 0 is the default. Keys, transactions and snapshots have their own limits."
+    ),
     Setting(
       "limits.grpc_max_conns_per_client", .int, default: 2000,
       "Maximum open gRPC connections per client address; 0: unlimited. Each Envoy has one."),
@@ -177,6 +181,19 @@ extension SettingTable {
     Setting(
       "http_config.max_header_bytes", .int, default: 0, debug: "HTTPMaxHeaderBytes",
       "Maximum size of request headers, in bytes; 0 is 1 MiB."),
+    Setting(
+      "http_config.read_header_timeout", .duration, default: "10s",
+      "Time that a client has to send the headers of a request; 0: unlimited."),
+    Setting(
+      "http_config.read_timeout", .duration, default: "0s",
+      "Time that a client has to send the body of a request, and at most for its headers; 0: unlimited."),
+    Setting(
+      "http_config.write_timeout", .duration, default: "0s",
+      "Time that a client has to receive a response; 0: unlimited. Waiting blocking queries and log streams are exempt."
+    ),
+    Setting(
+      "http_config.idle_timeout", .duration, default: "0s",
+      "Time after which a connection without requests is closed; 0: never."),
     Setting(
       "disable_http_unprintable_char_filter", .bool, default: false, debug: "DisableHTTPUnprintableCharFilter",
       "Accepts unprintable characters in paths, for deleting old keys."),

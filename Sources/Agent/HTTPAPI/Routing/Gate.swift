@@ -180,14 +180,14 @@ final class Gate: Sendable {
   }
 
   func tooLarge(_ route: Route, size: Int) -> DirectResponse {
-    let option: String? =
+    let help =
       switch route.bodyLimit {
-      case .standard, .snapshot: nil
-      case .value: "kv_max_value_size"
-      case .transaction: "txn_max_req_len"
+      case .standard: " See limits.http_max_request_body_size."
+      case .snapshot: ""
+      case .value: MatchedPhrase.Recorded.bodyLimitHint(option: "kv_max_value_size")
+      case .transaction: MatchedPhrase.Recorded.bodyLimitHint(option: "txn_max_req_len")
       }
     let text = "Request body(\(size) bytes) too large, max size: \(bodyLimit(route)) bytes."
-    let help = option.map(MatchedPhrase.Recorded.bodyLimitHint) ?? ""
     return DirectResponse(HTTPError(.contentTooLarge, text + help))
   }
 

@@ -66,7 +66,7 @@ final class APIHandler: RequestHandler {
     let period = MonotonicClock.now() / 10_000_000_000
     guard refusalLoggedIn.exchange(period, ordering: .relaxed) != period else { return }
     gate.api.logger.warning(
-      "rejecting connections from a client over its limit; see limits.http_max_conns_per_client",
+      "rejecting connections or streams from a client over its limit; see limits.http_max_conns_per_client",
       metadata: ["from": "\(address)", "limit": "\(limit)"])
   }
 
@@ -142,11 +142,13 @@ private final class UnresolvedRequest: PendingResponse, @unchecked Sendable {
 extension HTTPServer {
   /// Serves the API. `API.update` takes effect with the next request, even on open connections.
   ///
-  /// - Parameter group: the event loops that connections run on; it outlives the server.
-  package convenience init(api: API, group: any EventLoopGroup) {
+  /// - Parameters:
+  ///   - group: the event loops that connections run on; it outlives the server.
+  ///   - report: is told of clients that do not get as far as a request.
+  package convenience init(api: API, group: any EventLoopGroup, report: @escaping HandshakeProblem.Report) {
     let gate = Gate(api: api)
     let sharedBodies = SharedBodies()
-    self.init(group: group, limits: { api.settings.limits }) { loop in
+    self.init(group: group, limits: { api.settings.limits }, timeouts: api.settings.timeouts, report: report) { loop in
       APIHandler(gate, LoopResources(loop: loop, sharedBodies: sharedBodies))
     }
   }

@@ -33,6 +33,15 @@ extension TLSSettings {
       case .tls13: .tls13
       }
     cipherSuites = interface.cipherSuites
+    curves = interface.curves.map { curve in
+      switch curve {
+      case .x25519MLKEM768: .x25519MLKEM768
+      case .x25519: .x25519
+      case .p256: .p256
+      case .p384: .p384
+      case .p521: .p521
+      }
+    }
     verifiesIncoming = interface.verifyIncoming
     verifiesOutgoing = interface.verifyOutgoing
     verifiesServerHostname = interface.verifyServerHostname

@@ -114,6 +114,8 @@ extension HTTPSettings {
     kvValueLimit = configuration.limits.kvMaxValueSize
     transactionLimit = configuration.limits.transactionMaxRequestLength
     connectionsPerClient = configuration.limits.httpMaxConnectionsPerClient
+    if configuration.limits.httpMaxRequestBodySize > 0 { bodyLimit = configuration.limits.httpMaxRequestBodySize }
+    timeouts = HTTPTimeouts(configuration.http)
     if configuration.http.maxHeaderBytes > 0 {
       // Like Consul, allow the size of the read buffer on top, so that small limits do not reject every request.
       headLimit = min(configuration.http.maxHeaderBytes, Self.headLimitMax) + 4096
@@ -131,6 +133,18 @@ extension HTTPSettings {
     allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
     downPolicy = configuration.acl.downPolicy
     enableKeyListPolicy = configuration.acl.enableKeyListPolicy
+  }
+}
+
+extension HTTPTimeouts {
+  init(_ http: RuntimeConfiguration.HTTP) {
+    /// Rounds up.
+    func seconds(_ timeout: GoDuration) -> UInt64? {
+      timeout > .zero ? UInt64((timeout.nanoseconds - 1) / 1_000_000_000 + 1) : nil
+    }
+    self.init(
+      head: [http.readHeaderTimeout, http.readTimeout].compactMap(seconds).min(), body: seconds(http.readTimeout),
+      response: seconds(http.writeTimeout), idle: seconds(http.idleTimeout))
   }
 }
 

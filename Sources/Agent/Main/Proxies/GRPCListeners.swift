@@ -28,6 +28,7 @@ struct GRPCListeners: Sendable {
     let rejections = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC over TLS")
     let limit = ConnectionLimit(configuration.limits.grpcMaxConnectionsPerClient)
     let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
+    let handshakes = HandshakeLog.grpc()
     var channels: [any Channel] = []
     for place in places {
       let bootstrap = ServerBootstrap(group: group)
@@ -37,7 +38,11 @@ struct GRPCListeners: Sendable {
         .childChannelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
             try Self.admit(channel, limit, surplus)
-            if place.isSecure { try Self.secure(channel, security, rejections) }
+            if place.isSecure {
+              try Self.secure(channel, security, rejections, handshakes)
+            } else {
+              try channel.pipeline.syncOperations.addHandler(UnexpectedTLSGuard(report: handshakes.report))
+            }
             try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
           }
         }
@@ -71,7 +76,7 @@ struct GRPCListeners: Sendable {
 
   /// - Throws: if there is no certificate, which closes the connection. Envoy retries.
   private static func secure(
-    _ channel: any Channel, _ security: TransportSecurity, _ rejections: RejectionLog
+    _ channel: any Channel, _ security: TransportSecurity, _ rejections: RejectionLog, _ handshakes: HandshakeLog
   ) throws {
     guard let context = security.serverContext(.grpc) else {
       rejections.log(
@@ -80,7 +85,7 @@ struct GRPCListeners: Sendable {
       throw IOError(errnoCode: ENOENT, reason: "no certificate")
     }
     try channel.pipeline.syncOperations.addHandlers(
-      ServerTLS(context).handlers + [HandshakeDeadline(timeout: handshakeTimeout)])
+      ServerTLS(context).handlers(timeout: handshakeTimeout, report: handshakes.report))
   }
 
   func stop() async {

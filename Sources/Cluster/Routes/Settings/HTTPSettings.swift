@@ -35,12 +35,14 @@ package struct HTTPSettings: Sendable {
   package var snapshotLimit = 1 << 40
   /// Where large request bodies are spooled.
   package var temporaryDirectory = "/tmp"
-  /// The maximum size of any other body, in bytes. Registrations take a few kilobytes; this only bounds memory.
+  /// The maximum size of any other body, in bytes (`limits.http_max_request_body_size`).
   package var bodyLimit = 8 * 1024 * 1024
   /// Connections that one client address may hold (`limits.http_max_conns_per_client`); 0 means any number.
   package var connectionsPerClient = HTTPLimits().connectionsPerClient
   /// The maximum size of the request line and headers, in bytes (`http_config.max_header_bytes`).
   package var headLimit = HTTPLimits().headSize
+  /// How long clients may take (`http_config.read_timeout` and its siblings).
+  package var timeouts = HTTPTimeouts()
   /// Allows characters in paths that cannot be printed (`disable_http_unprintable_char_filter`).
   package var allowsUnprintablePaths = false
   /// Rejects key names with `..` segments or leading or trailing spaces (unless `disable_kv_key_validation`).

@@ -1,8 +1,8 @@
 import NIOCore
 
-/// One client connection: parses requests one at a time, passes each to the handler and sends its response. Pipelined
+/// One HTTP/1 connection: parses requests one at a time, passes each to the handler and sends its response. Pipelined
 /// requests stay buffered until the previous one is answered, so responses are in order.
-final class Connection: ChannelDuplexHandler {
+final class Connection: ChannelDuplexHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
@@ -63,7 +63,11 @@ final class Connection: ChannelDuplexHandler {
 
   /// The sweep at which the client times out.
   var deadline: UInt64 = 0
-  /// Between a response and the next request, for which there is no deadline.
+  /// The sweep by which the whole body must have arrived.
+  private var bodyDeadline = UInt64.max
+  /// Runs from the first byte of a response, if `HTTPTimeouts.response` is set.
+  private var responseDeadline: Scheduled<Void>?
+  /// Between a response and the next request.
   private var isIdle = false
 
   /// - Parameter headLimit: bytes of the head of a request.
@@ -80,7 +84,7 @@ final class Connection: ChannelDuplexHandler {
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
     shared.add(self)
-    shared.expectData(from: self, within: surplus == nil ? Deadline.head : Deadline.surplus)
+    shared.expectData(from: self, within: surplus == nil ? shared.timeouts.head : Deadline.surplus)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) { leave() }
@@ -130,6 +134,7 @@ final class Connection: ChannelDuplexHandler {
     state = .closed
     input = nil
     context = nil
+    responseDeadline.take()?.cancel()
     shared.remove(self)
     owner?.cancel()
   }
@@ -171,11 +176,16 @@ final class Connection: ChannelDuplexHandler {
     let parsed = input?.withUnsafeReadableBytes { RequestParser.parse($0, scanned: scanned, limit: headLimit) }
     guard let outcome = parsed else { return false }
     switch outcome {
+    case .incomplete where beginsWithTLS, .failed where beginsWithTLS:
+      shared.report(.unexpectedTLS, context?.remoteAddress)
+      // TLS libraries recognise a response of HTTP, and name the mistake.
+      refuse(.malformed("this port does not use TLS"))
+      return false
     case .incomplete(let scanned):
       // The deadline runs from the first byte, so a trickle of bytes does not extend it.
       if isIdle, input?.readableBytes != 0 {
         isIdle = false
-        shared.expectData(from: self, within: Deadline.head)
+        shared.expectData(from: self, within: shared.timeouts.head)
       }
       state = .head(scanned: scanned)
       return false
@@ -190,11 +200,14 @@ final class Connection: ChannelDuplexHandler {
     }
   }
 
+  private var beginsWithTLS: Bool { number == 0 && input?.beginsTLSHandshake == true }
+
   private func receive(_ head: RequestHead, _ bytes: ByteBuffer) {
     number &+= 1
     isHTTP10 = head.isHTTP10
     isHead = head.method == .head
     unreadBody = head.body
+    if let seconds = shared.timeouts.body { bodyDeadline = shared.sweeps + seconds }
     // After `Expect: 100-continue` the client may or may not send the body, so only closing keeps both sides in sync.
     closesAfterResponse = !head.keepAlive || head.expectsContinue
     state = .answering
@@ -233,7 +246,8 @@ final class Connection: ChannelDuplexHandler {
       let result: Result<ByteBuffer, BodyError>
       switch try body.take(from: &input) {
       case .incomplete:
-        shared.expectData(from: self, within: surplus == nil ? Deadline.progress : Deadline.surplus)
+        shared.expectData(
+          from: self, within: surplus == nil ? Deadline.progress : Deadline.surplus, latest: bodyDeadline)
         return false
       case .complete(let bytes): result = .success(bytes)
       case .failed(let error):
@@ -253,16 +267,18 @@ final class Connection: ChannelDuplexHandler {
 
   private func discard(_ body: DiscardedBody) -> Bool {
     guard input != nil else {
-      shared.expectData(from: self, within: Deadline.progress)
+      shared.expectData(from: self, within: Deadline.progress, latest: bodyDeadline)
       return false
     }
     do throws(RequestError) {
       guard try body.discard(&input) else {
-        shared.expectData(from: self, within: Deadline.progress)
+        shared.expectData(from: self, within: Deadline.progress, latest: bodyDeadline)
         return false
       }
       shared.expectNothing(from: self)
       awaitRequest()
+      if shared.timeouts.idle != nil { awaitDelivery() }
+      if !isReading { flushIfNeeded() }
       return true
     } catch {
       context?.close(promise: nil)
@@ -327,6 +343,7 @@ final class Connection: ChannelDuplexHandler {
   /// Continues with the next request.
   private func answered(closes: Bool) {
     owner = nil
+    if responseDeadline != nil || shared.timeouts.idle != nil { awaitDelivery() }
     if closes {
       linger()
     } else if unreadBody == .none {
@@ -342,6 +359,27 @@ final class Connection: ChannelDuplexHandler {
     if !isAdvancing { advance() }
   }
 
+  /// When the socket has accepted all of the response, its deadline ends and the connection begins to be idle.
+  private func awaitDelivery() {
+    let deadline = responseDeadline.take()
+    let answered = number
+    needsFlush = true
+    context?.write(wrapOutboundOut(ByteBuffer())).assumeIsolated().whenComplete { [weak self] _ in
+      deadline?.cancel()
+      guard let self, case .head = state, isIdle, number == answered else { return }
+      shared.expectData(from: self, within: shared.timeouts.idle)
+    }
+  }
+
+  private func limitResponse(to seconds: UInt64) {
+    let answered = number
+    responseDeadline?.cancel()
+    responseDeadline = shared.schedule(inSeconds: seconds) { [weak self] in
+      guard let self else { return }
+      if number != answered || owner?.isLongLived != true { abort() }
+    }
+  }
+
   private func awaitRequest() {
     state = .head(scanned: 0)
     isIdle = true
@@ -352,6 +390,7 @@ final class Connection: ChannelDuplexHandler {
     _ headers: (inout HeadWriter) -> Void
   ) {
     guard let context else { return }
+    if let seconds = shared.timeouts.response { limitResponse(to: seconds) }
     shared.head.begin(status)
     headers(&shared.head)
     shared.head.end(length, closes ? .close : isHTTP10 ? .keepAlive : .implied, date: shared.dateText)

@@ -1,9 +1,7 @@
 import NIOCore
 
-/// Timeouts for clients, in seconds.
+/// The timeouts for clients that are not in `HTTPTimeouts`, in seconds.
 enum Deadline {
-  /// For a whole head: from connecting, or from its first byte on a connection that is used again.
-  static let head: UInt64 = 10
   /// Between two parts of a body, and to close after the last response.
   static let progress: UInt64 = 60
   /// For each step of a `SurplusConnection`.
@@ -16,18 +14,26 @@ final class LoopConnections: @unchecked Sendable {
 
   let loop: any EventLoop
   let handler: any RequestHandler
+  let timeouts: HTTPTimeouts
+  let report: HandshakeProblem.Report
   /// A reusable buffer for response heads.
   var head = HeadWriter(capacity: 1024)
   private var date = HTTPDate()
   private var connections: [ObjectIdentifier: Connection] = [:]
+  private var multiplexed: [ObjectIdentifier: HTTP2Connection] = [:]
   /// Connections whose client has to send something, or to close, in time.
   private var receiving: [ObjectIdentifier: Connection] = [:]
   private var sweeper: RepeatedTask?
   /// Counts sweeps: one per second while any deadline is pending.
-  private var sweeps: UInt64 = 0
+  private(set) var sweeps: UInt64 = 0
   private var drained: EventLoopPromise<Void>?
 
-  init(loop: any EventLoop, handler: any RequestHandler) {
+  init(
+    loop: any EventLoop, handler: any RequestHandler, timeouts: HTTPTimeouts = HTTPTimeouts(),
+    report: @escaping HandshakeProblem.Report = { _, _ in }
+  ) {
+    self.timeouts = timeouts
+    self.report = report
     self.loop = loop
     self.handler = handler
   }
@@ -47,15 +53,32 @@ final class LoopConnections: @unchecked Sendable {
     loop.assertInEventLoop()
     connections.removeValue(forKey: ObjectIdentifier(connection))
     expectNothing(from: connection)
-    if connections.isEmpty {
-      drained?.succeed()
-      drained = nil
-    }
+    if isEmpty { drained.take()?.succeed() }
+  }
+
+  func add(_ connection: HTTP2Connection) {
+    loop.assertInEventLoop()
+    multiplexed[ObjectIdentifier(connection)] = connection
+  }
+
+  func remove(_ connection: HTTP2Connection) {
+    loop.assertInEventLoop()
+    multiplexed.removeValue(forKey: ObjectIdentifier(connection))
+    if isEmpty { drained.take()?.succeed() }
+  }
+
+  private var isEmpty: Bool { connections.isEmpty && multiplexed.isEmpty }
+
+  func schedule(inSeconds seconds: UInt64, _ task: @escaping () -> Void) -> Scheduled<Void> {
+    loop.assumeIsolated().scheduleTask(in: .seconds(Int64(clamping: seconds)), task)
   }
 
   /// Expects the rest of a request, or that the client closes. Otherwise the connection is timed out.
-  func expectData(from connection: Connection, within seconds: UInt64) {
-    connection.deadline = sweeps + seconds
+  ///
+  /// - Parameter latest: the sweep at which it is timed out in any case.
+  func expectData(from connection: Connection, within seconds: UInt64?, latest: UInt64 = .max) {
+    guard let seconds else { return expectNothing(from: connection) }
+    connection.deadline = min(sweeps + seconds, latest)
     receiving[ObjectIdentifier(connection)] = connection
     guard sweeper == nil else { return }
     sweeper = loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [weak self] task in
@@ -78,12 +101,13 @@ final class LoopConnections: @unchecked Sendable {
   func drain() -> EventLoopFuture<Void> {
     loop.assertInEventLoop()
     let promise = loop.makePromise(of: Void.self)
-    if connections.isEmpty {
+    if isEmpty {
       promise.succeed()
       return promise.futureResult
     }
     drained = promise
     for connection in Array(connections.values) { connection.drain() }
+    for connection in Array(multiplexed.values) { connection.drain() }
     return promise.futureResult
   }
 
@@ -91,5 +115,6 @@ final class LoopConnections: @unchecked Sendable {
   func abort() {
     loop.assertInEventLoop()
     for connection in Array(connections.values) { connection.abort() }
+    for connection in Array(multiplexed.values) { connection.abort() }
   }
 }

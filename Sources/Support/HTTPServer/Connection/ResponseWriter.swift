@@ -5,19 +5,49 @@ import NIOCore
 package struct ResponseWriter: @unchecked Sendable {
   // Sendable so that completions can carry it to the event loop.
 
-  let connection: Connection
-  /// The number of the request on its connection.
-  let number: UInt64
+  /// An enum rather than a protocol, so that the calls for HTTP/1 are direct and can be inlined.
+  private enum Target {
+    case http1(Connection)
+    case http2(HTTP2Stream)
+  }
+
+  private let target: Target
+  /// The number of the request on its HTTP/1 connection.
+  private let number: UInt64
   package var observer: (any ResponseObserver)?
 
-  package var loop: any EventLoop { connection.loop }
+  init(connection: Connection, number: UInt64) {
+    target = .http1(connection)
+    self.number = number
+  }
+
+  init(_ stream: HTTP2Stream) {
+    target = .http2(stream)
+    number = 0
+  }
+
+  package var loop: any EventLoop {
+    switch target {
+    case .http1(let connection): connection.loop
+    case .http2(let stream): stream.loop
+    }
+  }
 
   /// Whether the client still waits for the response, or for more of it.
-  package var isOpen: Bool { connection.isAnswering(number) }
+  package var isOpen: Bool {
+    switch target {
+    case .http1(let connection): connection.isAnswering(number)
+    case .http2(let stream): stream.isAnswering
+    }
+  }
 
   /// Registers the producer of a deferred response, which is cancelled if the client disconnects.
   package func deferred(to owner: any PendingResponse) {
-    if isOpen { connection.deferred(to: owner) } else { owner.cancel() }
+    guard isOpen else { return owner.cancel() }
+    switch target {
+    case .http1(let connection): connection.deferred(to: owner)
+    case .http2(let stream): stream.deferred(to: owner)
+    }
   }
 
   // MARK: whole responses
@@ -29,7 +59,11 @@ package struct ResponseWriter: @unchecked Sendable {
     _ status: HTTPStatus, _ body: UnsafeRawBufferPointer, _ headers: (inout HeadWriter) -> Void = { _ in }
   ) {
     observer?.responding(status, body)
-    if isOpen { connection.send(status, body, headers) }
+    guard isOpen else { return }
+    switch target {
+    case .http1(let connection): connection.send(status, body, headers)
+    case .http2(let stream): stream.send(status, ByteBuffer(bytes: body), headers)
+    }
   }
 
   package func send(_ status: HTTPStatus, text: String, _ headers: (inout HeadWriter) -> Void = { _ in }) {
@@ -40,7 +74,11 @@ package struct ResponseWriter: @unchecked Sendable {
   /// Sends a response without copying its body.
   package func send(_ status: HTTPStatus, sharing body: ByteBuffer, _ headers: (inout HeadWriter) -> Void = { _ in }) {
     observer?.responding(status, nil)
-    if isOpen { connection.send(status, sharing: body, headers) }
+    guard isOpen else { return }
+    switch target {
+    case .http1(let connection): connection.send(status, sharing: body, headers)
+    case .http2(let stream): stream.send(status, body, headers)
+    }
   }
 
   // MARK: streamed responses
@@ -50,27 +88,47 @@ package struct ResponseWriter: @unchecked Sendable {
   /// - Parameter length: the total size in bytes; nil if it is unknown.
   package func begin(_ status: HTTPStatus, length: Int? = nil, _ headers: (inout HeadWriter) -> Void = { _ in }) {
     observer?.responding(status, nil)
-    if isOpen { connection.begin(status, length: length, headers) }
+    guard isOpen else { return }
+    switch target {
+    case .http1(let connection): connection.begin(status, length: length, headers)
+    case .http2(let stream): stream.begin(status, length: length, headers)
+    }
   }
 
   /// Sends a part. The future succeeds when the socket has accepted it and the next may follow, and fails if the client
   /// is gone.
   package func write(_ part: ByteBuffer) -> EventLoopFuture<Void> {
-    isOpen && part.readableBytes > 0
-      ? connection.write(part) : connection.loop.makeFailedFuture(ChannelError.ioOnClosedChannel)
+    guard isOpen, part.readableBytes > 0 else { return loop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
+    switch target {
+    case .http1(let connection): return connection.write(part)
+    case .http2(let stream): return stream.write(part)
+    }
   }
 
   /// Whether the client keeps up with what is sent.
-  package var isWritable: Bool { isOpen && connection.isWritable }
+  package var isWritable: Bool {
+    switch target {
+    case .http1(let connection): isOpen && connection.isWritable
+    case .http2(let stream): isOpen && stream.isWritable
+    }
+  }
 
   /// Completes the response.
   package func end() {
-    if isOpen { connection.end() }
+    guard isOpen else { return }
+    switch target {
+    case .http1(let connection): connection.end()
+    case .http2(let stream): stream.end()
+    }
   }
 
-  /// Closes the connection, which tells the client that the response is incomplete.
+  /// Closes the connection or resets the stream, which tells the client that the response is incomplete.
   package func abort() {
-    if isOpen { connection.abort() }
+    guard isOpen else { return }
+    switch target {
+    case .http1(let connection): connection.abort()
+    case .http2(let stream): stream.reset(.internalError)
+    }
   }
 }
 

@@ -1,25 +1,25 @@
 import Synchronization
 
-/// Counts and limits the connections of each client address.
+/// Counts and limits the connections of each client address, or the units of its `StreamQuota`.
 final class ClientConnections: Sendable {
   private let counts = Mutex<[String: Int]>([:])
 
   /// Whether to accept another connection from this address. If so, call `release` when it closes.
   ///
   /// - Parameter limit: connections per address; 0 means no limit.
-  func admit(_ address: String, limit: Int) -> Bool {
+  func admit(_ address: String, count: Int = 1, limit: Int) -> Bool {
     counts.withLock { counts in
-      let count = counts[address, default: 0]
-      if limit > 0, count >= limit { return false }
-      counts[address] = count + 1
+      let total = counts[address, default: 0] + count
+      if limit > 0, total > limit { return false }
+      counts[address] = total
       return true
     }
   }
 
-  func release(_ address: String) {
+  func release(_ address: String, count: Int = 1) {
     counts.withLock { counts in
-      guard let count = counts[address] else { return }
-      counts[address] = count > 1 ? count - 1 : nil
+      guard let total = counts[address] else { return }
+      counts[address] = total > count ? total - count : nil
     }
   }
 }

@@ -11,21 +11,25 @@ package final class HTTPServer: Sendable {
   private let limits: @Sendable () -> HTTPLimits
   private let clients = ClientConnections()
   private let surplusClients = ClientConnections()
+  private let streams = ClientConnections()
   private let loops: [ObjectIdentifier: LoopConnections]
 
   /// - Parameters:
   ///   - group: the event loops that connections run on; it outlives the server.
   ///   - limits: called for each new connection, so that reloaded limits take effect.
+  ///   - report: is told of clients that do not get as far as a request.
   ///   - handler: creates the handler for one event loop.
   package init(
     group: any EventLoopGroup, limits: @escaping @Sendable () -> HTTPLimits = { HTTPLimits() },
+    timeouts: HTTPTimeouts = HTTPTimeouts(), report: @escaping HandshakeProblem.Report = { _, _ in },
     handler: (any EventLoop) -> any RequestHandler
   ) {
     self.group = group
     self.limits = limits
     var loops: [ObjectIdentifier: LoopConnections] = [:]
     for loop in group.makeIterator() {
-      loops[ObjectIdentifier(loop)] = LoopConnections(loop: loop, handler: handler(loop))
+      loops[ObjectIdentifier(loop)] = LoopConnections(
+        loop: loop, handler: handler(loop), timeouts: timeouts, report: report)
     }
     self.loops = loops
   }
@@ -141,13 +145,17 @@ package final class HTTPServer: Sendable {
         return try refuse(channel, listener)
       }
     }
+    let connection = Connection(connections, headLimit: limits.headSize, surplus: surplus)
     if let tls = listener.tls {
       guard let context = tls() else { throw IOError(errnoCode: ENOENT, reason: "no certificate") }
+      let quota = StreamQuota(address: channel.remoteAddress?.ipAddress, counts: streams, limits: self.limits)
+      let selection = ProtocolSelection(replacing: connection) { [surplus] in
+        HTTP2Connection(connections, quota: quota, surplus: surplus)
+      }
       try channel.pipeline.syncOperations.addHandlers(
-        [PlainRequestGuard()] + ServerTLS(context).handlers + [HandshakeDeadline(timeout: listener.handshakeTimeout)])
+        ServerTLS(context).handlers(timeout: listener.handshakeTimeout, report: connections.report) + [selection])
     }
-    try channel.pipeline.syncOperations.addHandler(
-      Connection(connections, headLimit: limits.headSize, surplus: surplus))
+    try channel.pipeline.syncOperations.addHandler(connection)
   }
 
   private func refuse(_ channel: any Channel, _ listener: HTTPListener) throws {

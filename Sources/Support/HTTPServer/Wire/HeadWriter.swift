@@ -20,6 +20,8 @@ package struct HeadWriter: ~Copyable {
   /// What was written so far, valid until the next write.
   var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
 
+  mutating func clear() { count = 0 }
+
   // MARK: the lines that every response has
 
   /// Begins another head, with its status line.

@@ -19,6 +19,7 @@ package struct RequestHead: Equatable, Sendable {
     case none
     /// More than 0 bytes.
     case length(Int)
+    /// Of unknown length.
     case chunked
   }
 

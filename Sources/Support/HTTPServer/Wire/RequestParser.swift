@@ -213,20 +213,10 @@ private struct HeadScanner {
   /// A non-empty token (RFC 9110 section 5.6.2), and the byte after it.
   private mutating func token(until end: UInt8) throws(RequestError) -> Span {
     var span = Span(start: place, count: 0)
-    while place < bytes.count, isTokenByte(bytes[place]) { place &+= 1 }
+    while place < bytes.count, bytes[place].isTokenByte { place &+= 1 }
     span.count = place - span.start
     guard span.count > 0, take(end) else { throw .malformed("") }
     return span
-  }
-
-  private func isTokenByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case 0x61...0x7A, 0x41...0x5A, 0x30...0x39: true
-    case UInt8(ascii: "!"), UInt8(ascii: "#")...UInt8(ascii: "'"), UInt8(ascii: "*"), UInt8(ascii: "+"),
-      UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "^")...UInt8(ascii: "`"), UInt8(ascii: "|"), UInt8(ascii: "~"):
-      true
-    default: false
-    }
   }
 
   private mutating func take(_ byte: UInt8) -> Bool {
@@ -236,6 +226,19 @@ private struct HeadScanner {
   }
 
   private mutating func takeLineEnd() -> Bool { take(0x0D) && take(0x0A) }
+}
+
+extension UInt8 {
+  /// Whether a method or the name of a header may contain it (RFC 9110 section 5.6.2).
+  var isTokenByte: Bool {
+    switch self {
+    case 0x61...0x7A, 0x41...0x5A, 0x30...0x39: true
+    case UInt8(ascii: "!"), UInt8(ascii: "#")...UInt8(ascii: "'"), UInt8(ascii: "*"), UInt8(ascii: "+"),
+      UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "^")...UInt8(ascii: "`"), UInt8(ascii: "|"), UInt8(ascii: "~"):
+      true
+    default: false
+    }
+  }
 }
 
 extension UnsafeRawBufferPointer {

@@ -105,6 +105,18 @@ import Testing
       "1 error occurred:\n\t* tls.defaults.tls_cipher_suites: TLS 1.3 has fixed cipher suites: remove this option, or lower tls_min_version\n\n"
     ),
     (
+      "tls { grpc { tls_ecdh_curves = \"secp384r1, X448\" } }",
+      "1 error occurred:\n\t* tls.grpc.tls_ecdh_curves: unknown curve \"X448\": choose from [X25519MLKEM768, X25519, P-256, P-384, P-521]\n\n"
+    ),
+    (
+      "http_config { idle_timeout = \"-1s\" }",
+      "1 error occurred:\n\t* http_config.idle_timeout: invalid duration: \"-1s\": use 0s for no timeout\n\n"
+    ),
+    (
+      "limits { http_max_request_body_size = -1 }",
+      "1 error occurred:\n\t* limits.http_max_request_body_size: bodies are kept in memory: choose from 0 to 1073741824 bytes\n\n"
+    ),
+    (
       "tls { https { verify_server_hostname = true } }",
       "verify_server_hostname applies only to RPCs to servers: move it to tls.internal_rpc or tls.defaults"
     ),

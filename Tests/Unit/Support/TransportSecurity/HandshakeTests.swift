@@ -119,6 +119,16 @@ struct HandshakeTests {
     #expect(try shake(server, other).server == .accepted)
   }
 
+  @Test(arguments: [
+    ([], true), (["TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA", "TLS_RSA_WITH_AES_128_GCM_SHA256"], false),
+    (["TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"], true),
+  ])
+  func http2IsOfferedOnlyWithASuiteThatItAllows(suites: [String], isOffered: Bool) {
+    var settings = TLSSettings()
+    settings.cipherSuites = suites
+    #expect(TransportSecurity.Interface.https.applicationProtocols(settings).contains("h2") == isOffered)
+  }
+
   @Test func errorsExplainFailedHandshakes() throws {
     let folder = try Folder()
     let prefix = "tls: failed to verify certificate: x509: "

@@ -71,6 +71,7 @@ struct OptionSamples {
       case "key_file": return .string("\(folder)/key.pem.new")
       case "tls_min_version": return "TLSv1_3"
       case "tls_cipher_suites": return "TLS_RSA_WITH_AES_128_GCM_SHA256"
+      case "tls_ecdh_curves": return "P-384"
       default: return nil
       }
     }

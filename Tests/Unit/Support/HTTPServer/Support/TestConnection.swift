@@ -1,5 +1,6 @@
 import NIOCore
 import NIOEmbedded
+import Synchronization
 
 @testable import ProconsulHTTPServer
 
@@ -25,6 +26,7 @@ final class TestHandler: RequestHandler, @unchecked Sendable {
       _ = response.write(ByteBuffer(string: "abc"))
       _ = response.write(ByteBuffer(string: "de"))
       response.end()
+    case "/large": response.send(.ok, text: String(repeating: "x", count: 600 << 10))
     case "/nonsense": return .reject
     case "/sink": return .readBody(limit: 100, into: sink) { Self.finish($0, response) }
     default:
@@ -67,16 +69,24 @@ final class TestSink: BodySink {
   func write(_ bytes: ByteBuffer) { text += String(buffer: bytes) }
 }
 
+final class ReportedProblems: Sendable {
+  private let problems = Mutex<[HandshakeProblem]>([])
+
+  var all: [HandshakeProblem] { problems.withLock { $0 } }
+  var report: HandshakeProblem.Report { { [self] problem, _ in problems.withLock { $0.append(problem) } } }
+}
+
 /// A client's connection without a socket: everything happens on the test's own thread, time passes when the test says so.
 final class TestConnection {
   let handler = TestHandler()
+  let problems = ReportedProblems()
   let loop: EmbeddedEventLoop
   let connections: LoopConnections
   let channel: EmbeddedChannel
 
-  init(headLimit: Int = HTTPLimits().headSize) throws {
+  init(headLimit: Int = HTTPLimits().headSize, timeouts: HTTPTimeouts = HTTPTimeouts()) throws {
     let loop = EmbeddedEventLoop()
-    let connections = LoopConnections(loop: loop, handler: handler)
+    let connections = LoopConnections(loop: loop, handler: handler, timeouts: timeouts, report: problems.report)
     self.loop = loop
     self.connections = connections
     channel = EmbeddedChannel(handler: Connection(connections, headLimit: headLimit), loop: loop)
