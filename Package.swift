@@ -241,8 +241,8 @@ let mesh: [Target] = [
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
-      "NIOTLS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulJWT", "ProconsulMeshRules",
-      "ProconsulProxySpec", "ProconsulTelemetry", "TransportSecurity",
+      "NIOTLS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulJWT",
+      "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulTelemetry", "TransportSecurity",
     ]),
   .target(
     name: "ProconsulEnvoyDescriptors", path: "Sources/Mesh/EnvoyDescriptors",

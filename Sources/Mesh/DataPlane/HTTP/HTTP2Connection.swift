@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP2
+import ProconsulHTTPServer
 
 /// Either side of HTTP/2. NIOHTTP2 implements the protocol. Streams are plain objects here, because a child channel for each
 /// would cost more than forwarding the request.
@@ -61,8 +62,9 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
   private var lastStreamID = -1
   /// Until the peer's settings arrive, the minimum that RFC 9113 recommends.
   private var peerMaxConcurrentStreams = 100
+  private var peerInitialWindow = 65_535
   private var window = ReceiveWindow()
-  private var earlyAck = EarlySettingsAck()
+  private var earlyAcknowledgement = EarlyAcknowledgement()
 
   init(_ connection: Connection, role: Role, maxHeadSize: Int = Head.maxSize) throws {
     self.connection = connection
@@ -152,15 +154,22 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
     case .data(let data):
       streams[frame.streamID]?.received(data)
     case .settings(.settings(let settings)):
-      for setting in settings where setting.parameter == .maxConcurrentStreams {
-        peerMaxConcurrentStreams = max(setting.value, 1)
-      }
+      for setting in settings { apply(setting) }
     case .goAway(let lastProcessed, _, _):
       state = .draining
       for id in streams.keys where !isServer && id > lastProcessed { removeStream(id, failure: .refusedStream) }
       finishIfDrained()
     default: break
     }
+  }
+
+  private func apply(_ setting: HTTP2Setting) {
+    if setting.parameter == .maxConcurrentStreams { peerMaxConcurrentStreams = max(setting.value, 1) }
+    guard setting.parameter == .initialWindowSize else { return }
+    if setting.value < peerInitialWindow {
+      for stream in Array(streams.values) { stream.initialWindowShrank(to: setting.value) }
+    }
+    peerInitialWindow = setting.value
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -187,7 +196,7 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
 
   func received(_ bytes: ByteBuffer) {
     window.bytesSinceCheck += bytes.readableBytes
-    let input = isServer ? earlyAck.rewrite(bytes) : bytes
+    let input = isServer ? earlyAcknowledgement.rewrite(bytes) : bytes
     connection.context?.fireChannelRead(NIOAny(input))
     connection.scheduleFlush()
   }

@@ -29,6 +29,10 @@ final class HTTP2Stream: HTTPStream {
   private var consumedBytes = 0
   /// Sent since the last write with a promise. A promise for every frame would be too expensive.
   private var untrackedBytes = 0
+  private var sentBodyBytes = 0
+  /// Whether the peer's settings may have made the window for sending negative.
+  private var mayBeOverdrawn = false
+  private var endedWithEmptyFrame = false
   /// Covered by promises that are still pending.
   private var bufferedBytes = 0 {
     didSet {
@@ -100,6 +104,12 @@ final class HTTP2Stream: HTTPStream {
 
   func send(_ part: Part) {
     if outbound == .closed { return }
+    if case .body(let bytes, let ends) = part, bytes.readableBytes == 0 {
+      guard ends else { return }
+      if mayBeOverdrawn { return send(.trailers(Headers())) }
+      endedWithEmptyFrame = true
+    }
+    sentBodyBytes += part.bodySize
     outbound = part.ends ? .ended : .open
     let endsResponse = part.ends && parent.isServer
     if endsResponse { delegate = nil }
@@ -107,6 +117,14 @@ final class HTTP2Stream: HTTPStream {
     let abandonsRequest = endsResponse && inbound != .ended
     let needsPromise = untrackedBytes >= Self.windowSize / 4 || abandonsRequest
     parent.write(payload(of: part), on: id, promise: needsPromise ? trackWrite(thenReset: abandonsRequest) : nil)
+  }
+
+  /// NIOHTTP2 traps if it has to send an empty DATA frame while the stream's window is negative (RFC 9113 section 6.9.2). So such
+  /// a stream ends with empty trailers instead, and is reset if that frame may be waiting already.
+  func initialWindowShrank(to size: Int) {
+    guard sentBodyBytes > size else { return }
+    mayBeOverdrawn = true
+    if endedWithEmptyFrame { sendReset(.flowControlError) }
   }
 
   private func payload(of part: Part) -> HTTP2Frame.FramePayload {

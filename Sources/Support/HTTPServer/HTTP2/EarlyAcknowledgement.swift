@@ -5,7 +5,7 @@ import NIOCore
 /// Clients may send requests before they have seen those settings (RFC 9113 section 3.4). Until they are acknowledged,
 /// `NIOHTTP2Handler` ends the connection at 100 streams or 16 KiB of headers. So the acknowledgement is moved forward, to
 /// right after the client's preface. That is safe because the settings only allow more than those defaults.
-struct EarlyAcknowledgement {
+package struct EarlyAcknowledgement {
   private enum Phase {
     /// Within the fixed bytes that begin the preface.
     case magic
@@ -24,11 +24,13 @@ struct EarlyAcknowledgement {
   /// An incomplete frame header.
   private var held = ByteBuffer()
 
+  package init() {}
+
   /// Whether all further bytes pass unchanged.
   var isDone: Bool { phase == .done }
 
   /// - Returns: the bytes to pass on.
-  mutating func rewrite(_ bytes: ByteBuffer) -> ByteBuffer {
+  package mutating func rewrite(_ bytes: ByteBuffer) -> ByteBuffer {
     if isDone { return bytes }
     var input = held
     input.writeImmutableBuffer(bytes)

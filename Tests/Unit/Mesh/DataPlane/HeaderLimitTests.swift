@@ -19,21 +19,4 @@ import Testing
     try proxy.request(headers: ["x-large": value])
     #expect(proxy.rawUpstreams.contains { $0.text.contains(value) } == row.2)
   }
-
-  @Test(arguments: [1, 2, 7, 10, 1000])
-  func `The acknowledgement moves behind the client's settings however the bytes arrive`(pieceSize: Int) {
-    let ack: [UInt8] = [0, 0, 0, 4, 1, 0, 0, 0, 0]
-    let start = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + [0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0]
-    // A payload that looks like an acknowledgement.
-    let data: [UInt8] = [0, 0, 9, 0, 0, 0, 0, 0, 1] + ack
-    for (sent, expected) in [([data, ack, data, ack], [ack, data, data, ack]), ([ack, data], [ack, data])] {
-      var rewriter = EarlySettingsAck()
-      var input = ByteBuffer(bytes: start + sent.joined())
-      var output: [UInt8] = []
-      while input.readableBytes > 0, let piece = input.readSlice(length: min(pieceSize, input.readableBytes)) {
-        output += rewriter.rewrite(piece).readableBytesView
-      }
-      #expect(output == start + expected.joined())
-    }
-  }
 }
