@@ -13,7 +13,7 @@ extension LocalAgent {
   }
 
   private static func registrations(
-    _ definitions: [ServiceDefinition], node: String
+    _ definitions: [ServiceDefinition], node: String, isDualStack: Bool = false
   ) throws(LocalAgentError) -> [ServiceRegistration] {
     var registrations: [ServiceRegistration] = []
     for definition in definitions {
@@ -24,7 +24,7 @@ extension LocalAgent {
         }
       }
       do {
-        registrations.append(try ServiceRegistration(definition, node: node))
+        registrations.append(try ServiceRegistration(definition, node: node, isDualStack: isDualStack))
       } catch {
         throw .definition(what: service, reason: error.description)
       }
@@ -54,7 +54,7 @@ extension LocalAgent {
   ///
   /// - Throws: if a definition is invalid; nothing was changed then.
   package func load(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
-    let serviceRegistrations = try Self.registrations(services, node: nodeName)
+    let serviceRegistrations = try Self.registrations(services, node: nodeName, isDualStack: settings.isDualStack)
     let checkRegistrations = try Self.registrations(checks, node: nodeName)
     for warning in serviceRegistrations.flatMap(\.warnings) { logger.warning("\(warning)") }
     pauseSync()

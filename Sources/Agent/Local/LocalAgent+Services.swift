@@ -9,7 +9,7 @@ extension LocalAgent {
   ///
   /// - Throws: if the definition is invalid.
   package func registration(_ definition: ServiceDefinition) throws(LocalAgentError) -> ServiceRegistration {
-    let registration = try ServiceRegistration(definition, node: nodeName)
+    let registration = try ServiceRegistration(definition, node: nodeName, isDualStack: settings.isDualStack)
     if registration.managedProxy != nil, !settings.allowsManagedProxiesOverAPI { throw .managedProxyRefused }
     return registration
   }

@@ -5,6 +5,8 @@ import ProconsulChecks
 package struct LocalAgentSettings: Sendable {
   package var node: LocalNode
   package var datacenter = "dc1"
+  /// Whether the agent binds to an IPv6 address.
+  package var isDualStack = false
   /// Where registrations are persisted; nil in development mode.
   package var dataDirectory: String?
   /// How long a change of only a check's output may wait before it is synced (`check_update_interval`). Zero: sync immediately.

@@ -24,7 +24,7 @@ enum ServicesCommands {
   private static let kind = Flag.string("kind", "Kind of the service, such as mesh-gateway.")
   private static let meta = Flag.map("meta", "Metadata of the service. May be given several times.")
   private static let name = Flag.string("name", "Name of the service.")
-  private static let port = Flag.int("port", "Port of the service.")
+  private static let port = Flag.int("port", "Port of the service. To give it several named ports, use a file.")
   private static let socket = Flag.string(
     "socket", "Unix domain socket of the service, instead of address and port.")
   private static let tag = Flag.strings("tag", "Tag of the service. May be given several times.")

@@ -6,6 +6,7 @@ public enum Consul {
   public typealias Node = Model.Node
   /// An instance of a service, as it is registered.
   public typealias Service = NodeService
+  public typealias ServicePort = Model.ServicePort
   /// An instance of a service to register with an agent.
   public typealias ServiceDefinition = Model.ServiceDefinition
   /// The definition of a health check.
@@ -29,7 +30,8 @@ public enum Consul {
 
     /// Where to connect: the address of the service, or else that of its node.
     public var host: String { service.address.isEmpty ? node.address : service.address }
-    public var port: Int { service.port }
+    /// The port of the service, or the default one among its named ports. `service.port(named:)` finds the others.
+    public var port: Int { service.defaultPort }
     /// The status of the worst check.
     public var status: CheckStatus { checks.map(\.health).max() ?? .passing }
 
@@ -68,6 +70,15 @@ extension ServiceDefinition {
     self.port = port
     self.tags = tags
     self.checks = checks
+  }
+
+  /// An instance with named ports, exactly one of which is the default.
+  public init(
+    name: String, id: String = "", address: String = "", ports: [ServicePort], tags: [String] = [],
+    checks: [CheckType] = []
+  ) {
+    self.init(name: name, id: id, address: address, port: 0, tags: tags, checks: checks)
+    self.ports = ports
   }
 
   /// Whether the service speaks the mesh's mutual TLS itself, without a proxy.

@@ -24,6 +24,8 @@ package final class ControlPlane: Sendable {
     package var datacenter = ""
     /// The agent's own node.
     package var nodeName = ""
+    /// Whether the agent binds to an IPv6 address.
+    package var isDualStack = false
     /// The cluster's DNS domain, without a trailing dot.
     package var domain = "consul"
     /// Whether connections are allowed when no intention matches.
@@ -43,9 +45,11 @@ package final class ControlPlane: Sendable {
 
     /// A proxy's registration with the agent-wide settings.
     package func registration(of service: NodeService, on node: Node) -> ProxyRegistration {
-      ProxyRegistration(
+      var registration = ProxyRegistration(
         node: node, service: service, datacenter: datacenter, allowsByDefault: allowsByDefault, domain: domain,
         tracing: tracing)
+      if isDualStack, node.node == nodeName { registration.isDualStack = true }
+      return registration
     }
   }
 

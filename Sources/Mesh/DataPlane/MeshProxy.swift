@@ -87,7 +87,8 @@ package final class MeshProxy: Sendable {
     let isFirst = previous == nil
     let handover = isFirst ? settings.handover.map(Handover.init) : nil
     var inherited = handover?.inherit() ?? InheritedSockets()
-    closed.formUnion(try await updateSockets(for: configuration, reusing: &inherited, mustBindAll: isFirst))
+    closed.formUnion(
+      try await updateSockets(for: configuration, reusing: &inherited, mustBindAll: isFirst, problems: &problems))
     do {
       try handover?.offer(duplicateSockets) { [replacement] in replacement.continuation.finish() }
     } catch {
@@ -137,9 +138,11 @@ package final class MeshProxy: Sendable {
 
   // MARK: Listening sockets
 
-  /// - Returns: an error message for each address that could not be bound.
+  /// - Parameter problems: receives the failures that leave no listener unreachable.
+  /// - Returns: an error message for each other address that could not be bound.
   private func updateSockets(
-    for configuration: Configuration, reusing inherited: inout InheritedSockets, mustBindAll: Bool
+    for configuration: Configuration, reusing inherited: inout InheritedSockets, mustBindAll: Bool,
+    problems: inout Set<String>
   ) async throws -> [String] {
     var wanted = configuration.snapshot.listeners.map {
       (address: $0.listenAddress, mode: mode_t($0.socketMode, radix: 8))
@@ -155,6 +158,11 @@ package final class MeshProxy: Sendable {
         try await listen(on: descriptor, at: address)
       } catch {
         let failure = "cannot listen on \(error)"
+        // The proxy of a dual-stack agent may run in a container without IPv6.
+        if case .tcp("::1", let port) = address, wanted.contains(where: { $0.address == .tcp("127.0.0.1", port) }) {
+          problems.insert(failure)
+          continue
+        }
         if mustBindAll { throw ProxyError(failure) }
         failures.append(failure)
       }

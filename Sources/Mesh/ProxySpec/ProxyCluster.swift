@@ -134,6 +134,8 @@ package struct ProxyEndpoint: Record {
   /// An IP address or, for `.dns`, a host name.
   package var address = ""
   package var port = 0
+  /// An IP address to try, with the same port, if `address` accepts no connection; "" for none.
+  package var fallbackAddress = ""
   /// A Unix socket instead.
   package var socketPath = ""
   package var isHealthy = true
@@ -153,6 +155,7 @@ package struct ProxyEndpoint: Record {
   package static let schema = Schema<ProxyEndpoint>("ProxyEndpoint") {
     $0.field("Address", \.address)
     $0.field("Port", \.port)
+    $0.field("FallbackAddress", \.fallbackAddress, .omitEmpty)
     $0.field("SocketPath", \.socketPath, .omitEmpty)
     $0.field("IsHealthy", \.isHealthy)
     $0.field("Weight", \.weight, .omitEmpty)
@@ -164,6 +167,8 @@ package struct ProxyEndpoint: Record {
 package struct EndpointSource: Record, Hashable {
   /// "" selects the gateways themselves; see `gateways`.
   package var service = ""
+  /// Selects the instances that offer a port of this name in the mesh; "" for all.
+  package var portName = ""
   /// The name or id of a prepared query that finds the instances, instead of a service.
   package var query = ""
   /// Where the instances are; "" is the datacenter of the proxy.
@@ -183,6 +188,7 @@ package struct EndpointSource: Record, Hashable {
 
   package static let schema = Schema<EndpointSource>("EndpointSource") {
     $0.field("Service", \.service)
+    $0.field("PortName", \.portName, .omitEmpty)
     $0.field("Query", \.query, .omitEmpty)
     $0.field("Datacenter", \.datacenter, .omitEmpty)
     $0.field("Peer", \.peer, .omitEmpty)

@@ -1,7 +1,7 @@
 extension NodeService {
   /// The rules of its kind that this instance violates; empty if it is valid.
   public var problems: [String] {
-    var problems: [String] = []
+    var problems = portProblems
     switch proxyKind {
     case .sidecar: problems += proxyProblems
     case .meshGateway, .terminatingGateway:
@@ -10,7 +10,7 @@ extension NodeService {
     case .ingressGateway, .apiGateway: problems += gatewayProblems
     case nil: problems += [EnterpriseMesh.refusal(ofKind: kind)].compactMap(\.self)
     }
-    if connect.value.native, port == 0, socketPath.isEmpty {
+    if connect.value.native, port == 0, ports.isEmpty, socketPath.isEmpty {
       problems.append("the mesh cannot reach this native service; give it a Port or a SocketPath")
     }
     if let sidecar = connect.value.sidecarService?.value { problems += sidecarProblems(sidecar) }
@@ -43,7 +43,7 @@ extension NodeService {
     if connect.value.native {
       problems.append("Connect.Native is set on a proxy; remove it, or register the service without Kind")
     }
-    return problems + upstreamProblems(proxy.upstreams) + exposeProblems(proxy.expose)
+    return problems + proxy.portProblems + upstreamProblems(proxy.upstreams) + exposeProblems(proxy.expose)
   }
 
   private func upstreamProblems(_ upstreams: [Upstream]) -> [String] {
@@ -65,7 +65,8 @@ extension NodeService {
       let destination =
         "[type=\"\(type)\", name=\"\(upstream.destinationName)\", partition=\"\(upstream.destinationPartition)\", "
         + "namespace=\"\(upstream.destinationNamespace)\", peer=\"\(upstream.destinationPeer)\", "
-        + "datacenter=\"\(upstream.datacenter)\"]"
+        + "datacenter=\"\(upstream.datacenter)\""
+        + (upstream.destinationPort.isEmpty ? "]" : ", port=\"\(upstream.destinationPort.folded)\"]")
       if !destinations.insert(destination).inserted {
         problems.append("the upstream \(destination) is listed twice; remove one")
       }
@@ -97,6 +98,7 @@ extension NodeService {
     if !proxy.destinationServiceID.isEmpty { problems.append(invalid("DestinationServiceID")) }
     if !proxy.localServiceAddress.isEmpty { problems.append(invalid("LocalServiceAddress")) }
     if proxy.localServicePort != 0 { problems.append(invalid("LocalServicePort")) }
+    if !proxy.localServicePorts.isEmpty { problems.append(invalid("LocalServicePorts")) }
     if !proxy.upstreams.isEmpty { problems.append(invalid("Upstreams")) }
     return problems
   }
@@ -126,6 +128,7 @@ extension Upstream {
     if destinationName == "*", !centrallyConfigured {
       return "an upstream's DestinationName is \"*\"; name a single service"
     }
+    if let portProblem { return portProblem }
     if centrallyConfigured { return nil }
     if localBindPort == 0, localBindSocketPath.isEmpty {
       return "an upstream has nowhere to listen; set LocalBindPort or LocalBindSocketPath"

@@ -20,7 +20,10 @@ public struct NodeService: Record {
   public var address = ""
   public var taggedAddresses: [String: ServiceAddress] = [:]
   public var meta = StringMap()
+  /// 0 for a service with `ports`. To connect to a service, use `defaultPort`.
   public var port = 0
+  /// Named ports, instead of `port`.
+  public var ports: [ServicePort] = []
   public var socketPath = ""
   public var weights: Weights?
   public var enableTagOverride = false
@@ -44,6 +47,7 @@ public struct NodeService: Record {
     $0.field("TaggedAddresses", \.taggedAddresses, .omitEmpty, number: 15)
     $0.field("Meta", \.meta, number: 6)
     $0.field("Port", \.port, .omitEmpty, number: 7)
+    $0.field("Ports", \.ports, [.omitEmpty, .omitEmptyOnWire, .notSelectable], number: 20)
     $0.field("SocketPath", \.socketPath, .omitEmpty, number: 17)
     $0.field("Weights", \.weights, number: 8)
     $0.field("EnableTagOverride", \.enableTagOverride, number: 9)
@@ -111,6 +115,8 @@ public struct ConnectProxyConfig: Record {
   public var destinationServiceID = ""
   public var localServiceAddress = ""
   public var localServicePort = 0
+  /// The named ports of the service that callers can reach through the proxy.
+  public var localServicePorts: [ServicePort] = []
   public var localServiceSocketPath = ""
   public var mode = ""
   public var config = DynamicMap()
@@ -130,6 +136,7 @@ public struct ConnectProxyConfig: Record {
     $0.field("DestinationServiceID", \.destinationServiceID, .omitEmpty, number: 2)
     $0.field("LocalServiceAddress", \.localServiceAddress, .omitEmpty, number: 3)
     $0.field("LocalServicePort", \.localServicePort, .omitEmpty, number: 4)
+    $0.field("LocalServicePorts", \.localServicePorts, [.omitEmpty, .omitEmptyOnWire, .notSelectable], number: 1000)
     $0.field("LocalServiceSocketPath", \.localServiceSocketPath, .omitEmpty, number: 11)
     $0.field("Mode", \.mode, number: 9)
     $0.field("Config", \.config, [.omitEmpty, .notSelectable], number: 5)
@@ -149,6 +156,8 @@ public struct Upstream: Record {
   public var destinationPartition = ""
   public var destinationPeer = ""
   public var destinationName = ""
+  /// The name of a port of the service; "" for its default port.
+  public var destinationPort = ""
   public var datacenter = ""
   public var localBindAddress = ""
   public var localBindPort = 0
@@ -168,6 +177,7 @@ public struct Upstream: Record {
     $0.field("DestinationPartition", \.destinationPartition, .omitEmpty, number: 12)
     $0.field("DestinationPeer", \.destinationPeer, .omitEmpty, number: 13)
     $0.field("DestinationName", \.destinationName, number: 3)
+    $0.field("DestinationPort", \.destinationPort, [.omitEmpty, .omitEmptyOnWire, .notSelectable], number: 1000)
     $0.field("Datacenter", \.datacenter, number: 4)
     $0.field("LocalBindAddress", \.localBindAddress, .omitEmpty, number: 5)
     $0.field("LocalBindPort", \.localBindPort, .omitEmpty, number: 6)

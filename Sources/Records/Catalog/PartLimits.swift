@@ -1,8 +1,8 @@
 /// Limits on the size of a registration. They are far above real use, yet low enough to keep full scans, such as a
 /// query by tag, fast.
 public enum PartLimits {
-  /// The limit for each of tags, metadata pairs, tagged addresses and upstreams of a service, and checks of a
-  /// registration.
+  /// The limit for each of tags, metadata pairs, tagged addresses, ports and upstreams of a service, and checks of
+  /// a registration.
   public static let count = 4096
 
   /// The limit that a service exceeds; nil if none.
@@ -11,6 +11,7 @@ public enum PartLimits {
       ?? problem("service \(service.id.goQuoted)", "metadata pairs", service.meta.count)
       ?? problem("service \(service.id.goQuoted)", "tagged addresses", service.taggedAddresses.count)
       ?? problem("service \(service.id.goQuoted)", "upstreams", service.proxy.value.upstreams.count)
+      ?? problem("service \(service.id.goQuoted)", "ports", max(service.ports.count, service.meshPorts.count))
   }
 
   /// The limit that a registration exceeds; nil if none.

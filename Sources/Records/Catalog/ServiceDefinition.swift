@@ -8,6 +8,8 @@ public struct ServiceDefinition: Record {
   public var taggedAddresses: [String: ServiceAddress] = [:]
   public var meta = StringMap()
   public var port = 0
+  /// Named ports, instead of `port`.
+  public var ports: [ServicePort] = []
   public var socketPath = ""
   public var check = Boxed<CheckType>()
   public var checks: [CheckType] = []
@@ -29,6 +31,7 @@ public struct ServiceDefinition: Record {
     $0.field("TaggedAddresses", \.taggedAddresses, .omitEmpty, number: 16)
     $0.field("Meta", \.meta, .omitEmpty, number: 6)
     $0.field("Port", \.port, .omitEmpty, number: 7)
+    $0.field("Ports", \.ports, [.omitEmpty, .omitEmptyOnWire, .notSelectable], number: 20)
     $0.field("SocketPath", \.socketPath, .omitEmpty, number: 18)
     $0.field("Check", \.check, .omitEmpty, number: 8)
     $0.field("Checks", \.checks, .omitEmpty, number: 9)

@@ -19,6 +19,8 @@ public struct CompiledDiscoveryChain: Record {
   public var targets: [String: DiscoveryTarget] = [:]
   public var autoVirtualIPs = DiscoveryVirtualIPs()
   public var manualVirtualIPs = DiscoveryVirtualIPs()
+  /// The virtual IPs of the service's named ports, by name in lower case.
+  public var portVirtualIPs: [String: [String]] = [:]
 
   public init() {}
 
@@ -37,6 +39,7 @@ public struct CompiledDiscoveryChain: Record {
     $0.field("Targets", \.targets, .omitEmpty)
     $0.field("AutoVirtualIPs", \.autoVirtualIPs)
     $0.field("ManualVirtualIPs", \.manualVirtualIPs)
+    $0.field("PortVirtualIPs", \.portVirtualIPs, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 

@@ -5,6 +5,11 @@ public struct ServiceVirtualIP: Record {
   public var ip = Bytes()
   /// Additional addresses assigned by users.
   public var manualIPs: [String] = []
+  /// The named port that this address leads to; "" for the address of the service itself.
+  public var portName = ""
+  /// The addresses, if they come from a configured range and so do not follow from `ip`.
+  public var ipv4 = ""
+  public var ipv6 = ""
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -14,9 +19,20 @@ public struct ServiceVirtualIP: Record {
     $0.field("Service", \.service)
     $0.field("IP", \.ip)
     $0.field("ManualIPs", \.manualIPs, .nullWhenEmpty)
+    $0.field("PortName", \.portName, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("IPv4", \.ipv4, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("IPv6", \.ipv6, [.omitEmpty, .omitEmptyOnWire])
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }
+}
+
+extension ServiceVirtualIP {
+  /// The IPv4 address; nil if the row is not valid.
+  package var address: String? { ipv4.isEmpty ? VirtualAddressOffset(ip)?.address : ipv4 }
+
+  /// `address`, followed by the IPv6 address if that does not follow from it.
+  package var addresses: [String] { (address.map { [$0] } ?? []) + (ipv6.isEmpty ? [] : [ipv6]) }
 }
 
 /// The result of assigning addresses to a service manually.

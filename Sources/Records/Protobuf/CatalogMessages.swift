@@ -59,6 +59,7 @@ extension CheckServiceNode: ProtobufMessage {
 
 extension NodeService: ProtobufMessage { public static let layout = schema.message }
 extension ServiceDefinition: ProtobufMessage { public static let layout = schema.message }
+extension ServicePort: ProtobufMessage { public static let layout = schema.message }
 extension ServiceConnect: ProtobufMessage { public static let layout = schema.message }
 extension PeeringServiceMeta: ProtobufMessage { public static let layout = schema.message }
 extension ConnectProxyConfig: ProtobufMessage { public static let layout = schema.message }

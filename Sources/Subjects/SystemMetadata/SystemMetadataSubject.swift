@@ -30,6 +30,9 @@ extension SystemMetadataRequest: RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
+  package var requiredFeatures: [LogFeature] { [.systemMetadata] + (entry?.features ?? []) }
+  package static var contentFeatures: [LogFeature] { [.virtualIPRanges] }
+
   package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.system_metadata", op) }
 }
 

@@ -27,10 +27,12 @@ extension TxnRequest: RecordCommand {
   package var requiredFeatures: [LogFeature] {
     var features = ops.compactMap { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap(LogFeature.verb) }
     if ops.contains(where: { $0.check?.value.check.followsSession == true }) { features.append(.sessionCheck) }
-    return features
+    return features + ops.flatMap { $0.service?.value.service.features ?? [] }
   }
 
-  package static var contentFeatures: [LogFeature] { KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck] }
+  package static var contentFeatures: [LogFeature] {
+    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck] + NodeService.allFeatures
+  }
 
   package var exceededLimit: String? {
     ops.lazy.compactMap { $0.service.flatMap { PartLimits.problem($0.value.service) } }.first

@@ -27,8 +27,9 @@ extension StateTransaction {
     else { return }
     var tagged = ServiceAddress()
     tagged.address = address
-    tagged.port = service.port
+    tagged.port = service.defaultPort
     service.taggedAddresses[virtualTag] = tagged
+    if service.peerName.isEmpty { assignPortAddresses(service.meshPorts, of: destination) }
   }
 
   private mutating func assignLinkedAddresses(to gateway: inout NodeService) {
@@ -90,16 +91,31 @@ extension StateTransaction {
   ///
   /// - Returns: nil if all addresses are in use.
   @discardableResult mutating func virtualIP(of name: String, peer: String = "") -> String? {
-    let key = Key.of(peer, name)
-    if let row = tables.virtualIPs[key] { return VirtualAddressOffset(row.value.ip)?.address }
+    if let row = tables.virtualIPs[.of(peer, name)] { return row.value.address }
+    return assignAddress(to: PeeredServiceName(name, peer: peer))
+  }
+
+  /// - Returns: nil if all addresses are in use.
+  @discardableResult mutating func assignAddress(to service: PeeredServiceName, portName: String = "") -> String? {
     guard let offset = allocateOffset() else { return nil }
     var row = ServiceVirtualIP()
-    row.service = PeeredServiceName(name, peer: peer)
+    row.service = service
+    row.portName = portName
     row.ip = offset.mapped
     row.createIndex = index
     row.modifyIndex = index
-    restore(row)
-    return offset.address
+    guard let placed = placeInConfiguredRanges(row, offset: offset) else {
+      giveBack(row.ip)
+      return nil
+    }
+    restore(placed)
+    return placed.address
+  }
+
+  mutating func giveBack(_ offset: Bytes) {
+    var free = FreeVirtualIP()
+    free.ip = offset
+    restore(free)
   }
 
   private mutating func allocateOffset() -> VirtualAddressOffset? {
@@ -146,11 +162,10 @@ extension StateTransaction {
       let row = tables.virtualIPs.remove(.of(service.peer, service.name), owner: owner)
     else { return }
     addressesChanged(of: service.peer, at: index)
+    if service.peer.isEmpty { releasePortAddresses(of: service.name, except: []) }
     // Consul remembers only the address that was released last.
     if assignsLikeConsul { takeReleasedAddresses() }
-    var free = FreeVirtualIP()
-    free.ip = row.value.ip
-    restore(free)
+    giveBack(row.value.ip)
   }
 
   /// Forgets the released addresses, and returns them in ascending order.
@@ -210,6 +225,7 @@ extension StateTransaction {
     var row = row
     row.service = row.service.normalized
     addressesChanged(of: row.service.peer, at: row.modifyIndex)
+    if !row.portName.isEmpty { bumpIndex(IndexName.portVirtualIPs, to: row.modifyIndex) }
     tables.virtualIPs.put(Row(row), owner: owner)
   }
 
@@ -218,12 +234,12 @@ extension StateTransaction {
 
 extension StateSnapshot {
   /// The assigned and the manual virtual IPs of a local service.
-  package func virtualIPs(of service: String) -> QueryResult<(assigned: String, manual: [String])?> {
+  package func virtualIPs(of service: String) -> QueryResult<(assigned: [String], manual: [String])?> {
     let row = tables.virtualIPs[.of("", service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
       value: row.flatMap { row in
-        VirtualAddressOffset(row.value.ip).map { (assigned: $0.address, manual: row.value.manualIPs) }
+        row.value.address == nil ? nil : (assigned: row.value.addresses, manual: row.value.manualIPs)
       }, watch: [.index(IndexName.virtualIPs)])
   }
 
@@ -232,6 +248,6 @@ extension StateSnapshot {
     let row = tables.virtualIPs[.of("", service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
-      value: row.flatMap { VirtualAddressOffset($0.value.ip)?.address }, watch: [.index(IndexName.virtualIPs)])
+      value: row?.value.address, watch: [.index(IndexName.virtualIPs)])
   }
 }

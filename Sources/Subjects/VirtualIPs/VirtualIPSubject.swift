@@ -22,6 +22,11 @@ enum VirtualIPSubject: Subject {
       transaction.restore(row)
     }.renewable,
   ]
+
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    guard let ranges = leader.components[VirtualIPRanges.self], ranges != VirtualIPRanges() else { return }
+    leader.add(InitialRecords(leader) { ranges.commands(toUpdate: $0) })
+  }
 }
 
 /// As a command, it sets the manual virtual IPs of a service.
@@ -38,7 +43,16 @@ extension ServiceVirtualIP: RecordCommand {
   }
 }
 
+extension ServiceVirtualIP {
+  /// What a server must support to restore this row.
+  var restoredFeatures: [LogFeature] {
+    (portName.isEmpty ? [] : [.meshPorts]) + (ipv4.isEmpty && ipv6.isEmpty ? [] : [.virtualIPRanges])
+  }
+}
+
 extension LogFeature {
+  /// Consul reads the ranges from the options of each server.
+  static let virtualIPRanges = LogFeature(name: "a range of virtual IPs", consul: nil, own: ReleaseNumber(0, 3))
   static let virtualIPs = LogFeature(name: "a virtual IP", consul: ReleaseNumber(1, 11))
   static let manualVirtualIPs = LogFeature(name: "a manual virtual IP", consul: ReleaseNumber(1, 16))
 }

@@ -15,7 +15,11 @@ extension Tables {
 
 extension Schemas {
   static let virtualIPs = TableKey<Row<ServiceVirtualIP>>(
-    primary: { .of($0.value.service.peer, $0.value.service.serviceName.name) })
+    primary: { $0.value.key },
+    indexes: [.init { row in row.value.occupied.map { Key.of($0.description, closed: true) + row.value.key } }])
+
+  /// The secondary index of `virtualIPs`, by each assigned address.
+  static let virtualAddressIndex = 0
 
   /// The first byte of a key: released addresses, and the row that counts the assigned ones.
   static let returnedAddress: Key = [0]
@@ -26,5 +30,15 @@ extension Schemas {
 
 extension IndexName {
   static let virtualIPs = "service-virtual-ips"
+  static let portVirtualIPs = "service-virtual-ips.ports"
   static let importedVirtualIPs = "service-virtual-ips.imported"
+}
+
+extension ServiceVirtualIP {
+  /// The rows of a service's ports follow that of the service.
+  var key: Key { .of(service.peer, service.serviceName.name, portName.isEmpty ? nil : portName) }
+
+  fileprivate var occupied: [IPAddress] {
+    [address.flatMap { IPAddress($0) }, VirtualAddressRange.ipv6(of: addresses)].compactMap(\.self)
+  }
 }

@@ -11,14 +11,18 @@ export interface Check {
 export interface CatalogNode { ID: string; Node: string; Address: string; Meta: Metadata; TaggedAddresses: Metadata }
 
 export interface Upstream {
-  DestinationType?: string; DestinationName: string; Datacenter?: string;
+  DestinationType?: string; DestinationName: string; DestinationPort?: string; Datacenter?: string;
   LocalBindAddress?: string; LocalBindPort?: number; LocalBindSocketPath?: string;
 }
 
 export interface Service {
   Kind?: string; ID: string; Service: string; Address: string; Port?: number; Tags: string[] | null; Meta: Metadata;
+  Ports?: { Name: string; Port: number; Default: boolean }[];
   Proxy?: { DestinationServiceID?: string; Upstreams?: Upstream[] };
 }
+
+/** A service with named ports has no `Port`. */
+export const defaultPort = ({ Port, Ports }: Service): number | undefined => Port || Ports?.find((one) => one.Default)?.Port;
 
 export interface Instance { Node: CatalogNode; Service: Service; Checks: Check[] }
 

@@ -136,6 +136,9 @@ extension RuntimeConfiguration {
     package var caConfig: DynamicMap
     package var meshGatewayWANFederation: Bool
     package var serverlessPlugin: Bool
+    /// Networks for virtual IPs; "" if not set.
+    package var virtualIPv4Range: String
+    package var virtualIPv6Range: String
     /// Whether built-in proxies run even if the agent runs as root.
     package var allowManagedProxyAsRoot: Bool
     /// Whether services registered over HTTP may have built-in proxies.
@@ -146,6 +149,8 @@ extension RuntimeConfiguration {
       caProvider = reader.string("connect.ca_provider")
       meshGatewayWANFederation = reader.bool("connect.enable_mesh_gateway_wan_federation")
       serverlessPlugin = reader.bool("connect.enable_serverless_plugin")
+      virtualIPv4Range = reader.string("connect.virtual_ip_cidr_v4")
+      virtualIPv6Range = reader.string("connect.virtual_ip_cidr_v6")
       allowManagedProxyAsRoot = reader.bool("connect.proxy.allow_managed_root")
       allowManagedProxyAPIRegistration = reader.bool("connect.proxy.allow_managed_api_registration")
       caConfig = DynamicMap(

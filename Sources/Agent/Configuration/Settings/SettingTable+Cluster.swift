@@ -15,6 +15,13 @@ extension SettingTable {
       inert: .unsupported("the extension builtin/aws/lambda does this"),
       "Supports AWS Lambda functions as services."),
     Setting(
+      "connect.virtual_ip_cidr_v4", .string, default: "",
+      "Network from which servers assign new virtual IPv4 addresses; 240.0.0.0/4 in a datacenter where it was never set."
+    ),
+    Setting(
+      "connect.virtual_ip_cidr_v6", .string, default: "",
+      "Network from which servers assign new virtual IPv6 addresses; 2000::/3 in a datacenter where it was never set."),
+    Setting(
       "connect.proxy.allow_managed_root", .bool, default: false, traits: [.ours],
       "Runs built-in proxies even if the agent runs as root."),
     Setting(

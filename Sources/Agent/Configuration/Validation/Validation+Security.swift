@@ -136,6 +136,7 @@ extension Validation {
   static func checkMesh(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
     try CertificateAuthoritySettings.check(configuration.connect)
     _ = try configuration.initialConfigEntries()
+    try VirtualIPSettings.check(configuration.connect)
     for (index, watch) in configuration.watches.enumerated() {
       if let problem = WatchSettings.problem(watch) { throw .invalid("watches[\(index)]: \(problem)") }
     }

@@ -53,6 +53,15 @@ package struct BackendCatalog: DNSCatalog {
       askCached(query, lookup.place.datacenter, options, loop, completion) { .instances($0) }
     case .virtualAddress(let service, let place) where place.peer.isEmpty:
       findVirtualAddress(of: service, place, options, loop, completion)
+    case .allVirtualAddresses(let service):
+      // Proxies take the addresses from the discovery chain, too.
+      ask(DiscoveryChainGet(service), "", options, loop, completion) { compiled in
+        switch compiled {
+        case .success(let chain):
+          .allVirtualAddresses(service: chain.autoVirtualIPs.addresses ?? [], ports: chain.portVirtualIPs)
+        case .failure(let error): .failed(error.description)
+        }
+      }
     case .reverse(let address):
       findOwners(of: address, options, loop, completion)
     case .preparedQuery(let name, let datacenter, let client):

@@ -21,6 +21,8 @@ package enum CatalogLookup: Hashable, Sendable {
   case service(ServiceLookup)
   /// The virtual IP of a mesh service.
   case virtualAddress(service: String, CatalogPlace)
+  /// All virtual IPs that the servers have assigned to a local service and to its ports.
+  case allVirtualAddresses(service: String)
   /// The result of a prepared query, by name or id. `client` is the client's address, for queries "near" it.
   case preparedQuery(name: String, datacenter: String, client: DNSAddress?)
   /// The node with this address, or else the services with it.
@@ -93,6 +95,8 @@ package enum CatalogAnswer: Sendable {
   case preparedQuery(PreparedQueryAnswer)
   /// Nil if the service has no virtual IP.
   case virtualAddress(DNSAddress?)
+  /// Each list has an IPv4 address, and an IPv6 address if that is from a configured range. Port names are in lower case.
+  case allVirtualAddresses(service: [String], ports: [String: [String]])
   case reverseServices([Row<NodeService>])
   /// The datacenter or peer exists.
   case exists

@@ -112,11 +112,13 @@ extension Resolver {
     return network.choose(accepted, tagged) ?? service.value.address
   }
 
-  func servicePort(_ service: Row<NodeService>, in datacenter: String) -> UInt16 {
+  /// The port of a WAN address stands for the default port only.
+  func servicePort(_ service: Row<NodeService>, named name: String?, in datacenter: String) -> UInt16 {
+    if let name, let named = service.value.ports.named(name), !named.isDefault { return UInt16(clamping: named.port) }
     if usesWAN(datacenter), let port = service.value.taggedAddresses["wan"]?.port, port > 0 {
       return UInt16(clamping: port)
     }
-    return UInt16(clamping: service.value.port)
+    return UInt16(clamping: service.value.defaultPort)
   }
 
   /// The keys of tagged addresses by network.

@@ -11,18 +11,22 @@ extension Resolver {
     var onlyPassing: Bool
     /// Whether the instances are already in response order.
     var isOrdered = false
+    /// The name of the port in SRV records; nil for the default one.
+    var port: String?
     var depth: Int
   }
 
+  /// - Parameter port: selects the instances that have a port of this name.
   mutating func resolveService(
-    _ lookup: ServiceLookup, _ question: DNSQuestion, _ zone: Zone, depth: Int
+    _ lookup: ServiceLookup, port: String? = nil, _ question: DNSQuestion, _ zone: Zone, depth: Int
   ) -> DNSResponseCode {
     switch find(.service(lookup)) {
     case .instances(let instances):
       let answer = ServiceAnswer(
         question: question, zone: zone, ttl: configuration.serviceTTL.seconds(for: lookup.name), place: lookup.place,
-        onlyPassing: configuration.settings.onlyPassing, depth: depth)
-      return append(instances, answer)
+        onlyPassing: configuration.settings.onlyPassing, port: port, depth: depth)
+      guard let port else { return append(instances, answer) }
+      return append(instances.filter { $0.service.value.port(named: port) != nil }, answer)
     case nil:
       return .serverFailure
     default:
@@ -161,7 +165,8 @@ extension Resolver {
     case .name(let name): target = .name(name)
     }
     let data = AnswerData.service(
-      weight: Self.weight(of: instance), port: servicePort(instance.service, in: datacenter), target: target)
+      weight: Self.weight(of: instance), port: servicePort(instance.service, named: answer.port, in: datacenter),
+      target: target)
     guard draft.append(AnswerRecord(owner: .question, ttl: answer.ttl, data: data)) else { return }
     switch endpoint {
     case .node(let address), .address(let address):

@@ -92,9 +92,10 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
       switch name {
       case .node(let name, let place): resolveNode(name, place, question, depth: depth)
       case .service(let lookup): resolveService(lookup, question, zone, depth: depth)
+      case .servicePort(let lookup, let port): resolveService(lookup, port: port, question, zone, depth: depth)
       case .preparedQuery(let name, let datacenter):
         resolvePreparedQuery(name, datacenter: datacenter, question, zone, depth: depth)
-      case .virtual(let service, let place): resolveVirtual(service, place, question)
+      case .virtual(let service, let place, let port): resolveVirtual(service, port: port, place, question)
       case .address(let address): resolveAddress(address, question)
       case .parent(let place): exists(place) ? .noError : .nameError
       }
@@ -122,6 +123,7 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
           $0.utf8.count > end.utf8.count && $0.lowercased().hasSuffix(end)
         }
       }
+    case .servicePort(let lookup, _): return hasNamesBelow(.service(lookup))
     case .preparedQuery("_tcp", let datacenter): return exists(CatalogPlace(datacenter: datacenter))
     default: return false
     }
@@ -202,17 +204,6 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
       draft.append(record)
     } else {
       draft.append(extra: record)
-    }
-    return .noError
-  }
-
-  private mutating func resolveVirtual(
-    _ service: String, _ place: CatalogPlace, _ question: DNSQuestion
-  ) -> DNSResponseCode {
-    if case .virtualAddress(let address?) = find(.virtualAddress(service: service, place)),
-      question.type.asks(for: address)
-    {
-      draft.append(AnswerRecord(owner: .question, ttl: configuration.nodeTTL, data: .address(address)))
     }
     return .noError
   }

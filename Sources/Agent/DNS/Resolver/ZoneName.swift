@@ -2,7 +2,10 @@
 enum ZoneName: Equatable {
   case node(String, CatalogPlace)
   case service(ServiceLookup)
-  case virtual(String, CatalogPlace)
+  /// `<service>.service.<port>.port`: the instances that have a named port.
+  case servicePort(ServiceLookup, port: String)
+  /// `[<port>.]<service>.virtual`
+  case virtual(String, CatalogPlace, port: String? = nil)
   case preparedQuery(String, datacenter: String)
   /// `<hexadecimal>.addr`
   case address(DNSAddress)
@@ -17,6 +20,10 @@ enum ZoneName: Equatable {
     if labels.count > 1, labels[1] == "addr" {
       guard let address = DNSAddress(hexadecimalLabel: labels[0].utf8) else { return nil }
       self = .address(address)
+      return
+    }
+    if let name = Self.withPort(labels) {
+      self = name
       return
     }
     for index in labels.indices.reversed() {
@@ -37,13 +44,34 @@ enum ZoneName: Equatable {
       self.init(labels[..<index], keyword: labels[index], suffix: labels[(index + 1)...])
       return
     }
-    if labels == ["dc"] || labels == ["peer"] {
+    if labels == ["dc"] || labels == ["peer"] || labels == ["port"] {
       self = .parent(.local)
       return
     }
     let suffix = labels.first == "addr" ? labels.dropFirst() : labels[...]
-    guard let place = CatalogPlace(labels: suffix, alonePeer: false) else { return nil }
+    // `port` and `<port>.port` have names below them, too.
+    let afterPort = labels.prefix(2).lastIndex(of: "port").map { labels[($0 + 1)...] }
+    guard
+      let place = CatalogPlace(labels: suffix, alonePeer: false)
+        ?? afterPort.flatMap({ CatalogPlace(labels: $0, alonePeer: false) })
+    else { return nil }
     self = .parent(place)
+  }
+
+  /// Parses a name with `service.<port>.port`. The port may be named like a keyword.
+  private static func withPort(_ labels: [String]) -> ZoneName? {
+    guard let index = labels.indices.last(where: { $0 >= 2 && labels[$0] == "port" && labels[$0 - 2] == "service" })
+    else { return nil }
+    let suffix = labels[(index + 1)...]
+    // In these, `port` is the name of a service, a node or a datacenter.
+    if let next = suffix.first,
+      ["node", "service", "connect", "virtual", "ingress", "query", "dc", "peer"].contains(next)
+    {
+      return nil
+    }
+    let name = ZoneName(labels[..<(index - 2)], keyword: "service", suffix: suffix)
+    guard case .service(let lookup) = name else { return name }
+    return .servicePort(lookup, port: labels[index - 1])
   }
 
   private init?(_ parts: ArraySlice<String>, keyword: String, suffix: ArraySlice<String>) {
@@ -69,7 +97,7 @@ enum ZoneName: Equatable {
     case "api-gateway":
       self = .service(ServiceLookup(name: last, kind: .apiGateway, place: place))
     case "virtual":
-      self = .virtual(last, place)
+      self = .virtual(last, place, port: parts.dropLast().last)
     default:
       guard place.peer.isEmpty else { return nil }
       if let (name, proto) = Self.underscored(parts), proto == "tcp" {

@@ -14,8 +14,9 @@ package struct ServiceRegistration: Sendable, Equatable {
 
   /// Validates a definition and fills in defaults.
   ///
+  /// - Parameter isDualStack: whether the agent binds to an IPv6 address.
   /// - Throws: the cases of `LocalAgentError` about services, `checkInvalid`.
-  package init(_ definition: ServiceDefinition, node: String) throws(LocalAgentError) {
+  package init(_ definition: ServiceDefinition, node: String, isDualStack: Bool = false) throws(LocalAgentError) {
     if definition.name.isEmpty { throw .serviceNameMissing }
     if ["0.0.0.0", "::", "[::]"].contains(definition.address) { throw .serviceAddressInvalid }
     var service = NodeService(definition)
@@ -25,7 +26,8 @@ package struct ServiceRegistration: Sendable, Equatable {
     managedProxy = try definition.connect?.value.proxy.map { (proxy) throws(LocalAgentError) in
       try ManagedProxy(gathering: proxy.value)
     }
-    sidecar = try SidecarRegistration(for: service, managed: managedProxy, token: token, node: node)
+    sidecar = try SidecarRegistration(
+      for: service, managed: managedProxy, token: token, node: node, isDualStack: isDualStack)
     var connect = service.connect.value
     connect.sidecarService = nil
     connect.proxy = nil
@@ -100,7 +102,7 @@ extension NodeService {
     guard let family = AddressFamily(of: address) else { return }
     for network in ["lan", "wan"] {
       let name = "\(network)_\(family.rawValue)"
-      if taggedAddresses[name] == nil { taggedAddresses[name] = ServiceAddress(address: address, port: port) }
+      if taggedAddresses[name] == nil { taggedAddresses[name] = ServiceAddress(address: address, port: defaultPort) }
     }
   }
 

@@ -1,3 +1,4 @@
+import Basics
 import Model
 
 /// The proxy that a service requests with `connect { sidecar_service { … } }`, with defaults filled in.
@@ -14,10 +15,12 @@ package struct SidecarRegistration: Sendable, Equatable {
 
   /// - Returns: nil when `parent` asks for no sidecar.
   /// - Throws: `sidecarInvalid`, or the error of an invalid check.
-  init?(for parent: NodeService, managed: ManagedProxy?, token: String, node: String) throws(LocalAgentError) {
+  init?(for parent: NodeService, managed: ManagedProxy?, token: String, node: String, isDualStack: Bool)
+    throws(LocalAgentError)
+  {
     guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
     isManaged = managed != nil
-    var sidecar = NodeService(Self.complete(definition, for: parent))
+    var sidecar = NodeService(Self.complete(definition, for: parent, isDualStack: isDualStack))
     sidecar.connect = Boxed()
     sidecar.locallyRegisteredAsSidecar = true
     try Self.check(sidecar)
@@ -28,7 +31,9 @@ package struct SidecarRegistration: Sendable, Equatable {
     self.node = node
   }
 
-  private static func complete(_ definition: ServiceDefinition, for parent: NodeService) -> ServiceDefinition {
+  private static func complete(_ definition: ServiceDefinition, for parent: NodeService, isDualStack: Bool)
+    -> ServiceDefinition
+  {
     var definition = definition
     definition.id = sidecarID(of: parent.id)
     if definition.name.isEmpty { definition.name = sidecarID(of: parent.service) }
@@ -37,20 +42,29 @@ package struct SidecarRegistration: Sendable, Equatable {
     if definition.meta.isEmpty { definition.meta = parent.meta }
     if definition.address.isEmpty { definition.address = parent.address }
     if definition.locality == nil { definition.locality = parent.locality }
-    definition.proxy = Boxed(complete(definition.proxy?.value ?? ConnectProxyConfig(), for: parent))
+    let proxy = definition.proxy?.value ?? ConnectProxyConfig()
+    definition.proxy = Boxed(complete(proxy, for: parent, isDualStack: isDualStack))
     return definition
   }
 
-  private static func complete(_ proxy: ConnectProxyConfig, for parent: NodeService) -> ConnectProxyConfig {
+  private static func complete(_ proxy: ConnectProxyConfig, for parent: NodeService, isDualStack: Bool)
+    -> ConnectProxyConfig
+  {
     var proxy = proxy
     if proxy.destinationServiceName.isEmpty { proxy.destinationServiceName = parent.service }
     if proxy.destinationServiceID.isEmpty { proxy.destinationServiceID = parent.id }
-    if proxy.localServiceAddress.isEmpty, proxy.localServicePort < 1, proxy.localServiceSocketPath.isEmpty {
+    if proxy.localServiceAddress.isEmpty, proxy.defaultLocalPort < 1, proxy.localServiceSocketPath.isEmpty {
       proxy.localServiceSocketPath = parent.socketPath
     }
     if proxy.localServiceSocketPath.isEmpty {
-      if proxy.localServiceAddress.isEmpty { proxy.localServiceAddress = "127.0.0.1" }
-      if proxy.localServicePort < 1 { proxy.localServicePort = parent.port }
+      // Without an address, a dual-stack proxy tries the loopback addresses of both families.
+      if proxy.localServiceAddress.isEmpty, !isDualStack { proxy.localServiceAddress = "127.0.0.1" }
+      if proxy.localServicePort < 1 {
+        proxy.localServicePort = proxy.localServicePorts.defaultNumber ?? parent.defaultPort
+      }
+      if proxy.localServicePorts.isEmpty {
+        proxy.localServicePorts = parent.ports.withDefaultNumber(proxy.localServicePort)
+      }
     }
     return proxy
   }
@@ -59,7 +73,7 @@ package struct SidecarRegistration: Sendable, Equatable {
   private static func check(_ sidecar: NodeService) throws(LocalAgentError) {
     var complete = sidecar
     if complete.kind == ServiceKind.connectProxy, complete.port == 0 { complete.port = 1 }
-    if let problems = complete.problemText { throw .sidecarInvalid(problems) }
+    if let problems = complete.problemText ?? PartLimits.problem(complete) { throw .sidecarInvalid(problems) }
     if let problem = MetadataRules.problem(sidecar.meta, kind: sidecar.kind) {
       throw .serviceMetadataInvalid(problem)
     }
@@ -89,13 +103,26 @@ package struct SidecarRegistration: Sendable, Equatable {
     alias.name = "Connect Sidecar Aliasing \(parentID)"
     alias.aliasService = parentID
     guard service.port > 0 else { return [alias] }
-    let address = service.address.isEmpty ? service.proxy.value.localServiceAddress : service.address
     var listening = CheckType()
     listening.name = "Connect Sidecar Listening"
-    listening.tcp = AddressFamily(of: address) == .ipv6 ? "[\(address)]:\(service.port)" : "\(address):\(service.port)"
+    listening.tcp = checkedAddress
     listening.interval = .seconds(isManaged ? 1 : 10)
     // A managed proxy keeps running while the agent restarts, and must not lose its downstreams before the first result.
     if isManaged { listening.status = CheckStatus.passing.rawValue }
     return [listening, alias]
+  }
+
+  /// Where the agent finds the public listener, as `host:port`.
+  private var checkedAddress: String {
+    if !service.address.isEmpty { return HostAndPort.join(service.address, service.port) }
+    let proxy = service.proxy.value
+    if let bound = proxy.config["bind_address"]?.string.flatMap({ IPAddress($0) }), !bound.isUnspecified {
+      let port = proxy.config["bind_port"].flatMap { Int($0.string ?? $0.json) } ?? 0
+      return bound.with(port: port > 0 ? port : service.port)
+    }
+    // The proxy listens on all addresses of its service's host. That includes 127.0.0.1 even for `::`, but ::1 only then.
+    let host = proxy.localServiceAddress
+    let isLoopback = host.isEmpty || IPAddress(host) == IPAddress("::1")
+    return HostAndPort.join(isLoopback ? "127.0.0.1" : host, service.port)
   }
 }

@@ -26,7 +26,8 @@ struct LocalIndex: Sendable {
     if (before == nil) != (after == nil) {
       servicesByFoldedID.move(id, from: before.map { _ in id.folded }, to: after.map { _ in id.folded })
     }
-    servicesByPort.move(id, from: before?.service.port, to: after?.service.port)
+    for port in before?.portNumbers ?? [] { servicesByPort.move(id, from: port, to: nil) }
+    for port in after?.portNumbers ?? [] { servicesByPort.move(id, from: nil, to: port) }
     let exposedBefore = before?.exposedService
     let exposedAfter = after?.exposedService
     guard exposedBefore != exposedAfter else { return }
@@ -89,6 +90,8 @@ extension Set {
 }
 
 extension LocalService {
+  fileprivate var portNumbers: [Int] { service.ports.isEmpty ? [service.port] : service.ports.map(\.port) }
+
   /// The service whose checks this proxy exposes.
   fileprivate var exposedService: String? {
     guard service.kind == ServiceKind.connectProxy, service.proxy.value.expose.checks else { return nil }

@@ -117,7 +117,7 @@ struct LocalState: Sendable {
   ) {
     var service = service
     let old = services[service.id]
-    if let old, old.service.service == service.service, old.service.port == service.port {
+    if let old, old.service.service == service.service, old.service.defaultPort == service.defaultPort {
       service.adoptVirtualAddress(from: old.service)
     }
     var entry = LocalService(service: service, token: token, origin: origin, managedProxy: managedProxy)

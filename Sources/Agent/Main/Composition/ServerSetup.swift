@@ -37,6 +37,8 @@ enum ServerSetup {
     settings.authority = AuthoritySettings(configuration)
     settings.autoConfiguration = autoConfiguration
     settings.allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
+    settings.virtualIPRanges.ipv4 = VirtualAddressRange(configuration.connect.virtualIPv4Range, isIPv4: true)
+    settings.virtualIPRanges.ipv6 = VirtualAddressRange(configuration.connect.virtualIPv6Range, isIPv4: false)
     settings.initialConfigEntries = try initialConfigEntries(configuration)
     let stop: @Sendable (String) -> Never = { reason in
       LogOutput.logger("agent.server").critical("\(reason)")

@@ -18,12 +18,16 @@ import TransportSecurity
 extension RuntimeConfiguration {
   /// The domain of DNS names, without the dot at its end.
   var domainName: String { String(dns.domain.dropLast()) }
+
+  /// Whether proxies and DNS use IPv6 in addition to IPv4.
+  var isDualStack: Bool { !addresses.bind.isIPv4 || !addresses.advertiseLAN.isIPv4 }
 }
 
 extension LocalAgentSettings {
   init(_ configuration: RuntimeConfiguration, nodeID: String, dataDirectory: String?) {
     self.init(node: LocalNode(configuration, nodeID: nodeID))
     datacenter = configuration.datacenter
+    isDualStack = configuration.isDualStack
     self.dataDirectory = dataDirectory
     checkUpdateInterval = configuration.checkSettings.updateInterval
     discardsCheckOutput = configuration.checkSettings.discardOutput
@@ -154,6 +158,7 @@ extension DNSSettings {
     let dns = configuration.dns
     nodeName = configuration.nodeName
     datacenter = configuration.datacenter
+    isDualStack = configuration.isDualStack
     domain = dns.domain
     alternativeDomain = dns.altDomain.isEmpty ? nil : dns.altDomain
     recursors = dns.recursors

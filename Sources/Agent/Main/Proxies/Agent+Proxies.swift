@@ -81,6 +81,7 @@ extension ControlPlane.Settings {
     self.init()
     datacenter = configuration.datacenter
     nodeName = configuration.nodeName
+    isDualStack = configuration.isDualStack
     domain = configuration.domainName
     allowsByDefault = configuration.allowsIntentionsByDefault
     servesCatalog = configuration.isServer

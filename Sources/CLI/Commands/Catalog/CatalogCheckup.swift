@@ -60,7 +60,7 @@ struct CatalogCheckup {
       node.services.compactMap { service -> (String, String)? in
         let address = service.address.isEmpty ? node.address : service.address
         let isLocal = ["127.0.0.1", "::1", "localhost"].contains(address)
-        return isLocal ? nil : ("\(service.id) at \(address):\(service.port)", node.name)
+        return isLocal ? nil : ("\(service.id) at \(address):\(service.defaultPort)", node.name)
       }
     }
     return shared(instances).map {

@@ -40,7 +40,13 @@ struct EnvoyReport {
   /// The services that can be reached, in the order of Envoy's listeners.
   var upstreams: [Upstream] {
     let listeners = entries("dynamic_listeners").compactMap { $0["active_state"]?["listener"] }
-    return listeners.filter { $0["traffic_direction"]?.string == "OUTBOUND" }.flatMap { listener in
+    // A dual-stack sidecar has the same listener on both loopback addresses.
+    var names: Set<String> = []
+    let outbound = listeners.filter {
+      $0["traffic_direction"]?.string == "OUTBOUND"
+        && names.insert($0["name"]?.string?.replacing(":::1:", with: ":127.0.0.1:") ?? "").inserted
+    }
+    return outbound.flatMap { listener in
       let chains = listener["filter_chains"]?.array ?? []
       let transparent = chains.compactMap { chain -> Upstream? in
         let ranges = chain["filter_chain_match"]?["prefix_ranges"]?.array ?? []
@@ -59,7 +65,11 @@ struct EnvoyReport {
   /// `api` for the listener `api:127.0.0.1:9001`. The outbound listener of transparent mode is not an upstream.
   private static func name(of listener: Dynamic) -> String {
     let name = listener["name"]?.string ?? ""
-    let end = name.lastIndex(of: ":").flatMap { name[..<$0].lastIndex(of: ":") } ?? name.lastIndex(of: ":")
+    let host = name.lastIndex(of: ":").map { name[..<$0] }
+    // An IPv6 address has colons of its own.
+    let address = listener["address"]?["socket_address"]?["address"]?.string.map { ":" + $0 }
+    let known = address.flatMap { host?.hasSuffix($0) == true ? host?.dropLast($0.count).endIndex : nil }
+    let end = known ?? host?.lastIndex(of: ":") ?? name.lastIndex(of: ":")
     let start = String(name[..<(end ?? name.endIndex)])
     return start == "outbound_listener" ? "" : start
   }

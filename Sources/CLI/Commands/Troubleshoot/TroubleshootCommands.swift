@@ -20,10 +20,21 @@ enum TroubleshootCommands {
     ])
 
   private static let admin = Flag.string(
-    "envoy-admin-endpoint", default: "127.0.0.1:19000", "Address and port of Envoy's admin interface.")
+    "envoy-admin-endpoint", default: "127.0.0.1:19000",
+    "Address and port of Envoy's admin interface. By default, ::1 is tried too.")
+
+  /// On an agent that uses IPv6, Envoy's admin interface is on ::1 by default.
+  private static func adminAddress(_ invocation: Invocation) async -> String {
+    guard !invocation.values.has(admin), let usual = HostPort(invocation[admin]) else { return invocation[admin] }
+    for place in [usual, HostPort("::1", usual.port)]
+    where await TCPProbe.connect(to: place, timeout: .seconds(5)) == nil {
+      return place.description
+    }
+    return invocation[admin]
+  }
 
   private static func report(_ invocation: Invocation) async throws -> EnvoyReport {
-    let address = invocation[admin]
+    let address = await adminAddress(invocation)
     return try await explaining("Failed to ask the Envoy at \(address)") {
       let envoy = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: address)))
       func ask(_ path: String, _ parameters: KeyValuePairs<String, String> = [:]) async throws -> Dynamic {

@@ -125,6 +125,10 @@ package final class CompatibilityFilter: Sendable {
       } else if let problem = OutdatedServers([Subjects.feature(ofRecord: type)].compactMap { $0 }, among: [server]) {
         if Subjects.snapshotFormat[type]?.isRenewable == true { return }
         throw problem
+      } else if let problem = OutdatedServers(
+        try Subjects.features(inRecord: element.value, ofType: type), among: [server])
+      {
+        throw problem
       }
       try write(type, element.value)
     }

@@ -223,7 +223,8 @@ final class MemberReconciler: Sendable {
     let current = store.current
     let entries = newcomers.isEmpty ? [] : current.configEntries(ConfigEntryKind.allCases).value
     // They receive the part from before the last restore as a snapshot, the rest as log entries.
-    let features = entries.flatMap { $0.modifyIndex <= current.restoredAt ? $0.restoredFeatures : $0.features }
+    var features = entries.flatMap { $0.modifyIndex <= current.restoredAt ? $0.restoredFeatures : $0.features }
+    if !newcomers.isEmpty { features += current.recordFeatures }
     let (ids, reasons) = state.withLock { state in
       let reasons = state.incompatible.update(newcomers, features: features, restoredAt: current.restoredAt)
       return (state.incompatible.ids, reasons)

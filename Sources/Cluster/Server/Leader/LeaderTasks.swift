@@ -75,6 +75,7 @@ extension ServerNode.Settings {
     var components = Components()
     components[SessionSettings.self] = SessionSettings(minimumTTL: sessionTTLMinimum)
     components[AutopilotConfiguration.self] = autopilot
+    components[VirtualIPRanges.self] = virtualIPRanges
     components[CoordinateBatching.self] = coordinates
     components[AccessControlSettings.self] = accessControl
     components[LoginService.self] = accessControl.map { _ in LoginService(providers, logger: logger) }

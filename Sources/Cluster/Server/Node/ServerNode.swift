@@ -35,6 +35,8 @@ package final class ServerNode: Sendable {
     package var authority: AuthoritySettings?
     /// Whether mesh services may connect without a matching intention.
     package var allowsIntentionsByDefault = true
+    /// The ranges of virtual IPs that this server stores when it becomes the leader.
+    package var virtualIPRanges = VirtualIPRanges()
     /// Config entries that are created if missing; existing ones are kept.
     package var initialConfigEntries: [ConfigEntry] = []
     /// Nil if `auto_config` is disabled.

@@ -29,10 +29,12 @@ struct Listener {
   /// may use a protocol in which the server speaks first.
   func needsServerName(for info: ConnectionInfo) -> Bool {
     guard settings.readsServerName else { return false }
+    let withoutName = filterChains.compactMap { $0.matcher.specificity(for: info, serverName: "") }.max()
     return filterChains.contains { chain in
       if chain.settings.goesByServerName { return true }
       guard let name = chain.settings.match.serverNames.first, !name.isEmpty else { return false }
-      return chain.matcher.specificity(for: info, serverName: name.asciiLowercased) != nil
+      guard let withName = chain.matcher.specificity(for: info, serverName: name.asciiLowercased) else { return false }
+      return withoutName.map { $0 <= withName } ?? true
     }
   }
 }

@@ -21,7 +21,11 @@ struct SocketDialer: Dialer {
       .channelOption(.socketOption(.so_keepalive), value: 1)
     if !endpoint.socketPath.isEmpty { return bootstrap.connect(unixDomainSocketPath: endpoint.socketPath) }
     if let address = try? SocketAddress(ipAddress: endpoint.address, port: endpoint.port) {
-      return bootstrap.connect(to: address)
+      let channel = bootstrap.connect(to: address)
+      guard !endpoint.fallbackAddress.isEmpty else { return channel }
+      return channel.flatMapError { _ in
+        dial(ProxyEndpoint(endpoint.fallbackAddress, endpoint.port), timeout: timeout, on: loop)
+      }
     }
     return bootstrap.connect(host: endpoint.address, port: endpoint.port)
   }

@@ -14,6 +14,7 @@ extension ProxySnapshot {
     let byName = Dictionary(resolvers.map { ($0.name.folded, $0) }) { first, _ in first }
     for service in services {
       clusters += gateway.clusters(of: service.name, byName[service.name.folded], isOutsideMesh: false, from: &inputs)
+      clusters += gateway.portClusters(of: service.name, from: &inputs)
     }
     let gateways = inputs.answer(FederationGateways(), in: "", isRequired: false) ?? [:]
     var chains: [ListenerChain] = []
@@ -30,5 +31,19 @@ extension ProxySnapshot {
       chains.append(chain)
     }
     listeners = gateway.listeners(.unspecified, label: "mesh_gateway_local", chains)
+  }
+}
+
+extension Gateway {
+  /// The clusters of a service's named ports, named by their SNIs.
+  fileprivate func portClusters(of service: String, from inputs: inout some ProxyInputs) -> [ProxyCluster] {
+    var source = EndpointSource()
+    source.service = service
+    let ports = (source.instances(from: &inputs) ?? []).flatMap(\.service.value.meshPorts)
+    return Set(ports.map(\.name.folded)).sorted().map { port in
+      source.portName = port
+      let name = scope.name(ofPort: port, of: service, in: scope.datacenter)
+      return cluster(name, source, source.endpoints(from: &inputs) ?? [])
+    }
   }
 }

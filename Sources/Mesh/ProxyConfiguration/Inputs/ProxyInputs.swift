@@ -42,6 +42,8 @@ package struct ProxyRegistration: Sendable, Equatable {
   package var domain: String
   /// From the agent's configuration.
   package var tracing: ProxyTracing?
+  /// Whether the proxy's applications may use IPv6 as well as IPv4. By default, whether its node has an IPv6 address.
+  package var isDualStack: Bool
 
   package init(
     node: Node, service: NodeService, datacenter: String, allowsByDefault: Bool, domain: String = "consul",
@@ -53,6 +55,7 @@ package struct ProxyRegistration: Sendable, Equatable {
     self.allowsByDefault = allowsByDefault
     self.domain = domain
     self.tracing = tracing
+    isDualStack = IPAddress(node.address)?.isIPv4 == false
   }
 
   /// The default bind address: the registration's IP address, or else all interfaces.

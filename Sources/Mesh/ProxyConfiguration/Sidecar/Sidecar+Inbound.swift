@@ -6,14 +6,26 @@ import ProconsulProxySpec
 extension Sidecar {
   /// The service itself.
   var localCluster: ProxyCluster {
-    var cluster = cluster(
-      envoyName(in: options.envoyLocalClusterJSON) ?? "local_app", port: proxy.localServicePort, options.protocol)
+    var cluster = serviceCluster(
+      envoyName(in: options.envoyLocalClusterJSON) ?? "local_app", port: proxy.defaultLocalPort)
+    cluster.envoyJSON = options.envoyLocalClusterJSON
+    return cluster
+  }
+
+  /// The named ports of the service besides the default one.
+  var furtherPorts: [ServicePort] { proxy.localServicePorts.filter { !$0.isDefault } }
+
+  var portClusters: [ProxyCluster] { furtherPorts.map { serviceCluster(clusterName(of: $0), port: $0.port) } }
+
+  private func clusterName(of port: ServicePort) -> String { "local_app_\(port.name.folded)" }
+
+  private func serviceCluster(_ name: String, port: Int) -> ProxyCluster {
+    var cluster = cluster(name, port: port, options.protocol)
     cluster.service = proxy.destinationServiceName
     if options.maxInboundConnections > 0 {
       cluster.limits = UpstreamLimits()
       cluster.limits?.maxConnections = options.maxInboundConnections
     }
-    cluster.envoyJSON = options.envoyLocalClusterJSON
     return cluster
   }
 
@@ -23,8 +35,7 @@ extension Sidecar {
     if port == 0, !proxy.localServiceSocketPath.isEmpty {
       endpoint.socketPath = proxy.localServiceSocketPath
     } else {
-      endpoint.address = proxy.localServiceAddress.isEmpty ? "127.0.0.1" : proxy.localServiceAddress
-      endpoint.port = port
+      endpoint = localEndpoint(port: port)
     }
     var cluster = ProxyCluster()
     cluster.name = name
@@ -46,6 +57,22 @@ extension Sidecar {
     var listener = ProxyListener(label, address, port, .inbound)
     listener.balancesConnections = options.balanceInboundConnections == exactBalance
     listener.envoyJSON = options.envoyPublicListenerJSON
+    listener.chains = [meshChain(label, to: localCluster.name, callers)]
+    for port in furtherPorts {
+      var chain = meshChain("\(label)_\(port.name.folded)", to: clusterName(of: port), callers)
+      chain.match.serverNames = [scope.name(ofPort: port.name, of: proxy.destinationServiceName, in: scope.datacenter)]
+      listener.chains.append(chain)
+      listener.readsServerName = true
+    }
+    if proxy.knownMutualTLSMode == .permissive {
+      listener.chains += permissiveChains(label)
+      listener.isRedirected = true
+    }
+    return listener
+  }
+
+  /// Authenticates callers, enforces intentions, and forwards to one port of the service.
+  private func meshChain(_ label: String, to cluster: String, _ callers: CallerPolicy) -> ListenerChain {
     var chain = ListenerChain()
     chain.tls = ListenerTLS()
     chain.tls?.versions = scope.incomingTLS
@@ -54,25 +81,30 @@ extension Sidecar {
     chain.connectionsMax = max(options.maxInboundConnections, 0)
     chain.label = label
     if ServiceProtocol.hasRequests(options.protocol) {
-      var http = HTTPHandling(options.protocol, RouteTable(label, to: localCluster.name, handling: localHandling))
+      var http = HTTPHandling(options.protocol, RouteTable(label, to: cluster, handling: localHandling))
       http.tellsCaller = scope.forwardsClientCert(options.protocol)
       http.normalization = scope.normalization
       http.envoyTracingJSON = options.envoyListenerTracingJSON
       chain.http = http
     } else {
-      chain.cluster = localCluster.name
+      chain.cluster = cluster
     }
-    listener.chains = [chain]
-    if proxy.knownMutualTLSMode == .permissive {
-      // Connections redirected from the service's own port need no certificate.
+    return chain
+  }
+
+  /// Connections redirected from the service's own ports need no certificate.
+  private func permissiveChains(_ label: String) -> [ListenerChain] {
+    let further = furtherPorts.map { (port: $0.port, cluster: clusterName(of: $0)) }
+    // Two names may have the same number.
+    var taken: Set<Int> = []
+    return ([(port: proxy.defaultLocalPort, cluster: localCluster.name)] + further).compactMap { port, cluster in
+      guard taken.insert(port).inserted else { return nil }
       var open = ListenerChain()
-      open.match.destinationPort = proxy.localServicePort
+      open.match.destinationPort = port
       open.label = "permissive_\(label)"
-      open.cluster = localCluster.name
-      listener.chains.append(open)
-      listener.isRedirected = true
+      open.cluster = cluster
+      return open
     }
-    return listener
   }
 
   private var localHandling: ServiceRouteDestination {
@@ -96,12 +128,12 @@ extension Sidecar {
 
   /// The clusters for exposed paths on ports other than the service's.
   var exposedClusters: [ProxyCluster] {
-    proxy.expose.paths.filter { $0.localPathPort != proxy.localServicePort }
+    proxy.expose.paths.filter { $0.localPathPort != proxy.defaultLocalPort }
       .map { cluster(exposedCluster($0), port: $0.localPathPort, $0.protocol) }
   }
 
   private func exposedCluster(_ path: ExposePath) -> String {
-    path.localPathPort == proxy.localServicePort ? localCluster.name : "exposed_cluster_\(path.localPathPort)"
+    path.localPathPort == proxy.defaultLocalPort ? localCluster.name : "exposed_cluster_\(path.localPathPort)"
   }
 
   /// Paths that are reachable without a certificate. Those of health checks are reachable only from the proxy's host.

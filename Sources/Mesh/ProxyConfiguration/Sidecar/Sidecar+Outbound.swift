@@ -10,10 +10,12 @@ extension Sidecar {
     // Services in the local datacenter have virtual IPs; all others need a port or socket.
     var upstreams = proxy.upstreams.filter {
       $0.hasOwnListener
-        || (isTransparent && isInLocalDatacenter($0) && !$0.centrallyConfigured && $0.destinationName != anyService)
+        || (isTransparent && isInLocalDatacenter($0) && !$0.centrallyConfigured && $0.destinationName != anyService
+          && $0.destinationPort.isEmpty)
     }
     if isTransparent {
-      var known = Set(upstreams.filter(isInLocalDatacenter).map(\.destinationName.folded))
+      let whole = upstreams.filter { isInLocalDatacenter($0) && $0.destinationPort.isEmpty }
+      var known = Set(whole.map(\.destinationName.folded))
       known.insert(proxy.destinationServiceName.folded)
       let settings = proxy.upstreams.filter { $0.centrallyConfigured && $0.destinationPeer.isEmpty }
       for service in inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName)) ?? []
@@ -44,12 +46,17 @@ extension ProxySnapshot {
       if let cluster = plan.cluster(sidecar.scope, from: &inputs) {
         clusters.append(cluster)
         let filterChain = plan.filterChain(to: cluster, tracing: tracing)
-        listeners.append(plan.listener(filterChain, envoyJSON: plan.config.envoyListenerJSON))
+        listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
         continue
       }
       do throws(ServerError) {
         guard let parts = try plan.parts(sidecar.scope, from: &inputs) else { continue }
-        add(parts, plan, of: sidecar, &outbound, from: &inputs)
+        if plan.upstream.destinationPort.isEmpty {
+          add(parts, plan, of: sidecar, &outbound, from: &inputs)
+        } else {
+          let filterChain = add(port: plan.upstream.destinationPort, parts, plan, of: sidecar)
+          listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
+        }
       } catch {
         omit("upstream \(plan.id)", error)
       }
@@ -58,7 +65,9 @@ extension ProxySnapshot {
     let port = sidecar.proxy.transparentProxy.outboundListenerPort
     let rest = sidecar.scope.settings.transparentProxy.meshDestinationsOnly ? nil : originalDestination()
     addDestinations(of: sidecar, &outbound, rest: rest?.cluster, from: &inputs)
-    if let listener = outbound.listener(port: port > 0 ? port : 15001, rest: rest) { listeners.append(listener) }
+    if let listener = outbound.listener(port: port > 0 ? port : 15001, rest: rest) {
+      listeners += sidecar.onEachLoopback(listener)
+    }
   }
 
   /// Adds an upstream that has a discovery chain.
@@ -67,14 +76,15 @@ extension ProxySnapshot {
     from inputs: inout some ProxyInputs
   ) {
     let addresses =
-      sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream) ? parts.chain.virtualAddresses : []
+      sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream)
+      ? sidecar.virtualAddresses(of: parts.chain) : []
     // Without a listener or a virtual IP, it is unreachable.
     guard plan.hasOwnListener || !addresses.isEmpty else { return }
     var filterChain = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
     filterChain.http?.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
     if plan.hasOwnListener {
-      listeners.append(
-        plan.listener(filterChain, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : ""))
+      listeners += sidecar.listeners(
+        of: plan, filterChain, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : "")
     }
     if !parts.chain.isDefault, !(plan.config.envoyListenerJSON + plan.config.envoyClusterJSON).isEmpty {
       problems.append(
@@ -82,6 +92,33 @@ extension ProxySnapshot {
     }
     outbound.add(filterChain, to: addresses)
     if sidecar.isTransparent { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
+    if !addresses.isEmpty { addVirtualPorts(parts, plan, of: sidecar, &outbound) }
+  }
+
+  /// Leads the virtual IP of each named port of an upstream to that port.
+  private mutating func addVirtualPorts(
+    _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout OutboundListener
+  ) {
+    // A custom cluster stands for the default port.
+    var plan = plan
+    plan.config.envoyClusterJSON = ""
+    for (port, assigned) in parts.chain.portVirtualIPs.sorted(by: { $0.key < $1.key }) {
+      outbound.add(add(port: port, parts, plan, of: sidecar), to: sidecar.virtualAddresses(assigned))
+    }
+  }
+
+  /// Adds the cluster of a named port.
+  ///
+  /// - Returns: the filter chain for connections to it.
+  private mutating func add(port: String, _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar)
+    -> ListenerChain
+  {
+    let cluster = plan.cluster(ofPort: port, parts)
+    clusters.append(cluster)
+    extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.serviceName) }
+    var filterChain = plan.filterChain(to: cluster, tracing: sidecar.options.envoyListenerTracingJSON)
+    filterChain.label = "upstream.\(parts.id)"
+    return filterChain
   }
 
   /// Adds the clusters and extensions of a discovery chain.
@@ -151,8 +188,4 @@ extension ProxySnapshot {
     filterChain.cluster = cluster.name
     return filterChain
   }
-}
-
-extension CompiledDiscoveryChain {
-  fileprivate var virtualAddresses: [String] { (autoVirtualIPs.addresses ?? []) + (manualVirtualIPs.addresses ?? []) }
 }

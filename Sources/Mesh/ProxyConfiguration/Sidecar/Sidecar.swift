@@ -14,7 +14,7 @@ struct Sidecar {
 }
 
 extension Sidecar {
-  /// The listeners whose restricting options cannot be parsed.
+  /// The listeners whose restricting options cannot be parsed or enforced.
   fileprivate func unreadableParts(of snapshot: ProxySnapshot) -> ClosedParts {
     var closedParts = ClosedParts()
     let inbound = [
@@ -24,6 +24,11 @@ extension Sidecar {
       for listener in snapshot.listeners where listener.direction == .inbound {
         closedParts.listeners[listener.id] = problem
       }
+    }
+    if !furtherPorts.isEmpty, !options.envoyPublicListenerJSON.isEmpty, let listener = snapshot.listeners.first {
+      closedParts.listeners[listener.id] =
+        "envoy_public_listener_json cannot tell named ports apart; remove it, or list only the default port in "
+        + "local_service_ports"
     }
     let outbound = ["envoy_listener_json", "envoy_cluster_json"]
     for upstream in proxy.upstreams {
@@ -46,7 +51,7 @@ extension ProxySnapshot {
     let sidecar = Sidecar(registration: registration, options: options, scope: snapshot.scope(from: &inputs))
     let callers = CallerPolicy(of: snapshot.service, registration, from: &inputs)
     snapshot.tokenProviders = callers.tokenProviders(from: &inputs)
-    snapshot.clusters = [sidecar.localCluster] + sidecar.exposedClusters
+    snapshot.clusters = [sidecar.localCluster] + sidecar.portClusters + sidecar.exposedClusters
     snapshot.listeners = [sidecar.publicListener(callers)] + sidecar.exposedListeners
     snapshot.normalization = sidecar.scope.normalization
     snapshot.addUpstreams(of: sidecar, from: &inputs)

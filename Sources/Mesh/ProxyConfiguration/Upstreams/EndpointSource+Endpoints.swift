@@ -11,8 +11,7 @@ extension EndpointSource {
     let isInLocalDatacenter = datacenter.isEmpty
     let found = service.isEmpty ? nil : instances(from: &inputs)
     if gateways == .none {
-      return found?.map { ProxyEndpoint($0, onlyPassing: onlyPassing, isInLocalDatacenter: isInLocalDatacenter) }
-        ?? (isInLocalDatacenter ? nil : [])
+      return found?.map { endpoint(of: $0) } ?? (isInLocalDatacenter ? nil : [])
     }
     let isLocal = gateways == .local || isInLocalDatacenter
     let dump = inputs.answer(
@@ -29,10 +28,21 @@ extension EndpointSource {
     return endpoints ?? (isLocal ? nil : [])
   }
 
-  private func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
+  private func endpoint(of instance: ServiceInstance) -> ProxyEndpoint {
+    var endpoint = ProxyEndpoint(instance, onlyPassing: onlyPassing, isInLocalDatacenter: datacenter.isEmpty)
+    // A sidecar serves all named ports at its one listener, whereas a native service listens on each.
+    if !portName.isEmpty, let named = instance.service.value.ports.named(portName), !named.isDefault {
+      endpoint.port = named.port
+    }
+    return endpoint
+  }
+
+  func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
     var health = HealthServiceNodes(service: service, connect: !isOutsideMesh)
     health.peer = peer
-    let found = inputs.answer(health, in: datacenter, isRequired: datacenter.isEmpty)
+    var found = inputs.answer(health, in: datacenter, isRequired: datacenter.isEmpty)
+    // The sidecar of any other instance would pass the connection to the default port.
+    if !portName.isEmpty { found?.removeAll { $0.service.value.meshPorts.named(portName) == nil } }
     if filter.isEmpty { return found }
     let subset = try? Filter<CheckServiceNode>(filter)
     return found.map { all in (try? subset?.select(from: all) { CheckServiceNode($0) }) ?? [] }
@@ -75,13 +85,13 @@ extension ServiceInstance {
   /// The address within its own datacenter.
   var address: ServiceAddress {
     let own = service.value.address
-    return ServiceAddress(address: own.isEmpty ? node.value.address : own, port: service.value.port)
+    return ServiceAddress(address: own.isEmpty ? node.value.address : own, port: service.value.defaultPort)
   }
 
   /// The address for other datacenters.
   var wanAddress: ServiceAddress {
     if let given = service.value.taggedAddresses["wan"], !given.address.isEmpty {
-      return ServiceAddress(address: given.address, port: given.port == 0 ? service.value.port : given.port)
+      return ServiceAddress(address: given.address, port: given.port == 0 ? service.value.defaultPort : given.port)
     }
     var address = address
     if service.value.address.isEmpty, let given = node.value.taggedAddresses["wan"], !given.isEmpty {

@@ -40,13 +40,16 @@ extension UpstreamPlan {
     }
     cluster.name = envoyName(in: config.envoyClusterJSON) ?? cluster.name
     cluster.source = source
-    cluster.connectTimeout =
-      config.connectTimeoutMs > 0
-      ? GoDuration(configured: config.connectTimeoutMs) : DiscoveryChainCompiler.defaultConnectTimeout
+    cluster.connectTimeout = connectTimeout
     cluster.limits = config.limits
     cluster.passiveHealthCheck = config.passiveHealthCheck
     cluster.envoyJSON = config.envoyClusterJSON
     return cluster
+  }
+
+  var connectTimeout: GoDuration {
+    config.connectTimeoutMs > 0
+      ? GoDuration(configured: config.connectTimeoutMs) : DiscoveryChainCompiler.defaultConnectTimeout
   }
 
   /// The filter chain for connections to such an upstream.

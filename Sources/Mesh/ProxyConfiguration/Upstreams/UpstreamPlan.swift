@@ -9,7 +9,7 @@ struct UpstreamPlan {
   enum Destination: Equatable { case service, query, peer }
 
   let upstream: Upstream
-  let config: UpstreamConfig
+  var config: UpstreamConfig
   let destination: Destination
   /// Through which mesh gateways other datacenters are reached.
   let gateways: MeshGatewayConfig
@@ -39,8 +39,13 @@ struct UpstreamPlan {
     switch destination {
     case .query: "prepared_query:\(name)"
     case .peer: "\(name)?peer=\(upstream.destinationPeer)"
-    case .service: upstream.datacenter.isEmpty ? name : "\(name)?dc=\(upstream.datacenter)"
+    case .service: parameters.isEmpty ? name : "\(name)?\(parameters)"
     }
+  }
+
+  private var parameters: String {
+    let values = [("dc", upstream.datacenter), ("port", upstream.destinationPort)]
+    return values.filter { !$0.1.isEmpty }.map { "\($0.0)=\($0.1)" }.joined(separator: "&")
   }
 
   /// The discovery chain with this caller's overrides; nil while the query is pending.

@@ -84,7 +84,7 @@ extension ProxyCluster {
   /// Enables HTTP/2 if the protocol needs it. A sidecar's own service gets the protocol that the caller used.
   fileprivate var protocolOptions: Dynamic? {
     guard isHTTP2(`protocol`) else { return nil }
-    let isLocalService = role == .local && name == "local_app"
+    let isLocalService = role == .local && name.hasPrefix("local_app")
     return [
       "envoy.extensions.upstreams.http.v3.HttpProtocolOptions": .typed(
         "upstreams.http.v3.HttpProtocolOptions",

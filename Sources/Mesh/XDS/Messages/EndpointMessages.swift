@@ -35,7 +35,11 @@ extension ProxyEndpoint {
 
   fileprivate var message: Dynamic {
     .message([
-      "endpoint": ["address": .address(address, port, socketPath: socketPath)],
+      "endpoint": .message([
+        "address": .address(address, port, socketPath: socketPath),
+        "additionalAddresses": fallbackAddress.isEmpty
+          ? nil : [["address": .address(fallbackAddress, port, socketPath: "")]],
+      ]),
       "healthStatus": weight == 0 ? nil : healthStatus,
       "loadBalancingWeight": .number(weight),
     ])

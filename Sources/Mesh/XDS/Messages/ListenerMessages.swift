@@ -5,9 +5,7 @@ extension Translation {
   func message(_ listener: ProxyListener) -> Dynamic {
     .message([
       "name": .string(listener.id),
-      "address": .address(
-        listener.address, listener.port, socketPath: listener.socketPath,
-        mode: Int(listener.socketMode, radix: 8) ?? 0),
+      "address": address(of: listener),
       "filterChains": .list(listener.chains.map(message)),
       "defaultFilterChain": listener.defaultChain.map(message),
       "listenerFilters": .list(listener.filters),
@@ -15,6 +13,24 @@ extension Translation {
       "connectionBalanceConfig": listener.balancesConnections ? ["exactBalance": [:]] : nil,
       "accessLog": listenerLog,
     ])
+  }
+
+  private func address(of listener: ProxyListener) -> Dynamic {
+    guard acceptsBothFamilies(listener) else {
+      return .address(
+        listener.address, listener.port, socketPath: listener.socketPath, mode: Int(listener.socketMode, radix: 8) ?? 0)
+    }
+    return [
+      "socketAddress": [
+        "address": .string(listener.address), "portValue": .int(Int64(listener.port)), "ipv4Compat": true,
+      ]
+    ]
+  }
+
+  /// A listener on `::` also accepts IPv4, as in the built-in proxy, unless another one needs the port for that.
+  private func acceptsBothFamilies(_ listener: ProxyListener) -> Bool {
+    guard let address = IPAddress(listener.address), address.isUnspecified, !address.isIPv4 else { return false }
+    return !snapshot.listeners.contains { $0.port == listener.port && IPAddress($0.address)?.isIPv4 == true }
   }
 
   private func message(_ chain: ListenerChain) -> Dynamic {
@@ -62,9 +78,19 @@ extension ProxyListener {
     }
     if readsServerName {
       filters.append(
-        .part("envoy.filters.listener.tls_inspector", "filters.listener.tls_inspector.v3.TlsInspector"))
+        .part("envoy.filters.listener.tls_inspector", "filters.listener.tls_inspector.v3.TlsInspector")
+          .with(["filterDisabled": plaintextPorts]))
     }
     return filters
+  }
+
+  /// The ports that a permissive sidecar passes through. The TLS inspector would wait there for callers that expect the
+  /// server to speak first.
+  private var plaintextPorts: Dynamic? {
+    guard direction == .inbound else { return nil }
+    let ports = chains.filter { $0.tls == nil }.map { Int64($0.match.destinationPort) }.filter { $0 != 0 }
+    let rules: [Dynamic] = ports.map { ["destinationPortRange": ["start": .int($0), "end": .int($0 + 1)]] }
+    return rules.count > 1 ? ["orMatch": ["rules": .array(rules)]] : rules.first
   }
 }
 

@@ -14,7 +14,12 @@ extension NodeService: WANAddressed {
     var service = self
     guard let wan = taggedAddresses["wan"], !wan.address.isEmpty else { return service }
     service.address = wan.address
-    if wan.port > 0 { service.port = wan.port }
+    guard wan.port > 0 else { return service }
+    if ports.isEmpty {
+      service.port = wan.port
+    } else {
+      service.ports = ports.withDefaultNumber(wan.port)
+    }
     return service
   }
 }

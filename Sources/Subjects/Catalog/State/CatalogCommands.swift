@@ -16,8 +16,11 @@ extension RegisterRequest: RecordCommand {
     return catalog.toRegister(self)
   }
 
-  package var requiredFeatures: [LogFeature] { checks.contains(where: \.followsSession) ? [.sessionCheck] : [] }
-  package static var contentFeatures: [LogFeature] { [.sessionCheck] }
+  package var requiredFeatures: [LogFeature] {
+    (checks.contains(where: \.followsSession) ? [.sessionCheck] : []) + (service?.features ?? [])
+  }
+
+  package static var contentFeatures: [LogFeature] { [.sessionCheck] + NodeService.allFeatures }
   package var exceededLimit: String? { PartLimits.problem(self) }
 
   package var applyMetric: MetricSample? { Self.metric }

@@ -39,11 +39,13 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
       trustDomain: roots.value.trustDomain, overrides: overrides)
     let source = WatchedEntries(state)
     let addresses = state.virtualIPs(of: service)
+    let ports = state.portVirtualIPs(of: service)
     let compiled: Result<CompiledDiscoveryChain, ServerError>
     do throws(DiscoveryChainError) {
       var chain = try compiler.compile(service, in: source)
       if let found = addresses.value {
-        chain.autoVirtualIPs = DiscoveryVirtualIPs([found.assigned])
+        chain.autoVirtualIPs = DiscoveryVirtualIPs(found.assigned)
+        chain.portVirtualIPs = ports.value
         chain.manualVirtualIPs = DiscoveryVirtualIPs(found.manual)
       }
       compiled = .success(chain)
@@ -51,7 +53,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
       compiled = .failure(.invalid(error.description))
     }
     return QueryResult(
-      index: max(state.configEntryIndex, roots.index), value: compiled,
+      index: max(state.configEntryIndex, roots.index, ports.index), value: compiled,
       watch: source.points + addresses.watch + roots.watch)
   }
 

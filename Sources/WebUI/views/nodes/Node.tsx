@@ -1,7 +1,7 @@
 import { datacenter, url } from "../../data/agent";
 import { healthOf, reason, worstCheck, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
-import { CatalogNode, Check, Service } from "../../data/records";
+import { CatalogNode, Check, defaultPort, Service } from "../../data/records";
 import { count, dotted, hostPort } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
 import { List, SearchedList } from "../../parts/List";
@@ -28,7 +28,7 @@ function NodeInstances({ node }: { node: NodeDetails }): JSX.Element {
     text={(one) => dotted(one.ID, one.Service, ...(one.Tags ?? []))} empty="Nothing is registered on this node."
     row={(one) => ({
       to: instancePage(one.Service, node.Node, one.ID), name: one.ID, state: <Status health={healthOf(checks(one))} />,
-      detail: reason(worstCheck(checks(one))) || hostPort(one.Address || node.Address, one.Port), aside: dotted(...(one.Tags ?? [])),
+      detail: reason(worstCheck(checks(one))) || hostPort(one.Address || node.Address, defaultPort(one)), aside: dotted(...(one.Tags ?? [])),
     })} />;
 }
 

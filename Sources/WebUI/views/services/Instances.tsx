@@ -1,6 +1,6 @@
 import { agent, Call, datacenter, url } from "../../data/agent";
 import { healthOf, reason, worstCheck } from "../../data/health";
-import { Instance } from "../../data/records";
+import { defaultPort, Instance } from "../../data/records";
 import { dotted, hostPort } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
 import { SearchedList } from "../../parts/List";
@@ -10,7 +10,7 @@ import { Checks, Status } from "../../parts/Status";
 import { go, page } from "../../shell/route";
 import { instancePage } from "./links";
 
-const address = ({ Node, Service }: Instance) => hostPort(Service.Address || Node.Address, Service.Port);
+const address = ({ Node, Service }: Instance) => hostPort(Service.Address || Node.Address, defaultPort(Service));
 const identity = ({ Node, Service }: Instance) => `${Node.Node}/${Service.ID}`;
 
 function Deregistration({ instance: { Node, Service, Checks } }: { instance: Instance }): JSX.Element {
@@ -36,6 +36,7 @@ function Detail({ instance }: { instance: Instance }): JSX.Element {
     <Checks checks={instance.Checks} />
     <Facts facts={{
       Address: <code>{address(instance)}</code>, Node: <a href={page("nodes", Node.Node)}>{Node.Node}</a>, Tags: dotted(...(Service.Tags ?? [])),
+      ...(Service.Ports && { Ports: dotted(...Service.Ports.map((one) => `${one.Name} ${one.Port}${one.Default ? " (default)" : ""}`)) }),
     }} />
     <Section title="Metadata"><Facts facts={Service.Meta} /></Section>
   </>;

@@ -14,7 +14,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
     row={([, upstream]) => ({
       to: agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`, name: upstream.DestinationName,
       detail: upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
-      aside: dotted(upstream.DestinationType === "prepared_query" && "prepared query", upstream.Datacenter),
+      aside: dotted(upstream.DestinationType === "prepared_query" && "prepared query", upstream.DestinationPort && `port ${upstream.DestinationPort}`, upstream.Datacenter),
     })} />;
 }
 

@@ -15,6 +15,8 @@ final class FixtureCatalog: DNSCatalog, ResolverContext {
     var ingress: [String: [String]] = [:]
     var apiGateways: [String: [String]] = [:]
     var virtualAddresses: [String: DNSAddress] = [:]
+    /// By service and port.
+    var portAddresses: [String: [String: [String]]] = [:]
     var queries: [String: (service: String, ttl: Duration?)] = [:]
     var upstream: [DNSQuestion: [DNSRecord]] = [:]
     var failure: String?
@@ -84,6 +86,10 @@ final class FixtureCatalog: DNSCatalog, ResolverContext {
         return .instances(content.instances(of: lookup))
       case .virtualAddress(let service, let place):
         return .virtualAddress(place == .local ? content.virtualAddresses[service] : nil)
+      case .allVirtualAddresses(let service):
+        return .allVirtualAddresses(
+          service: content.virtualAddresses[service].map { [$0.description] } ?? [],
+          ports: content.portAddresses[service] ?? [:])
       case .preparedQuery(let name, let datacenter, _):
         guard content.isKnown(CatalogPlace(datacenter: datacenter)), let query = content.queries[name] else {
           return .notFound

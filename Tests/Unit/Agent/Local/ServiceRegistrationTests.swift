@@ -237,6 +237,27 @@ import Testing
     #expect(sidecar.checks[0].definition.tcp == "127.0.0.1:21000")
   }
 
+  @Test(arguments: [
+    (#""LocalServiceAddress": "::1""#, "127.0.0.1:21000"), (#""Config": {"bind_address": "::"}"#, "127.0.0.1:21000"),
+    (#""Config": {"bind_address": "fd00::1", "bind_port": 20000}"#, "[fd00::1]:20000"),
+  ])
+  func theProxyIsCheckedWhereItListens(proxy: String, address: String) throws {
+    let sidecar = try sidecar(#"{"Name": "web", "Connect": {"SidecarService": {"Port": 21000, "Proxy": {\#(proxy)}}}}"#)
+    #expect(sidecar.checks[0].definition.tcp == address)
+  }
+
+  @Test(arguments: [
+    ("", 80, [9102, 80]), (#""LocalServicePort": 81"#, 81, [9102, 81]),
+    (#""LocalServicePorts": [{"Name": "http", "Port": 82, "Default": true}]"#, 82, [82]),
+  ])
+  func aSidecarInheritsNamedPorts(proxy: String, port: Int, ports: [Int]) throws {
+    let sidecar = try sidecar(
+      #"{"Name": "web", "Ports": [{"Name": "metrics", "Port": 9102}, {"Name": "http", "Port": 80, "Default": true}],"#
+        + #" "Connect": {"SidecarService": {"Proxy": {\#(proxy)}}}}"#)
+    let settings = sidecar.service.proxy.value
+    #expect(settings.localServicePort == port && settings.localServicePorts.map(\.port) == ports)
+  }
+
   @Test("the sidecar's own settings take precedence")
   func own() throws {
     let sidecar = try sidecar(

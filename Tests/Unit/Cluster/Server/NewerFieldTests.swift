@@ -23,12 +23,12 @@ import Testing
   private static func registration(ports: String = #"[{"Name": "http", "Port": 80}]"#) throws -> [UInt8] {
     try packed(
       #"""
-      {"Datacenter": "dc1", "Node": "n", "Address": "192.0.2.1", "Service": {"ID": "w", "Service": "w", "Ports": \#(ports)}}
+      {"Datacenter": "dc1", "Node": "n", "Address": "192.0.2.1", "Service": {"ID": "w", "Service": "w", "FuturePorts": \#(ports)}}
       """#)
   }
 
   private static let route = #"{"Name": "r", "Rules": [{"Matches": [{"Headers": [{"Name": "a", "Negate": true}]}]}]}"#
-  private static let ports = UnknownField("Ports", of: "structs.NodeService")
+  private static let ports = UnknownField("FuturePorts", of: "structs.NodeService")
   private static let invert = UnknownField("Negate", of: "structs.HTTPHeaderMatch")
 
   private static func wrapped(_ parts: [UInt8]...) -> [UInt8] {

@@ -28,6 +28,28 @@ import Testing
       """)
   }
 
+  @Test(arguments: [(["::"], true), (["::", "0.0.0.0"], false), (["::1"], false)])
+  func theIPv6WildcardAcceptsIPv4UnlessThePortIsTakenThere(addresses: [String], acceptsBoth: Bool) throws {
+    var snapshot = ProxySnapshot.sidecar
+    snapshot.listeners = addresses.map { ProxyListener("l", $0, 80, .inbound) }
+    let address = Translation(snapshot).message(snapshot.listeners[0])["address"]?["socketAddress"]
+    #expect((address?["ipv4Compat"] == .bool(true)) == acceptsBoth)
+  }
+
+  @Test func plaintextPortsOfASidecarAreNotInspected() throws {
+    var snapshot = ProxySnapshot.sidecar
+    var listener = try ProxyListener.public(21000, #"{"Cluster": "local_app"}"#)
+    listener.readsServerName = true
+    for port in [80, 81] {
+      listener.chains.append(try ListenerChain(json: #"{"Match": {"DestinationPort": \#(port)}, "Cluster": "c"}"#.utf8))
+    }
+    snapshot.listeners = [listener]
+    let rules = Translation(snapshot).message(listener)["listenerFilters"]?.array?.last?["filterDisabled"]?["orMatch"]?[
+      "rules"]
+    #expect(rules?.array?.map { $0["destinationPortRange"] } == [["start": 80, "end": 81], ["start": 81, "end": 82]])
+    #expect(EnvoyConfiguration(snapshot).closed == [])
+  }
+
   /// What the public listener does with requests.
   private func requests(_ protocol: String = "http", _ more: String = "", route: String = "") -> String {
     """

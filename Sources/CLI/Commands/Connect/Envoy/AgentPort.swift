@@ -6,6 +6,7 @@ struct AgentPort {
   var agent: EnvoyBootstrap.Agent
   /// Empty if the agent did not have to be asked.
   var datacenter = ""
+  var isDualStack = false
 
   private static let address = Flag.string(
     "grpc-addr",
@@ -74,8 +75,10 @@ struct AgentPort {
     var agent = agent
     agent.usesTLS = port("TLS") > 0
     let number = agent.usesTLS ? port("TLS") : port("Plaintext")
-    if number > 0 { agent.place = .socket(HostPort("127.0.0.1", number)) }
-    return AgentPort(agent: agent, datacenter: description["Config"]?["Datacenter"]?.string ?? "")
+    let loopback = AgentLoopback(configuration: description["DebugConfig"], api: client.configuration.address.endpoint)
+    agent.place = .socket(HostPort(loopback.grpcHost(usesTLS: agent.usesTLS), number > 0 ? number : defaultPort))
+    let datacenter = description["Config"]?["Datacenter"]?.string ?? ""
+    return AgentPort(agent: agent, datacenter: datacenter, isDualStack: loopback.isDualStack)
   }
 }
 

@@ -11,7 +11,8 @@ enum EnvoyCommand {
     "bootstrap", "Print Envoy's bootstrap configuration instead of starting Envoy. It contains the token.")
   private static let admin = Flag.string(
     "admin-bind", default: "localhost:19000",
-    "Address and port of Envoy's admin interface. Anyone who can reach it controls the proxy and can read its keys.")
+    "Address and port of Envoy's admin interface; by default on ::1 if the agent uses IPv6. Anyone who can reach it "
+      + "controls the proxy and can read its keys.")
   private static let adminLog = Flag.string(
     "admin-access-log-path", default: noLog, "Deprecated: use accessLogs in proxy-defaults.")
   private static let binary = Flag.string("envoy-binary", "Path of Envoy; by default the envoy in PATH.")
@@ -123,6 +124,7 @@ enum EnvoyCommand {
     envoy.agent = port.agent
     if envoy.datacenter.isEmpty { envoy.datacenter = port.datacenter }
     try complete(&envoy, invocation, client.configuration, gateway)
+    if port.prefersIPv6, !invocation.values.has(admin) { envoy.admin.host = "::1" }
     if invocation[logging] {
       invocation.console.err("Proxy \(envoy.proxyID) of \(envoy.service) asks the agent at \(envoy.agent.place)")
     }

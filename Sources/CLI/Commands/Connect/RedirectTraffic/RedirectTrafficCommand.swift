@@ -18,7 +18,7 @@ enum RedirectTrafficCommand {
   private static let users = Flag.strings(
     "exclude-uid", "Another user whose traffic is not redirected. May be given several times.")
   private static let resolverAddress = Flag.string(
-    "consul-dns-ip", "Address of Consul's DNS, to which all DNS queries are sent.")
+    "consul-dns-ip", "Address of Consul's DNS, to which all DNS queries of the same IP version are sent.")
   private static let resolverPort = Flag<Int>.int("consul-dns-port", "Port of Consul's DNS; defaults to 53.")
   private static let namespace = Flag.string(
     "netns", "Path of the network namespace for the rules, such as /var/run/netns/web.")
@@ -86,8 +86,8 @@ enum RedirectTrafficCommand {
     }
     if !invocation[resolverAddress].isEmpty || invocation[resolverPort] != 0 {
       let address = invocation[resolverAddress].isEmpty ? "127.0.0.1" : invocation[resolverAddress]
-      guard IPAddress(address)?.isIPv4 == true else { throw CommandFailure("Invalid -consul-dns-ip: \(address)") }
-      rules.resolver = HostPort(address, invocation[resolverPort] == 0 ? 53 : invocation[resolverPort])
+      guard let ip = IPAddress(address) else { throw CommandFailure("Invalid -consul-dns-ip: \(address)") }
+      rules.resolver = HostPort(ip.description, invocation[resolverPort] == 0 ? 53 : invocation[resolverPort])
     }
     if !proxy.isEmpty {
       let client = try invocation.client()

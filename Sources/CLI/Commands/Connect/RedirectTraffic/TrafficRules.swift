@@ -14,7 +14,7 @@ struct TrafficRules: Equatable {
   var excludedOutboundPorts: [Int] = []
   var excludedNetworks: [CIDR] = []
   var excludedUsers: [String] = []
-  /// Where all DNS queries go; nil to leave them alone.
+  /// Where all DNS queries of its address family go; nil to leave them alone.
   var resolver: HostPort?
 
   /// An address family, as nftables names it.
@@ -39,7 +39,7 @@ struct TrafficRules: Equatable {
     inbound.append("meta l4proto tcp redirect to :\(inboundPort)")
 
     var outbound = ["meta skuid \(users) return"]
-    if let resolver, family == .ip {
+    if let resolver, IPAddress(resolver.host)?.isIPv4 == (family == .ip) {
       // This precedes the exception for loopback, where many resolvers listen.
       outbound += ["udp", "tcp"].map { "\($0) dport 53 dnat to \(resolver)" }
     }

@@ -151,9 +151,9 @@ import Testing
 
   // MARK: The records of a snapshot
 
-  private static func state(_ entries: [ConfigEntry]) throws -> [UInt8] {
+  private static func state(_ entries: [ConfigEntry], after first: [Command] = []) throws -> [UInt8] {
     let store = StateStore()
-    let commands = entries.map { Command.configEntry(ConfigEntryRequest(.upsert, $0)) }
+    let commands = first + entries.map { Command.configEntry(ConfigEntryRequest(.upsert, $0)) }
     let log = commands.enumerated().map { place, command in
       LogEntry(index: LogIndex(place + 1), term: 1, kind: .command, data: command.encode())
     }
@@ -189,6 +189,14 @@ import Testing
     #expect(types.contains(32) && types.contains(33) && types.contains(22))
     #expect(try Self.types(Self.adapted(state, for: "1.8.7:x")) == types.filter { $0 != 32 && $0 != 33 })
     #expect(try Self.adapted(state, for: "1.11.0:x") == state)
+  }
+
+  @Test func namedPortsAreNotSentToAServerThatWouldDropThem() throws {
+    let ports = #""Ports": [{"Name": "http", "Port": 80, "Default": true}]"#
+    let json = #"{"Node": "n", "Address": "192.0.2.1", "Service": {"ID": "w", "Service": "w", \#(ports)}}"#
+    let state = try Self.state([], after: [.register(RegisterRequest(json: Array(json.utf8)))])
+    #expect(throws: OutdatedServers.self) { try Self.adapted(state, for: "1.21.4:x") }
+    #expect(try Self.adapted(state, for: "1.22.0:x") == state)
   }
 
   /// Releases before 1.9 have a table for them.
