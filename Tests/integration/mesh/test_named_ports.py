@@ -7,7 +7,7 @@ import pytest
 from harness import program, wait_until
 from harness.secured import create_token, https_cluster
 
-from .calls import greeting, who
+from .calls import connect, greeting, who
 from .mesh import Mesh, Proxy
 from .services import Answering, Greeting, Service
 from .test_datacenters import datacenters, gateway, sidecar  # noqa: F401
@@ -142,3 +142,18 @@ def test_a_transparent_proxy_reaches_ports_by_virtual_names(own_network, start_m
     wait_until("a port's name leads to it", lambda: who("metrics.api.virtual.consul:80") == "metrics")
     wait_until("the service's name leads to the default port", lambda: who("api.virtual.consul:80") == "http")
     assert who("absent.api.virtual.consul:80") == 0
+
+
+def test_a_permissive_sidecar_does_not_wait_for_tls_at_its_plaintext_ports(own_network, start_mesh):
+    mesh = start_mesh()
+    mesh.configure({"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": True})
+    mesh.configure({"Kind": "service-defaults", "Name": "api", "MutualTLSMode": "permissive"})
+    start_api(mesh, Greeting)
+    mesh.sidecars("api")
+    # Nothing listens at this address: only the sidecar can answer there.
+    outside = "127.77.9.9"
+    rules = f"table ip test {{ chain output {{ type nat hook output priority -100; ip daddr {outside} meta l4proto tcp dnat to {mesh.at(21000)}; }}; }}"
+    subprocess.run([program("nft", "Debian: nftables"), rules], check=True)
+    for port in PORTS:
+        with connect(f"{outside}:{port['Port']}") as connection:
+            assert connection.recv(100).decode() == port["Name"] + "\n"
