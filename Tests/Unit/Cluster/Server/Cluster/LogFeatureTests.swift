@@ -108,10 +108,11 @@ import Testing
       types.filter { type in Subjects.commands.feature(ofType: type).map { !$0.isKnown(to: software) } ?? false } == [])
   }
 
-  @Test func thisReleaseAndTheNewestOfConsulKnowEverything() throws {
-    for build in [Release.build, "2.1.0:abcdef01"] {
+  @Test func thisReleaseKnowsEverythingAndTheNewestOfConsulAllButOurOwn() throws {
+    let own: Set = ["a named port in the mesh", "a range of virtual IPs"]
+    for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
       let software = try #require(ServerSoftware(build: build))
-      #expect(Subjects.features.filter { !$0.isKnown(to: software) } == [])
+      #expect(Set(Subjects.features.filter { !$0.isKnown(to: software) }.map(\.name)) == unknown)
     }
   }
 

@@ -79,6 +79,7 @@ import Testing
   }
 
   @Test func aMeshGatewayForwardsToInstancesWithThePort() throws {
+    datacenter.register("api", node: "new", port: 8080)
     let gateway = try datacenter.gateway(ServiceKind.meshGateway, "mgw")
     #expect(try datacenter.endpoints(gateway.cluster(Self.metrics).source)?.map(\.port) == [21002])
   }
