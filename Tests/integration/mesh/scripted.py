@@ -11,7 +11,7 @@ from .services import Answering
 
 
 class Scripted(Answering):
-    """Holds requests for /slow until the test releases them."""
+    """Holds requests for /slow, and the end of /pause, until the test releases them."""
 
     def body(self) -> tuple[bytes, bytes]:
         """With its trailers."""
@@ -40,6 +40,10 @@ class Scripted(Answering):
             for _ in range(200):
                 self.wfile.write(bytes(1 << 20))
                 self.server.sent += 1
+        elif self.path == "/pause":
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nbegun\r\n")
+            self.server.release.wait()
+            self.wfile.write(b"0\r\n\r\n")
         elif self.path == "/cut":
             self.close_connection = True
             self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n")

@@ -155,6 +155,27 @@ def test_malformed_requests_and_floods_of_http2_reach_no_service(pair):
     assert_unharmed(pair)
 
 
+def test_a_response_ends_although_its_caller_has_made_the_window_negative(pair):
+    head = hpack.Encoder().encode({":method": "GET", ":scheme": "http", ":path": "/pause", ":authority": "a"})
+    with connect(pair.api) as connection, connection.makefile("rb") as received:
+        def read_until(is_wanted):
+            while True:
+                header = received.read(9)
+                assert len(header) == 9, "the proxy has closed the connection"
+                received.read(int.from_bytes(header[:3]))
+                if is_wanted(kind=header[3], flags=header[4]):
+                    return
+
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 5, 1, head))
+        read_until(lambda kind, flags: kind == 0)
+        # SETTINGS_INITIAL_WINDOW_SIZE = 0, and a PING whose answer shows that it is in force.
+        connection.sendall(frame(4, 0, 0, struct.pack("!HI", 4, 0)) + frame(6, 0, 0, bytes(8)))
+        read_until(lambda kind, flags: kind == 6)
+        pair.instances[0].release.set()
+        read_until(lambda kind, flags: kind in (0, 1) and flags & 1)
+    assert_unharmed(pair)
+
+
 @pytest.mark.duration(12)
 def test_a_caller_that_never_finishes_its_head_gets_408(pair):
     assert exchange(pair.api, b"GET /bad HTTP/1.1\r\nHost:").startswith(b"HTTP/1.1 408")
