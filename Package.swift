@@ -223,10 +223,16 @@ let subjects: [Target] = [
 /// The service mesh: its rules, the control plane for Envoy, and the built-in proxy.
 let mesh: [Target] = [
   module("ProconsulProxySpec", at: "Sources/Mesh/ProxySpec", ["Basics", "Model", "ProconsulMeshRules"]),
-  module("ProconsulMeshRules", at: "Sources/Mesh/Rules", ["Model"]),
+  module("ProconsulMeshRules", at: "Sources/Mesh/Rules", ["Basics", "Model"]),
   module(
     "ProconsulProxyConfiguration", at: "Sources/Mesh/ProxyConfiguration",
     ["Basics", "Model", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSubjects"]),
+  module(
+    "ProconsulAuthorities", at: "Sources/Mesh/Authorities",
+    [
+      "Basics", "Crypto", "Logging", "Model", "ProconsulAuthentication", "ProconsulCertificates", "ProconsulFiles",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulSubjects",
+    ]),
   module("ProconsulEnvoyMessages", at: "Sources/Mesh/EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
   module(
     "ProconsulXDS", at: "Sources/Mesh/XDS",
@@ -290,13 +296,13 @@ let agent: [Target] = [
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
-      "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit", "ProconsulControlPlane",
-      "ProconsulDNS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip",
-      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
-      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulServer", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
-      "TransportSecurity", "UnixSignals",
+      "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
+      "ProconsulControlPlane", "ProconsulDNS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC",
+      "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
+      "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess",
+      "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -426,6 +432,7 @@ let unitTests: [Target] = [
       "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
       "ProconsulTestSupport", "TransportSecurity",
     ]),
+  tests("ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities", ["ProconsulAuthorities", "ProconsulSubjects"]),
   tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",

@@ -62,7 +62,7 @@ package enum CARootsContent: IndexedContent {
   }
 }
 
-/// Reads the CA configuration.
+/// Reads the CA configuration, without the credentials for Vault.
 package struct ConnectCAConfigurationGet: PlainQuery, SinglePermissionQuery {
   package static let method = "ConnectCA.ConfigurationGet"
   package static var needsMesh: Bool { true }
@@ -72,13 +72,13 @@ package struct ConnectCAConfigurationGet: PlainQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<CAConfiguration> {
     let configuration = state.caConfiguration
     return QueryResult(
-      index: configuration?.modifyIndex ?? 0, value: configuration ?? CAConfiguration(), watch: [])
+      index: configuration?.modifyIndex ?? 0, value: configuration?.withoutSecrets ?? CAConfiguration(), watch: [])
   }
 
   package var requiredPermission: Permission { .operatorWrite }
 }
 
-/// Changes the CA configuration, rotating the root if the change requires it.
+/// Changes the CA configuration, rotating the root if the change requires it. Each datacenter has its own.
 package struct ConnectCAConfigurationSet: WriteRequest {
   package static let method = "ConnectCA.ConfigurationSet"
   package var configuration: CAConfiguration
@@ -88,7 +88,6 @@ package struct ConnectCAConfigurationSet: WriteRequest {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
     let authority = try context.requireAuthority()
     try context.require(.operatorWrite)
-    guard authority.isPrimary else { throw .invalid(MatchedPhrase.notPrimaryDatacenter) }
     return .work { [configuration] completion in authority.configure(configuration, completion) }
   }
 

@@ -16,9 +16,12 @@ extension CARequest: RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     [.certificateAuthority] + [Operation(rawValue: op).flatMap(LogFeature.operation)].compactMap { $0 }
+      + (config?.isExternal == true ? [.externalProvider] : [])
   }
 
-  package static var contentFeatures: [LogFeature] { Operation.allCases.compactMap(LogFeature.operation) }
+  package static var contentFeatures: [LogFeature] {
+    Operation.allCases.compactMap(LogFeature.operation) + [.externalProvider]
+  }
 
   package var applyMetric: MetricSample? { Self.metrics[op] }
   private static let metrics = OperationMetrics("fsm.ca", Operation.allCases.map(\.rawValue))
@@ -42,6 +45,9 @@ extension CALeafRequest: RecordCommand {
 
 extension LogFeature {
   static let certificateAuthority = LogFeature(name: "a certificate authority", consul: ReleaseNumber(1, 2))
+  /// An older server would store the configuration, but could not sign as the leader.
+  static let externalProvider = LogFeature(
+    name: "Vault or AWS as the certificate authority", consul: ReleaseNumber(1, 7), own: ReleaseNumber(0, 3))
   static let leafIndex = LogFeature(name: "the index of a certificate", consul: ReleaseNumber(1, 5))
 
   static func operation(_ op: CARequest.Operation) -> LogFeature? {

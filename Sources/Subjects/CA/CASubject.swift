@@ -48,33 +48,39 @@ enum CASubject: Subject {
 private final class CALeaderTask: LeaderTask {
   let manager: CAManager
   /// Nil in the primary datacenter.
-  private let secondary: SecondaryAuthority?
+  private let replication: (link: PrimaryLink, rounds: ReplicationRounds)?
   private let proposals: LeaderProposals
 
   init(_ settings: AuthoritySettings, _ leader: LeaderContext) {
     let proposals = leader.proposals
     self.proposals = proposals
+    replication = leader.secondary.map { secondary in
+      let rounds = ReplicationRounds(
+        secondary, of: "ca-roots", failure: "failed to follow the certificate authority of the primary datacenter",
+        logger: leader.logger)
+      return (PrimaryLink(secondary: secondary, loop: leader.loop), rounds)
+    }
     manager = CAManager(
-      settings, datacenter: leader.datacenter, store: leader.store, loop: leader.loop, logger: leader.logger
-    ) {
-      proposals.propose($0, $1)
-    }
-    secondary = leader.secondary.map {
-      SecondaryAuthority(
-        settings, $0, store: leader.store, loop: leader.loop, logger: leader.logger, proposals: proposals)
-    }
+      settings, datacenter: leader.datacenter, store: leader.store, loop: leader.loop, logger: leader.logger,
+      link: replication?.link, obstacle: { proposals.obstacle(to: $0) }, propose: { proposals.propose($0, $1) })
   }
 
   func startLeading() {
     // The CA needs several commands, each waiting for the previous one.
     guard proposals.canPropose(Command(CARequest(.incrementSerial))) else { return }
     manager.startLeading()
-    secondary?.startLeading()
+    guard let (link, rounds) = replication else { return }
+    // A round ends after ten minutes at the latest, so the intermediate certificate is checked that often.
+    rounds.start { [manager] (index, _) async throws(ServerError) in
+      let answer = try await link.roots(after: index)
+      try await manager.follow(answer.value)
+      return answer.index
+    }
   }
 
   func stopLeading() {
     manager.stopLeading()
-    secondary?.stopLeading()
+    replication?.rounds.stop()
   }
 }
 

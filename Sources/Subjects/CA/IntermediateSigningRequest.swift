@@ -4,7 +4,7 @@ import ProconsulKernel
 
 /// A validated CSR for the intermediate CA of another datacenter. Pure.
 package struct IntermediateSigningRequest: Sendable {
-  private let request: SigningRequest
+  package let request: SigningRequest
 
   /// - Throws: `ServerError.invalid` unless the CSR is for a CA of this trust domain.
   init(pem: String) throws(ServerError) {
@@ -17,7 +17,11 @@ package struct IntermediateSigningRequest: Sendable {
 
   package func check(trustDomain: String) throws(ServerError) {
     let names = request.names
-    guard names.uris.count == 1, names.dnsNames.isEmpty, names.addresses.isEmpty,
+    let commonNames = request.commonNames
+    // The CSR of AWS Private CA has only a subject.
+    if names.isEmpty, !commonNames.isEmpty { return }
+    // Vault repeats the common name as a DNS name.
+    guard names.uris.count == 1, names.dnsNames.allSatisfy(commonNames.contains), names.addresses.isEmpty,
       let identity = SPIFFEIdentity(uri: names.uris[0]), identity.kind == .authority
     else { throw .invalid("CSR of an intermediate authority must name one trust domain, and nothing else") }
     guard identity.trustDomain == trustDomain.lowercased() else {
@@ -37,6 +41,7 @@ package struct IntermediateSigningRequest: Sendable {
       usages: [.digitalSignature, .certificateSigning, .revocationListSigning])
     template.names.uris = [SPIFFEIdentity(trustDomain: trustDomain, .authority).uri]
     template.serial = CertificateSerial(UInt128(serial))
-    return try authority.sign(template, for: request.publicKey)
+    // Vault and AWS expect the subject that they have asked for.
+    return try authority.sign(template, withSubjectOf: request)
   }
 }

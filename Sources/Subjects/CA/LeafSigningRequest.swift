@@ -10,7 +10,7 @@ package struct LeafSigningRequest: Sendable {
   package static let clockSkew: Int64 = 60
 
   package let identity: SPIFFEIdentity
-  private let request: SigningRequest
+  package let request: SigningRequest
 
   /// - Throws: `ServerError.invalid` unless the CSR has exactly one mesh identity.
   package init(pem: String) throws(ServerError) {
@@ -100,6 +100,19 @@ package struct LeafSigningRequest: Sendable {
     return name.lowercased() == Self.peeringName(datacenter, trustDomain).lowercased()
   }
 
+  /// The names of the certificate: the identity in the cluster's trust domain, and what it may have of the others in the CSR.
+  func names(hosts: [String], trustDomain: String) -> AlternativeNames {
+    var names = AlternativeNames(uris: [SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri])
+    switch identity.kind {
+    case .agent, .server:
+      names.dnsNames = request.names.dnsNames
+      names.addresses = request.names.addresses
+    case .service: names.dnsNames = request.names.dnsNames.filter { hosts.contains($0) }
+    case .meshGateway, .authority: break
+    }
+    return names
+  }
+
   /// Signs the certificate for the cluster's trust domain.
   ///
   /// - Parameter hosts: the DNS names that a service's certificate may have, if the CSR requests them.
@@ -111,14 +124,7 @@ package struct LeafSigningRequest: Sendable {
     var template = CertificateTemplate(
       .leaf, subject: SubjectName([]), validity: try Validity(notBefore: from, notAfter: from &+ lifetime.wholeSeconds),
       usages: [.digitalSignature, .keyEncipherment, .dataEncipherment, .keyAgreement])
-    template.names.uris = [SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri]
-    switch identity.kind {
-    case .agent, .server:
-      template.names.dnsNames = request.names.dnsNames
-      template.names.addresses = request.names.addresses
-    case .service: template.names.dnsNames = request.names.dnsNames.filter { hosts.contains($0) }
-    case .meshGateway, .authority: break
-    }
+    template.names = names(hosts: hosts, trustDomain: trustDomain)
     template.extendedUsages = [.clientAuthentication, .serverAuthentication]
     template.serial = CertificateSerial(UInt128(serial))
     return try authority.sign(template, for: request.publicKey)
@@ -129,7 +135,7 @@ package struct LeafSigningRequest: Sendable {
     -> IssuedCertificate
   {
     var issued = IssuedCertificate()
-    issued.serialNumber = certificate.serial?.hexadecimalPairs ?? ""
+    issued.serialNumber = HexadecimalPairs.text(certificate.serialBytes)
     issued.certPEM = certificate.pem + chain.joined()
     let uri = SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri
     switch identity.kind {

@@ -68,6 +68,10 @@ package struct ServerStats: Record {
   package var stalledFor = 0.0
   /// The service mesh is enabled, but has no root certificate.
   package var lacksMeshRoot = false
+  /// On the leader, what is wrong with the provider of the mesh's CA; "" if nothing is.
+  package var authorityProblem = ""
+  package var authorityRemedy = ""
+  package var authorityStopsSigning = false
   /// Milliseconds per synced write of the log; 0 without writes.
   package var diskWriteMean = 0.0
   package var diskWriteMax = 0.0
@@ -79,6 +83,7 @@ package struct ServerStats: Record {
   /// Unset if there is no such certificate.
   package var certificateExpiry = Timestamp()
   package var rootExpiry = Timestamp()
+  /// Unset until the renewal of the intermediate is overdue.
   package var signingExpiry = Timestamp()
   package var refusedRequests = 0
   package var slowRequests = 0
@@ -97,6 +102,9 @@ package struct ServerStats: Record {
     $0.field("StalledWork", \.stalledWork)
     $0.field("StalledFor", \.stalledFor)
     $0.field("LacksMeshRoot", \.lacksMeshRoot)
+    $0.field("AuthorityProblem", \.authorityProblem)
+    $0.field("AuthorityRemedy", \.authorityRemedy)
+    $0.field("AuthorityStopsSigning", \.authorityStopsSigning)
     $0.field("DiskWriteMean", \.diskWriteMean)
     $0.field("DiskWriteMax", \.diskWriteMax)
     $0.field("DiskBytes", \.diskBytes)

@@ -37,12 +37,20 @@ package struct CertificateAuthority: Sendable {
     try issuer.certificate(template, for: publicKey)
   }
 
+  /// Issues a certificate for the key and the subject of a request. The template's subject is ignored.
+  package func sign(_ template: CertificateTemplate, withSubjectOf request: SigningRequest) throws(CertificatesError)
+    -> SignedCertificate
+  {
+    try issuer.certificate(template, for: request.publicKey, subject: request.subject)
+  }
+
   /// Cross-signs another authority, so that clients that trust this one trust that one, too. The template's subject is ignored.
   /// The key identifier is that of the other authority's own certificate, which its leaf certificates refer to.
   package func crossSign(
     _ other: SignedCertificate, _ template: CertificateTemplate
   ) throws(CertificatesError) -> SignedCertificate {
-    try issuer.certificate(template, for: other.publicKey, of: other)
+    try issuer.certificate(
+      template, for: other.publicKey, subject: other.certificate.subject, keyIdentifier: other.keyIdentifier)
   }
 
   private var issuer: Issuer {
@@ -56,16 +64,17 @@ private struct Issuer {
   let keyIdentifier: [UInt8]
 
   func certificate(
-    _ template: CertificateTemplate, for publicKey: PublicKey, of other: SignedCertificate? = nil
+    _ template: CertificateTemplate, for publicKey: PublicKey, subject: DistinguishedName? = nil,
+    keyIdentifier: [UInt8]? = nil
   ) throws(CertificatesError) -> SignedCertificate {
-    let subject = if let other { other.certificate.subject } else { try template.subject.distinguishedName }
+    let subject = if let subject { subject } else { try template.subject.distinguishedName }
     let names = try template.names.general
     do {
       let certificate = try Certificate(
         version: .v3, serialNumber: Certificate.SerialNumber(bytes: template.serial.bytes), publicKey: publicKey.key,
         notValidBefore: Date(timeIntervalSince1970: Double(template.validity.notBefore)),
         notValidAfter: Date(timeIntervalSince1970: Double(template.validity.notAfter)), issuer: name, subject: subject,
-        extensions: try extensions(template, names, other?.keyIdentifier ?? publicKey.identifier, subject),
+        extensions: try extensions(template, names, keyIdentifier ?? publicKey.identifier, subject),
         issuerPrivateKey: key.signer)
       return try SignedCertificate(certificate)
     } catch {
@@ -166,6 +175,12 @@ package struct SignedCertificate: Sendable {
     let bytes = certificate.serialNumber.bytes.drop { $0 == 0 }
     guard bytes.count <= 16 else { return nil }
     return CertificateSerial(bytes.reduce(UInt128(0)) { $0 << 8 | UInt128($1) })
+  }
+
+  /// The serial number of any length, most significant byte first, without leading zeros.
+  package var serialBytes: [UInt8] {
+    let bytes = certificate.serialNumber.bytes.drop { $0 == 0 }
+    return bytes.isEmpty ? [0] : Array(bytes)
   }
 
   package var names: AlternativeNames {

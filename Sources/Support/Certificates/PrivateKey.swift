@@ -138,6 +138,14 @@ package struct PublicKey: Sendable, Hashable {
   /// The length of the modulus for RSA; nil for other algorithms.
   package var rsaBits: Int? { _RSA.Signing.PublicKey(key)?.keySizeInBits }
 
+  /// Nil for other algorithms, such as Ed25519.
+  package var kind: PrivateKey.Kind? {
+    if let rsaBits { return .rsa(bits: rsaBits) }
+    if P256.Signing.PublicKey(key) != nil { return .p256 }
+    if P384.Signing.PublicKey(key) != nil { return .p384 }
+    return P521.Signing.PublicKey(key) == nil ? nil : .p521
+  }
+
   /// The SHA-256 hash of the key with its algorithm (`SubjectPublicKeyInfo` of RFC 5280): used as the key identifier.
   package var identifier: [UInt8] {
     var coder = DER.Serializer()

@@ -8,6 +8,7 @@ package struct SigningRequest: Sendable {
   package let publicKey: PublicKey
   /// The requested names.
   package let names: AlternativeNames
+  let subject: DistinguishedName
 
   /// Creates a request signed by `key`.
   ///
@@ -38,6 +39,7 @@ package struct SigningRequest: Sendable {
     }
     publicKey = key.publicKey
     self.names = names
+    self.subject = name
   }
 
   /// Parses a request and verifies its signature.
@@ -59,6 +61,12 @@ package struct SigningRequest: Sendable {
     guard request.publicKey.isValidSignature(request.signature, for: request) else { throw .badSignature }
     der = document.derBytes
     publicKey = PublicKey(request.publicKey)
+    subject = request.subject
+  }
+
+  /// The common names in the subject.
+  package var commonNames: [String] {
+    subject.flatMap { $0 }.filter { $0.type == .RDNAttributeType.commonName }.map { $0.value.description }
   }
 
   package var pem: String { PEMDocument(type: "CERTIFICATE REQUEST", derBytes: der).pemString + "\n" }

@@ -5,7 +5,9 @@ extension SettingTable {
     Setting(
       "connect.ca_provider", .string, default: "", debug: "ConnectCAProvider",
       "CA provider of a new cluster: consul, vault or aws-pca."),
-    Setting("connect.ca_config", .object, "Options of the CA provider of a new cluster."),
+    Setting(
+      "connect.ca_config", .object,
+      "Options of the CA provider of a new cluster, and the files that may be sent to Vault."),
     Setting(
       "connect.enable_mesh_gateway_wan_federation", .bool, default: false,
       inert: .noMeshGateways, debug: "ConnectMeshGatewayWANFederationEnabled",

@@ -1,11 +1,11 @@
 import Model
+import ProconsulMeshRules
 
 /// Validates the options of the CA provider.
 enum CertificateAuthoritySettings {
-  static func check(_ connect: RuntimeConfiguration.Connect) throws(ConfigurationError) {
-    let known = ["", "consul", "vault", "aws-pca"]
-    guard known.contains(connect.caProvider) else {
-      throw .invalid("connect.ca_provider: unsupported CA provider: \"\(connect.caProvider)\"")
+  static func check(_ connect: RuntimeConfiguration.Connect, isPrimary: Bool) throws(ConfigurationError) {
+    guard let provider = connect.caProvider.isEmpty ? .builtIn : CAProviderKind(rawValue: connect.caProvider) else {
+      throw .invalid("connect.ca_provider: \(CAProviderKind.refusal(of: connect.caProvider))")
     }
     let leaf = try duration(connect, "LeafCertTTL") ?? .hours(72)
     let intermediate = try duration(connect, "IntermediateCertTTL") ?? .hours(8760)
@@ -22,6 +22,11 @@ enum CertificateAuthoritySettings {
       throw .invalid("the root must outlive its intermediates: raise root_cert_ttl above \(intermediate)")
     }
     try checkKey(connect)
+    do throws(CAOptionError) {
+      try provider.check(connect.caConfig, isPrimary: isPrimary)
+    } catch {
+      throw .invalid("connect.ca_config: \(error)")
+    }
   }
 
   private static func duration(

@@ -134,7 +134,8 @@ extension Validation {
   // MARK: Mesh
 
   static func checkMesh(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
-    try CertificateAuthoritySettings.check(configuration.connect)
+    let isPrimary = ["", configuration.datacenter].contains(configuration.primaryDatacenter)
+    try CertificateAuthoritySettings.check(configuration.connect, isPrimary: isPrimary)
     _ = try configuration.initialConfigEntries()
     try VirtualIPSettings.check(configuration.connect)
     for (index, watch) in configuration.watches.enumerated() {

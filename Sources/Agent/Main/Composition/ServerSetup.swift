@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import ProconsulAgentConfiguration
+import ProconsulAuthorities
 import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulRaft
@@ -130,6 +131,9 @@ extension AuthoritySettings {
     self.init()
     provider = configuration.connect.caProvider
     config = configuration.connect.caConfig
+    externalProviders = ExternalAuthorities(
+      ownConfig: config, variables: Environment.all, transport: ProviderClient(),
+      vaultTransport: { VaultConnection($0) })
     domain = configuration.domainName
     isPrimary =
       configuration.primaryDatacenter.isEmpty || configuration.primaryDatacenter == configuration.datacenter

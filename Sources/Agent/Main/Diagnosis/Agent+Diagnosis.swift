@@ -72,7 +72,13 @@ extension ServerStats {
     lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
     if let (root, signing) = server?.authorityExpiry {
       rootExpiry = Timestamp(unixSeconds: root)
-      signingExpiry = Timestamp(unixSeconds: signing)
+      // An intermediate may be short-lived by design.
+      if server?.isIntermediateOverdue == true { signingExpiry = Timestamp(unixSeconds: signing) }
+    }
+    if let problem = server?.authorityProblem {
+      authorityProblem = problem.error.cause
+      authorityRemedy = problem.error.remedy
+      authorityStopsSigning = problem.stopsSigning
     }
     if let expiry = security.certificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
     var disk = statvfs()

@@ -77,8 +77,9 @@ extension Examination {
         expiring("The root of the mesh", mesh?.rootExpiry, "Rotate it with `consul connect ca set-config`."),
         expiring(
           "The signing certificate of the mesh", mesh?.signingExpiry == mesh?.rootExpiry ? nil : mesh?.signingExpiry,
-          "The primary datacenter renews it: check the WAN and acl.tokens.replication."),
-        missingMeshRoot,
+          "Its renewal is overdue: the leader's log says why. In a secondary datacenter, check the WAN and "
+            + "acl.tokens.replication."),
+        authorityProblem ?? missingMeshRoot,
       ]
     return report("certificates", problems.compactMap(\.self), otherwise: "None expires within 30 days.")
   }

@@ -2,7 +2,7 @@ import Model
 
 /// An HTTP request to an identity provider.
 package struct OutboundRequest: Sendable, Equatable {
-  package enum Method: String, Sendable { case get = "GET", post = "POST", put = "PUT" }
+  package enum Method: String, Sendable { case get = "GET", post = "POST", put = "PUT", delete = "DELETE" }
 
   /// The trusted CAs.
   package enum Trust: Sendable, Equatable {

@@ -111,6 +111,9 @@ package final class LeaderProposals: Sendable {
     return false
   }
 
+  /// Names the outdated servers that keep a command out of the log; nil if there are none.
+  package func obstacle(to command: Command) -> String? { obstacle(command.features) }
+
   /// Logs each reason once.
   private func deferProposal(_ command: Command, _ reason: String) {
     if state.withLock({ $0.deferred.insert(command.features).inserted }) {

@@ -9,7 +9,7 @@ import TransportSecurity
 /// What a server's listeners need from the mesh CA: the certificate presented to proxies (`ports.grpc_tls`) and, with
 /// `auto_encrypt.allow_tls`, the roots for verifying agents.
 ///
-/// Watches the roots in the server's own state, and signs with the key stored there.
+/// Watches the roots in the server's own state, and has the CA's provider sign, with or without a leader.
 package final class ServerCredentials: Sendable {
   private static let retryDelay = TimeAmount.seconds(10)
 

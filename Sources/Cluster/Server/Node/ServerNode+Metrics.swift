@@ -29,10 +29,18 @@ extension ServerNode {
   /// When the mesh's root and this datacenter's signing certificate expire, in seconds since 1970.
   package var authorityExpiry: (root: Int64, signing: Int64)? {
     guard let root = store.current.activeCARoot else { return nil }
-    // In the primary datacenter, the root signs; its intermediates only bridge a rotation.
-    let own = secondary == nil ? nil : root.intermediateCerts.last.flatMap { try? SignedCertificate(pem: $0) }
+    let own = try? SigningChain(recordedIn: root).certificate
     return (root.notAfter.unixSeconds, own?.notAfter ?? root.notAfter.unixSeconds)
   }
+
+  /// Whether this datacenter signs with an intermediate that should have been replaced some time ago.
+  package var isIntermediateOverdue: Bool {
+    let chain = store.current.activeCARoot.flatMap { try? SigningChain(recordedIn: $0) }
+    return chain?.isOverdue(at: WallClock.now().unixSeconds) ?? false
+  }
+
+  /// What is wrong with the provider of the mesh's CA; nil on followers.
+  package var authorityProblem: CAProblem? { leaderTasks.components[CAManager.self]?.problem }
 
   private func collectStateMetrics(into registry: MetricsRegistry) {
     let datacenter = [MetricLabel("datacenter", settings.datacenter)]

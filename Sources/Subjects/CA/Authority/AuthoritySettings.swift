@@ -12,8 +12,12 @@ package struct AuthoritySettings: Sendable {
   package var isPrimary = true
   /// The cluster's DNS domain (`domain`), without a dot at its end.
   package var domain = "consul"
+  /// Nil where only the built-in provider exists, as in simulations.
+  package var externalProviders: (any ExternalCAProviders)?
 
   package init() {}
+
+  var hasClusterID: Bool { config[Self.clusterIDKey] != nil }
 
   /// The configuration written by the first leader.
   var initialConfiguration: CAConfiguration {
@@ -30,13 +34,13 @@ package struct AuthoritySettings: Sendable {
   private static let clusterIDKey = "ClusterID"
 }
 
-/// The validated options of the built-in provider.
-struct ProviderOptions: Sendable, Equatable {
-  var leafLifetime = GoDuration.hours(72)
-  var intermediateLifetime = GoDuration.hours(8760)
-  var rootLifetime = GoDuration.hours(87600)
-  var keyType = "ec"
-  var keyBits = 256
+/// The validated options that all providers have, and those of the built-in one.
+package struct ProviderOptions: Sendable, Equatable {
+  package var leafLifetime = GoDuration.hours(72)
+  package var intermediateLifetime = GoDuration.hours(8760)
+  package var rootLifetime = GoDuration.hours(87600)
+  package var keyType = "ec"
+  package var keyBits = 256
   /// PEM; empty if the provider generates its own.
   var privateKey = ""
   var rootCertificate = ""

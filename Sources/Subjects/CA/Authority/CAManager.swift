@@ -1,431 +1,239 @@
 import Basics
-import Dispatch
 import Logging
 import Model
 import NIOCore
 import ProconsulCertificates
 import ProconsulKernel
-import ProconsulMeshRules
 import ProconsulStore
 import Synchronization
 
-/// The leader's part of the cluster's CA: creates the first root, rotates it when the configuration requires it, prunes
-/// expired roots, and signs certificates. In a secondary datacenter it only signs; `SecondaryAuthority` does the rest.
+/// The leader's part of the cluster's CA. It runs the changes of `PrimaryAuthority` or `SecondaryAuthority`, checks the provider
+/// regularly, and has `LeafSigner` sign.
 ///
-/// Root changes run one at a time on their own queue, since each takes several commands. Signing does not wait for them.
+/// Changes run one at a time, since each takes several commands. Signing does not wait for them.
 package final class CAManager: CertificateSigner {
   typealias Propose = @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
 
-  /// How often roots are pruned, and the delay after a failed initialization.
-  private static let pruneInterval = TimeAmount.minutes(10)
-  private static let retryInterval = TimeAmount.seconds(1)
+  /// The time between checks with the built-in provider, which only prune roots.
+  private static let builtInInterval = Duration.seconds(600)
+  private static let shortestInterval = Duration.seconds(1)
 
   private struct State {
     var isLeading = false
-    var task: Scheduled<Void>?
-    var signing: SigningMaterial?
-    var limit: SigningLimit?
-    /// The generation of the state when the current change of the roots began.
-    var generation: UInt64 = 0
+    var check: (task: Scheduled<Void>, time: NIODeadline)?
+    var health = AuthorityHealth()
+    var throttle = LogThrottle(burst: 3, interval: .seconds(60))
+    /// In a secondary datacenter, the last roots that the primary has sent to this leader.
+    var primaryRoots: CARoots?
   }
 
   let settings: AuthoritySettings
-  let datacenter: String
   package var isPrimary: Bool { settings.isPrimary }
   private let store: StateStore
   private let loop: any EventLoop
   private let logger: Logger
+  private let link: PrimaryLink?
+  private let obstacle: @Sendable (Command) -> String?
   private let propose: Propose
-  private let changes = DispatchQueue(label: "certificate-authority")
-  /// An RSA signature takes milliseconds of CPU time, too long for an event loop.
-  private let signatures = DispatchQueue(label: "certificate-signatures", attributes: .concurrent)
+  private let providers: CAProviders
+  private let signer: LeafSigner
+  private let changes = SerialTasks()
   private let state = Mutex(State())
 
+  /// - Parameters:
+  ///   - link: nil in the primary datacenter.
+  ///   - obstacle: names the outdated servers that keep a command out of the log.
   init(
     _ settings: AuthoritySettings, datacenter: String, store: StateStore, loop: any EventLoop, logger: Logger,
+    link: PrimaryLink? = nil, obstacle: @escaping @Sendable (Command) -> String? = { _ in nil },
     propose: @escaping Propose
   ) {
     self.settings = settings
-    self.datacenter = datacenter
     self.store = store
     self.loop = loop
     self.logger = logger
+    self.link = link
+    self.obstacle = obstacle
     self.propose = propose
+    providers = CAProviders(settings, datacenter: datacenter, logger: logger)
+    signer = LeafSigner(providers, datacenter: datacenter, domain: settings.domain)
   }
 
   func startLeading() {
-    state.withLock { $0.isLeading = true }
-    guard settings.isPrimary else { return }
-    change { self.ensureRoot() }
+    state.withLock { state in
+      state.isLeading = true
+      state.health = AuthorityHealth()
+      state.primaryRoots = nil
+    }
+    changes.add { await self.check() }
   }
 
   func stopLeading() {
-    state.withLock {
-      $0.isLeading = false
-      $0.task?.cancel()
-      $0.task = nil
+    state.withLock { state in
+      state.isLeading = false
+      state.check?.task.cancel()
+      state.check = nil
     }
   }
+
+  /// What is wrong with the provider; nil on followers.
+  package var problem: CAProblem? { state.withLock { $0.isLeading ? $0.health.problem : nil } }
 
   private var isLeading: Bool { state.withLock { $0.isLeading } }
+  private var log: CALog { CALog(store: store, propose: propose) }
 
-  /// Runs a change of the roots after the earlier ones.
-  private func change(_ body: @escaping @Sendable () -> Void) {
-    changes.async { [self] in
-      state.withLock { $0.generation = store.current.generation }
-      body()
-    }
+  private func beginChange() -> AuthorityChange {
+    AuthorityChange(settings: settings, providers: providers, log: log, logger: logger, obstacle: obstacle)
   }
 
-  private func schedule(in delay: TimeAmount) {
+  // MARK: Checks
+
+  /// Schedules the next check, unless an earlier one is scheduled.
+  private func scheduleCheck(in delay: Duration) {
+    let time = loop.now + .nanoseconds(GoDuration(max(delay, Self.shortestInterval)).nanoseconds)
     state.withLock { state in
-      guard state.isLeading else { return }
-      state.task?.cancel()
-      state.task = loop.scheduleTask(in: delay) { [weak self] in
+      guard state.isLeading, state.check.map({ time < $0.time }) ?? true else { return }
+      state.check?.task.cancel()
+      let task = loop.scheduleTask(deadline: time) { [weak self] in
         guard let self else { return }
-        change { self.ensureRoot() }
+        changes.add { await self.check() }
       }
+      state.check = (task, time)
     }
   }
 
-  /// Creates the active root if there is none, and prunes expired roots.
-  private func ensureRoot() {
+  private func check() async {
+    let primaryRoots = state.withLock { state in
+      state.check?.task.cancel()
+      state.check = nil
+      return state.primaryRoots
+    }
     guard isLeading else { return }
-    do throws(ServerError) {
-      if store.current.activeCARoot == nil { try makeFirstRoot() } else { try prune() }
-      schedule(in: Self.pruneInterval)
-    } catch {
-      guard isLeading else { return }
-      logger.error("failed to initialize the certificate authority", metadata: ["error": "\(error)"])
-      schedule(in: Self.retryInterval)
+    let check = AuthorityCheck(change: beginChange(), link: link, primaryRoots: primaryRoots)
+    let outcome = await check.run()
+    guard isLeading else { return }
+    let now = MonotonicClock.now()
+    let (pause, former, mayLog) = state.withLock { state in
+      let former = state.health.problem
+      let pause = state.health.check(found: outcome.problem, hasFailed: outcome.hasFailed, now: now)
+      return (pause, former, outcome.problem != nil && state.throttle.admit(now: now) != nil)
     }
+    if let problem = outcome.problem, mayLog {
+      let level: Logger.Level = outcome.hasFailed ? .error : .warning
+      logger.log(level: level, "\(Self.summary(problem, store.current))", metadata: ["error": "\(problem.error)"])
+    } else if former != nil, problem == nil {
+      logger.info("the certificate authority works again")
+    }
+    let isQuiet = !outcome.hasFailed && store.current.caConfiguration?.isExternal != true
+    scheduleCheck(in: isQuiet ? Self.builtInInterval : min(pause, outcome.next ?? pause))
   }
 
-  private func makeFirstRoot() throws(ServerError) {
-    if store.current.caConfiguration == nil {
-      var request = CARequest(.setConfiguration)
-      request.config = settings.initialConfiguration
-      _ = try commit(request)
-    }
-    guard let configuration = store.current.caConfiguration else { throw .noLeader }
-    try configuration.requireBuiltInProvider()
-    try install(configuration, options: try ProviderOptions(configuration.config))
-    logger.info("initialized the certificate authority", metadata: ["provider": "consul"])
+  private static func summary(_ problem: CAProblem, _ state: StateSnapshot) -> String {
+    if state.activeCARoot == nil { return "failed to initialize the certificate authority" }
+    return problem.stopsSigning ? "the certificate authority cannot sign" : "the certificate authority needs attention"
   }
 
-  // MARK: Configuration
+  // MARK: Changes
 
-  /// Changes the configuration. `completion` runs on a queue of the CA.
-  package func configure(
-    _ new: CAConfiguration, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
-  ) {
-    change {
-      do throws(ServerError) {
-        try self.configureNow(new)
-        completion(.success(()))
-      } catch {
-        completion(.failure(error))
+  /// Takes over the roots of the primary datacenter.
+  func follow(_ primary: CARoots) async throws(ServerError) {
+    guard let link else { return }
+    defer { scheduleCheck(in: .zero) }
+    do {
+      try await changes.run { [self] in
+        guard isLeading else { throw ServerError.noLeader }
+        state.withLock { $0.primaryRoots = primary }
+        try await SecondaryAuthority(change: beginChange(), link: link).follow(primary)
       }
+    } catch {
+      throw ServerError(authority: error)
     }
   }
 
-  private func configureNow(_ wanted: CAConfiguration) throws(ServerError) {
-    try wanted.requireBuiltInProvider()
-    let options = try ProviderOptions(wanted.config)
-    guard let current = store.current.caConfiguration, let active = store.current.activeCARoot else {
-      throw .rejected("CA is not initialized yet")
-    }
-    if wanted.provider == current.provider, wanted.config == current.config { return }
-    var new = wanted
-    new.clusterID = current.clusterID
-    new.modifyIndex = current.modifyIndex
-    let before = (try? ProviderOptions(current.config))?.providerID
-    let stored = (try? store.current.storedAuthority(under: active))?.id
-    if options.providerID == before, stored != nil {
-      var request = CARequest(.setConfiguration)
-      request.config = new
-      guard try commit(request) == .bool(true) else { throw Self.conflict }
-      return
-    }
-    try install(new, options: options, replacing: active, providerID: stored ?? before)
+  /// Changes the configuration. `completion` runs on any thread.
+  package func configure(
+    _ wanted: CAConfiguration, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) {
+    changes.add { completion(await Self.outcome { try await self.configure(wanted) }) }
   }
 
-  private static let conflict = ServerError.rejected("the CA was changed concurrently: try again")
-
-  /// Creates a root for a configuration and activates both.
-  private func install(
-    _ configuration: CAConfiguration, options: ProviderOptions, replacing old: CARoot? = nil,
-    providerID oldID: String? = nil
-  ) throws(ServerError) {
-    var stored = CAProviderState()
-    stored.id = options.providerID
-    // Serial numbers start above the index of this command.
-    if store.current.caProviderState(stored.id) == nil { try save(stored) }
-    let builder = RootCertificateBuilder(clusterID: configuration.clusterID, options: options)
-    let authority = try builder.make(serial: try nextSerial(), now: WallClock.now().unixSeconds)
-    stored.privateKey = Secret(authority.key.pem)
-    stored.rootCert = authority.certificate.pem
-    try save(stored)
-    var crossSigned: [SignedCertificate] = []
-    if old != nil, !configuration.forceWithoutCrossSigning {
-      let signing = try signingMaterial()
-      crossSigned.append(
-        try builder.crossSign(
-          authority.certificate, by: signing.authority, serial: try nextSerial(), now: WallClock.now().unixSeconds))
+  private func configure(_ wanted: CAConfiguration) async throws {
+    let change = beginChange()
+    _ = try wanted.options
+    // A secondary datacenter stores no configuration before its first intermediate.
+    guard let current = change.state.caConfiguration ?? link.map({ _ in settings.initialConfiguration }) else {
+      throw ServerError.authorityNotInitialized
     }
-    var request = CARequest(.setRootsAndConfiguration)
-    let roots = store.current.caRoots
-    request.index = roots.index
-    request.config = configuration
-    request.roots = retired(roots.value) + [Row(builder.record(authority, intermediates: crossSigned))]
-    guard try commit(request) == .bool(true) else { throw Self.conflict }
-    if let oldID, oldID != stored.id {
-      var request = CARequest(.deleteProviderState)
-      request.providerState = CAProviderState()
-      request.providerState?.id = oldID
-      _ = try commit(request)
+    let new = try wanted.replacing(current, isPrimary: isPrimary)
+    if let link {
+      try await SecondaryAuthority(change: change, link: link).configure(new, replacing: current)
+    } else {
+      try await PrimaryAuthority(change: change).configure(new, replacing: current)
     }
-    if old != nil { logger.info("rotated the root of the certificate authority", metadata: ["id": "\(stored.id)"]) }
-  }
-
-  private func save(_ stored: CAProviderState) throws(ServerError) {
-    var request = CARequest(.setProviderState)
-    request.providerState = stored
-    _ = try commit(request)
-  }
-
-  private func retired(_ roots: [Row<CARoot>]) -> [Row<CARoot>] {
-    roots.map { Row($0.value.retired(at: WallClock.now())) }
-  }
-
-  /// Removes roots that were rotated out so long ago that all their certificates have expired.
-  private func prune() throws(ServerError) {
-    guard let configuration = store.current.caConfiguration else { return }
-    let lifetime = (try? ProviderOptions(configuration.config))?.leafLifetime ?? .hours(72)
-    let roots = store.current.caRoots
-    let now = WallClock.now()
-    let remaining = roots.value.filter { $0.value.isNeeded(at: now, leafLifetime: lifetime) }
-    guard remaining.count < roots.value.count else { return }
-    var request = CARequest(.setRoots)
-    request.index = roots.index
-    request.roots = remaining
-    _ = try commit(request)
-  }
-
-  // MARK: Commands
-
-  private func nextSerial() throws(ServerError) -> UInt64 {
-    guard case .number(let serial) = try commit(CARequest(.incrementSerial)) else {
-      throw .rejected("no serial number could be allocated: try again")
+    state.withLock { state in
+      state.health = AuthorityHealth()
+      // They may be older than those that the change has fetched.
+      state.primaryRoots = nil
     }
-    return serial
-  }
-
-  /// Commits a CA command and waits for it. Only for the queue of root changes.
-  private func commit(_ request: CARequest) throws(ServerError) -> CommandResult {
-    // The rest of a change would overwrite the configuration or the key of a restored authority.
-    guard state.withLock({ $0.generation }) == store.current.generation else {
-      throw .rejected("the state was restored from a snapshot in the meantime")
-    }
-    let outcome = Mutex<Result<CommandResult, ServerError>>(.failure(.shuttingDown))
-    let done = DispatchSemaphore(value: 0)
-    propose(Command(request)) { result in
-      outcome.withLock { $0 = result }
-      done.signal()
-    }
-    done.wait()
-    let result = try outcome.withLock { $0 }.get()
-    if case .failed(let text) = result { throw .rejected(text) }
-    return result
+    scheduleCheck(in: .zero)
   }
 
   // MARK: Signing
-
-  /// The active root, with the key that signs below it.
-  private func signingMaterial() throws(ServerError) -> SigningMaterial {
-    let current = store.current
-    guard let root = current.activeCARoot, let configuration = current.caConfiguration else {
-      throw .rejected("CA is not initialized yet")
-    }
-    let version = [current.generation, current.caRoots.index, configuration.modifyIndex]
-    if let known = state.withLock({ $0.signing }), known.version == version { return known }
-    let options = try ProviderOptions(configuration.config)
-    let stored: StoredAuthority?
-    do throws(CertificatesError) {
-      stored = try current.storedAuthority(under: root)
-    } catch {
-      throw .rejected("the certificate authority cannot be used: \(error)")
-    }
-    guard let stored else { throw .rejected("the certificate authority's key is not known") }
-    let material = SigningMaterial(
-      version: version, authority: stored.authority, options: options,
-      trustDomain: "\(configuration.clusterID).consul", chain: stored.chain(under: root),
-      end: stored.isIntermediate ? stored.authority.certificate.notAfter : nil)
-    state.withLock { state in
-      state.signing = material
-      if state.limit?.options != options { state.limit = SigningLimit(options) }
-    }
-    return material
-  }
 
   /// Signs a leaf certificate. `completion` runs on any thread.
   package func sign(
     _ request: LeafSigningRequest, _ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void
   ) {
-    let material: SigningMaterial
-    let lifetime: GoDuration
-    do throws(ServerError) {
-      material = try signingMaterial()
-      lifetime = try material.leafLifetime(now: WallClock.now().unixSeconds)
-      try request.check(trustDomain: material.trustDomain, datacenter: datacenter, domain: settings.domain)
-    } catch {
-      return completion(.failure(error))
-    }
-    guard state.withLock({ $0.limit?.acquire(now: MonotonicClock.now()) ?? true }) else {
-      return completion(.failure(.signingLimit))
-    }
-    let completion: @Sendable (Result<IssuedCertificate, ServerError>) -> Void = { [self] result in
-      state.withLock { $0.limit?.release() }
-      completion(result)
-    }
-    propose(Command(CARequest(.incrementSerial))) { [self] result in
-      switch result {
-      case .failure(let error): completion(.failure(error))
-      case .success(.number(let serial)):
-        signatures.async { self.finish(request, material, lifetime, serial: serial, completion) }
-      case .success: completion(.failure(.rejected("no serial number could be allocated: try again")))
-      }
+    if let outage = state.withLock({ $0.health.outage }) { return completion(.failure(ServerError(authority: outage))) }
+    Task {
+      completion(await Self.outcome { try await self.observed { try await self.signer.sign(request, self.log) } })
     }
   }
 
-  /// Signs a certificate for this server itself. The key is in the replicated state, so this needs neither a leader nor a log
-  /// entry. `completion` runs on a queue of the CA.
+  /// Signs a certificate for this server itself. It needs neither a leader nor a log entry: every server has the key, or the
+  /// credentials for the provider. `completion` runs on any thread.
   package func certifyServer(_ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void) {
-    signatures.async {
-      completion(Result { () throws(ServerError) in try self.certifyServerNow() })
-    }
+    Task { completion(await Self.outcome { try await self.signer.certifyServer(self.log) }) }
   }
 
-  private func certifyServerNow() throws(ServerError) -> IssuedCertificate {
-    let material = try signingMaterial()
-    let now = WallClock.now().unixSeconds
-    let lifetime = try material.leafLifetime(now: now)
-    do throws(CertificatesError) {
-      let key = try PrivateKey.generate(.p256)
-      let request = try LeafSigningRequest(
-        serverIn: datacenter, trustDomain: material.trustDomain, domain: settings.domain, key: key)
-      // Cannot collide with the serial numbers from the log, which are far smaller.
-      let certificate = try request.sign(
-        material.authority, trustDomain: material.trustDomain, lifetime: lifetime,
-        serial: .random(in: (1 << 62)...(.max >> 1)), now: now)
-      var issued = request.issuedCertificate(certificate, chain: material.chain, trustDomain: material.trustDomain)
-      issued.privateKeyPEM = Secret(key.pem)
-      return issued
-    } catch {
-      throw .rejected("\(error)")
-    }
-  }
-
-  /// Signs the intermediate CA of another datacenter. `completion` runs on a queue of the CA.
+  /// Signs the intermediate CA of another datacenter. `completion` runs on any thread.
   package func certify(
     _ request: IntermediateSigningRequest, _ completion: @escaping @Sendable (Result<String, ServerError>) -> Void
   ) {
-    change {
-      completion(Result { () throws(ServerError) in try self.certifyNow(request) })
+    changes.add { completion(await Self.outcome { try await self.certify(request) }) }
+  }
+
+  private func certify(_ request: IntermediateSigningRequest) async throws -> String {
+    let change = beginChange()
+    guard let root = change.state.activeCARoot, let configuration = change.state.caConfiguration else {
+      throw ServerError.authorityNotInitialized
+    }
+    try request.check(trustDomain: "\(configuration.clusterID).consul")
+    if let outage = state.withLock({ $0.health.outage }) { throw outage }
+    return try await change.provider(for: configuration).sign(request, with: root).pem
+  }
+
+  /// Notes whether the provider signs.
+  private func observed(_ sign: () async throws -> IssuedCertificate) async throws -> IssuedCertificate {
+    do {
+      let issued = try await sign()
+      state.withLock { $0.health.signed() }
+      return issued
+    } catch let error as CAProviderError {
+      if state.withLock({ $0.health.failedToSign(error, now: MonotonicClock.now()) }) { scheduleCheck(in: .zero) }
+      throw error
     }
   }
 
-  private func certifyNow(_ request: IntermediateSigningRequest) throws(ServerError) -> String {
-    let material = try signingMaterial()
-    try request.check(trustDomain: material.trustDomain)
-    let serial = try nextSerial()
-    do throws(CertificatesError) {
-      return try request.sign(
-        material.authority, trustDomain: material.trustDomain, lifetime: material.options.intermediateLifetime,
-        serial: serial, now: WallClock.now().unixSeconds
-      ).pem
+  private static func outcome<Value>(_ work: () async throws -> Value) async -> Result<Value, ServerError> {
+    do {
+      return .success(try await work())
     } catch {
-      throw .rejected("\(error)")
-    }
-  }
-
-  /// The DNS names by which external clients reach a service: the hosts of an ingress or API gateway.
-  private func hosts(of identity: SPIFFEIdentity) -> [String] {
-    guard case .service(_, _, let name) = identity.kind else { return [] }
-    return store.current.dnsNames(ofGateway: name, datacenter: datacenter, domain: settings.domain)
-  }
-
-  private func finish(
-    _ request: LeafSigningRequest, _ material: SigningMaterial, _ lifetime: GoDuration, serial: UInt64,
-    _ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void
-  ) {
-    let issued: IssuedCertificate
-    do throws(CertificatesError) {
-      let certificate = try request.sign(
-        material.authority, hosts: hosts(of: request.identity), trustDomain: material.trustDomain, lifetime: lifetime,
-        serial: serial, now: WallClock.now().unixSeconds)
-      issued = request.issuedCertificate(certificate, chain: material.chain, trustDomain: material.trustDomain)
-    } catch {
-      return completion(.failure(.rejected("\(error)")))
-    }
-    propose(Command(CALeafRequest(datacenter: datacenter))) { result in
-      completion(
-        result.map { applied in
-          var issued = issued
-          if case .number(let index) = applied {
-            issued.createIndex = index
-            issued.modifyIndex = index
-          }
-          return issued
-        })
+      return .failure(ServerError(authority: error))
     }
   }
 }
 
-/// The key and settings for signing.
-private struct SigningMaterial: Sendable {
-  /// The generation of the state and the indexes of the roots and the configuration. The indexes alone do not identify a CA:
-  /// all new clusters create theirs at the same indexes.
-  var version: [UInt64]
-  var authority: CertificateAuthority
-  var options: ProviderOptions
-  var trustDomain: String
-  /// PEM certificates that follow a leaf certificate.
-  var chain: [String]
-  /// When the intermediate certificate that signs expires, in seconds since 1970; nil for a root.
-  var end: Int64?
-
-  /// The lifetime of a leaf certificate signed now, capped at the expiry of the intermediate certificate.
-  func leafLifetime(now: Int64) throws(ServerError) -> GoDuration {
-    guard let end else { return options.leafLifetime }
-    guard end > now else {
-      throw .rejected(
-        "this datacenter's intermediate certificate has expired: check the connection to the primary")
-    }
-    return min(options.leafLifetime, .seconds(Int(end - now)))
-  }
-}
-
-/// Limits signing, so that the renewals of all agents after a root rotation do not overload the leader.
-private struct SigningLimit: Sendable {
-  let options: ProviderOptions
-  private var bucket: TokenBucket
-  private var underWay = 0
-
-  init(_ options: ProviderOptions) {
-    self.options = options
-    bucket = TokenBucket(rate: options.requestsPerSecond, burst: nil, now: MonotonicClock.now())
-  }
-
-  mutating func acquire(now: UInt64) -> Bool {
-    if options.requestsAtATime > 0 {
-      guard underWay < options.requestsAtATime else { return false }
-    } else if options.requestsPerSecond > 0, !bucket.take(now: now) {
-      return false
-    }
-    underWay += 1
-    return true
-  }
-
-  mutating func release() { underWay = max(underWay - 1, 0) }
+extension ServerError {
+  static let authorityNotInitialized = ServerError.rejected("CA is not initialized yet")
 }

@@ -1,5 +1,4 @@
 import Model
-import ProconsulKernel
 
 extension CARoot {
   /// The root, marked as rotated out. Unchanged if it already is.
@@ -15,13 +14,5 @@ extension CARoot {
   /// renewals.
   func isNeeded(at now: Timestamp, leafLifetime: GoDuration) -> Bool {
     active || rotatedOutAt.isUnset || now.since(rotatedOutAt).nanoseconds / 2 < leafLifetime.nanoseconds
-  }
-}
-
-extension CAConfiguration {
-  func requireBuiltInProvider() throws(ServerError) {
-    guard provider == "consul" else {
-      throw .rejected("unsupported CA provider \"\(provider)\": use \"consul\"")
-    }
   }
 }

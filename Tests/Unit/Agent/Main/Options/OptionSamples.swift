@@ -84,7 +84,7 @@ struct OptionSamples {
     case "bootstrap_expect": return 3
     case "server_rejoin_age_max": return "77h"
     case "encrypt": return .string(Base64.encode([UInt8](repeating: 7, count: 32)))
-    case "connect.ca_provider": return "vault"
+    case "connect.ca_provider": return "consul"
     case "ui_config.metrics_proxy.base_url", "telemetry.otlp.endpoint", "tracing.otlp.endpoint", "tracing.zipkin.url":
       return "http://127.0.0.7"
     case "ui_config.metrics_proxy.path_allowlist": return ["/new"]

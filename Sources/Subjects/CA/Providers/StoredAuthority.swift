@@ -8,14 +8,6 @@ struct StoredAuthority: Sendable {
   /// The id of the provider's state.
   var id: String
   var authority: CertificateAuthority
-  var isIntermediate = false
-
-  /// The PEM chain between a leaf and the trusted roots, in order.
-  func chain(under root: CARoot) -> [String] {
-    guard isIntermediate else { return root.intermediateCerts }
-    let own = authority.certificate.pem
-    return [own] + root.intermediateCerts.filter { $0 != own }
-  }
 }
 
 extension StateSnapshot {
@@ -36,7 +28,7 @@ extension StateSnapshot {
       if !stored.intermediateCert.isEmpty, let intermediate = try? SignedCertificate(pem: stored.intermediateCert),
         intermediate.isSigned(by: certificate), let authority = try? CertificateAuthority(intermediate, key: key)
       {
-        return StoredAuthority(id: stored.id, authority: authority, isIntermediate: true)
+        return StoredAuthority(id: stored.id, authority: authority)
       }
     }
     return nil

@@ -55,12 +55,17 @@ struct RootCertificateBuilder: Sendable {
   private static func shown(_ text: String) -> String { text.contains("PRIVATE KEY") ? "<hidden>" : text }
 
   private func template(_ validity: Validity) -> CertificateTemplate {
-    let name = "pri-\(Self.randomWord()).consul.ca.\(clusterID.prefix(8)).consul"
+    let name = Self.commonName(isPrimary: true, provider: "consul", clusterID: clusterID)
     var template = CertificateTemplate(
       .authority(pathLengthMax: nil), subject: SubjectName(commonName: name), validity: validity,
       usages: [.digitalSignature, .certificateSigning, .revocationListSigning])
     template.names = AlternativeNames(uris: [SPIFFEIdentity(trustDomain: trustDomain, .authority).uri])
     return template
+  }
+
+  /// Each CA gets another name, so that verifiers do not mistake one for its predecessor.
+  static func commonName(isPrimary: Bool, provider: String, clusterID: String) -> String {
+    "\(isPrimary ? "pri" : "sec")-\(randomWord()).\(provider).ca.\(clusterID.prefix(8)).consul"
   }
 
   private static func randomWord() -> String {
@@ -83,36 +88,5 @@ struct RootCertificateBuilder: Sendable {
     } catch {
       throw .rejected("cannot cross-sign the new root: \(error)")
     }
-  }
-
-  /// The root's record in the state.
-  func record(_ authority: CertificateAuthority, intermediates: [SignedCertificate]) -> CARoot {
-    let certificate = authority.certificate
-    var root = CARoot()
-    root.id = HexadecimalPairs.text(certificate.fingerprint)
-    root.name = MatchedPhrase.Stored.primaryRootName
-    root.serialNumber = UInt64(clamping: certificate.serial?.value ?? 0)
-    root.signingKeyID = HexadecimalPairs.text(certificate.keyIdentifier)
-    root.externalTrustDomain = clusterID
-    root.notBefore = Timestamp(unixSeconds: certificate.notBefore)
-    root.notAfter = Timestamp(unixSeconds: certificate.notAfter)
-    root.rootCert = certificate.pem
-    root.intermediateCerts = intermediates.map(\.pem)
-    root.active = true
-    switch authority.key.kind {
-    case .rsa(let bits):
-      root.privateKeyType = "rsa"
-      root.privateKeyBits = bits
-    case .p256:
-      root.privateKeyType = "ec"
-      root.privateKeyBits = 256
-    case .p384:
-      root.privateKeyType = "ec"
-      root.privateKeyBits = 384
-    case .p521:
-      root.privateKeyType = "ec"
-      root.privateKeyBits = 521
-    }
-    return root
   }
 }

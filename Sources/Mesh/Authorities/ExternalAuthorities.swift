@@ -1,0 +1,59 @@
+// Authorities: the CA providers that keep the mesh's keys outside the cluster, in Vault or in AWS Private CA.
+//
+// It knows their HTTP APIs and how to log in to them. `CAManager` decides what is signed and when, and the agent supplies the
+// connections.
+//
+//     CAManager ─▶ CAProvider ─┬─ VaultProvider ─▶ VaultSession ─▶ VaultAPI ─┬─▶ ProviderTransport
+//                              └─ PrivateCAProvider ─▶ PrivateCAAPI ─────────┘
+
+import Model
+import ProconsulAuthentication
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulSubjects
+
+/// Creates the providers `vault` and `aws-pca`.
+package struct ExternalAuthorities: ExternalCAProviders {
+  package typealias VaultTransport = @Sendable (VaultOptions.TLS) -> any ProviderTransport
+
+  private let machine: Machine
+  private let ownConfig: DynamicMap
+  private let vaultTransport: VaultTransport
+
+  /// - Parameters:
+  ///   - ownConfig: `connect.ca_config` of this server.
+  ///   - variables: its environment.
+  ///   - transport: reaches clouds and their metadata services.
+  package init(
+    ownConfig: DynamicMap, variables: [String: String], transport: any ProviderTransport,
+    vaultTransport: @escaping VaultTransport
+  ) {
+    machine = Machine(variables: variables, transport: transport)
+    self.ownConfig = ownConfig
+    self.vaultTransport = vaultTransport
+  }
+
+  package func make(_ context: CAProviderContext) throws -> any CAProvider {
+    let config = context.configuration.config
+    do throws(CAOptionError) {
+      guard context.configuration.provider == CAProviderKind.vault.rawValue else {
+        return PrivateCAProvider(try PrivateCAOptions(config), context, api: PrivateCAAPI(machine))
+      }
+      let options = try VaultOptions(config, isPrimary: context.isPrimary)
+      let api = VaultAPI(
+        address: options.address, transport: vaultTransport(options.tls), secrets: VaultSecrets.all(in: config))
+      let login = VaultLogin(machine: machine, files: CredentialFiles(named: ownFiles(sentTo: options.address)))
+      return VaultProvider(options, context, session: VaultSession(api, options, login: login))
+    } catch {
+      throw ServerError.rejected("invalid CA configuration: \(error)")
+    }
+  }
+
+  /// The files that this server's own configuration sends to that Vault.
+  private func ownFiles(sentTo address: String) -> [String] {
+    guard let own = try? VaultOptions(ownConfig, isPrimary: false), own.address == address,
+      case .login(let method) = own.credentials
+    else { return [] }
+    return method.files
+  }
+}

@@ -1,0 +1,63 @@
+import Basics
+import Model
+import ProconsulAuthentication
+import ProconsulFiles
+import ProconsulSubjects
+
+/// The server's environment and network, from which it learns its identity in a cloud.
+struct Machine: Sendable {
+  let variables: [String: String]
+  let transport: any ProviderTransport
+
+  /// Nil if it is unset or empty.
+  func variable(_ name: String) -> String? { variables[name].flatMap { $0.isEmpty ? nil : $0 } }
+
+  /// The endpoint of an AWS service that the environment names instead of the usual one.
+  ///
+  /// - Parameter service: as in `AWS_ENDPOINT_URL_STS`.
+  func awsEndpoint(_ service: String) -> String? {
+    variable("AWS_ENDPOINT_URL_\(service)") ?? variable("AWS_ENDPOINT_URL")
+  }
+
+  /// Finds credentials and the region as the AWS tools do.
+  func awsSigner() async throws -> AWSRequestSigner {
+    let progress = try await offloaded {
+      let sources = AWSCredentialSources(
+        variables: variables, addresses: .standard(sts: awsEndpoint("STS") ?? ""), now: WallClock.now()
+      ) { path in
+        (try? Files.read(path, limit: 1 << 20, waitsForPipes: false)).map { String(decoding: $0, as: UTF8.self) }
+      }
+      return sources.signer(region: sources.region)
+    }
+    let result = await withCheckedContinuation { continuation in
+      progress.run(on: transport) { continuation.resume(returning: $0) }
+    }
+    return try result.mapError {
+      CAProviderError(
+        .denied, "this server has no credentials for AWS: \($0)",
+        remedy: "give every server an IAM role, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+    }.get()
+  }
+}
+
+extension ProviderTransport {
+  func response(to request: OutboundRequest) async -> Result<OutboundResponse, OutboundFailure> {
+    await withCheckedContinuation { continuation in
+      perform(request) { continuation.resume(returning: $0) }
+    }
+  }
+}
+
+extension OutboundResponse {
+  var isOK: Bool { (200..<300).contains(status) }
+  var text: String { String(decoding: body, as: UTF8.self) }
+  /// Null if the body is not JSON.
+  var json: Dynamic { (try? Dynamic(json: body)) ?? .null }
+}
+
+extension String {
+  /// Somebody else's message as one short line.
+  var excerpt: String {
+    split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(300).description.printable()
+  }
+}
