@@ -432,7 +432,9 @@ let unitTests: [Target] = [
       "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
       "ProconsulTestSupport", "TransportSecurity",
     ]),
-  tests("ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities", ["ProconsulAuthorities", "ProconsulSubjects"]),
+  tests(
+    "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",
+    ["Model", "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulMeshRules", "ProconsulSubjects"]),
   tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",

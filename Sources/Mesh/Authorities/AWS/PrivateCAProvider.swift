@@ -15,6 +15,9 @@ final class PrivateCAProvider: CAProvider {
     var arn: String?
     /// A CA that this provider has created and that is not in force yet.
     var created: String?
+    /// The certificate of a root that is yet to be activated. Each attempt would otherwise pay for another.
+    var root: SignedCertificate?
+    var isInForce: Bool
   }
 
   /// The key in the configuration's `State`, as Consul has it.
@@ -35,7 +38,8 @@ final class PrivateCAProvider: CAProvider {
     let existing = options.existingARN.isEmpty ? nil : options.existingARN
     let stored = Self.keepsAuthority(options, after: context.former) ? context.configuration.state[Self.arnKey] : nil
     // A secondary datacenter replaces an existing CA that is not under the primary's root.
-    memory = Mutex(State(arn: context.isPrimary ? existing ?? stored : stored ?? existing))
+    memory = Mutex(
+      State(arn: context.isPrimary ? existing ?? stored : stored ?? existing, isInForce: context.former == nil))
   }
 
   /// Whether the CA of the configuration in force also fits these options.
@@ -68,13 +72,19 @@ final class PrivateCAProvider: CAProvider {
     let authority = if let authority { authority } else { try await create(under: "") }
     let description = try await authority.describe()
     if description.needsCertificate, description.isRoot {
-      let request = try await authority.signingRequest()
-      let root = try await authority.issue(.root, for: request, lifetime: context.options.rootLifetime, under: nil)
-      try await authority.install(root, chain: "")
+      try await authority.install(try await selfSigned(authority), chain: "")
     } else if !description.isActive {
       throw authority.unusable(description)
     }
     return try await authority.certificates().map(\.pem).joined()
+  }
+
+  private func selfSigned(_ authority: PrivateCA) async throws -> SignedCertificate {
+    if let known = memory.withLock({ $0.root }) { return known }
+    let request = try await authority.signingRequest()
+    let root = try await authority.issue(.root, for: request, lifetime: context.options.rootLifetime, under: nil)
+    memory.withLock { $0.root = root }
+    return root
   }
 
   func requestIntermediate(under root: CARoot) async throws -> String {
@@ -118,13 +128,15 @@ final class PrivateCAProvider: CAProvider {
       ],
     ]
     let arn = try await api.call("CreateCertificateAuthority", request).text("CertificateAuthorityArn")
-    memory.withLock { $0 = State(arn: arn, created: arn) }
+    memory.withLock { $0 = State(arn: arn, created: arn, isInForce: $0.isInForce) }
     context.logger.info("created a CA in AWS Private CA", metadata: ["arn": "\(arn)"])
-    if context.former == nil { try await context.saveState(state) }
+    if memory.withLock({ $0.isInForce }) { try await context.saveState(state) }
     return PrivateCA(arn: arn, api: api)
   }
 
-  func activate(_ root: CARoot, replacing former: SignedCertificate?) { memory.withLock { $0.created = nil } }
+  func activate(_ root: CARoot, replacing former: SignedCertificate?) {
+    memory.withLock { $0 = State(arn: $0.arn, isInForce: true) }
+  }
 
   func retire(_ root: CARoot, for successor: CAConfiguration) async throws {
     guard let authority, authority.arn != options.existingARN, authority.arn != successor.state[Self.arnKey] else {

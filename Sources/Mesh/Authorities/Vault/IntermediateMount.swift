@@ -53,7 +53,8 @@ struct IntermediateMount: Sendable {
     let role: Dynamic = [
       "allow_any_name": true, "allowed_uri_sans": "spiffe://*", "key_type": "any", "no_store": true,
       "require_cn": false,
-      "use_csr_common_name": false, "use_csr_sans": false, "max_ttl": GoDuration.hours(8760).ttl,
+      "enforce_hostnames": false, "use_csr_common_name": false, "use_csr_sans": false,
+      "max_ttl": GoDuration.hours(8760).ttl,
     ]
     _ = try await session.send(call(.put, "roles/\(Self.role)", role))
   }

@@ -101,7 +101,10 @@ final class VaultProvider: CAProvider {
   }
 
   func abandon() async throws {
-    let prepared = memory.withLock { $0 }
+    let prepared = memory.withLock { state in
+      defer { state = State() }
+      return state
+    }
     if prepared.hasMounted { return try await intermediates.unmount() }
     if let issuer = prepared.imported { try await intermediates.delete(issuer) }
     if let pending = prepared.pending { try await intermediates.delete(key: pending.keyID) }

@@ -44,6 +44,9 @@ struct AuthorityChange: Sendable {
     let roots: [CARoot]?
     do {
       roots = try await prepare(provider, former)
+      if wanted.isExternal, let root = roots?.first(where: \.active) ?? before.activeCARoot {
+        try await signTrial(provider, under: root, wanted)
+      }
     } catch {
       providers.dropCandidate()
       await tidy { try await provider.abandon() }
@@ -57,6 +60,20 @@ struct AuthorityChange: Sendable {
     if new.provider != current.provider {
       logger.info("changed the CA provider", metadata: ["from": "\(current.provider)", "to": "\(new.provider)"])
     }
+  }
+
+  /// Shows that an external provider signs leaf certificates before the mesh depends on it. The key is discarded.
+  private func signTrial(_ provider: any CAProvider, under root: CARoot, _ configuration: CAConfiguration) async throws
+  {
+    guard let chain = try await provider.signingChain(under: root) else { throw CAProviderError.lostKey }
+    let trustDomain = "\(configuration.clusterID).consul"
+    let request = try LeafSigningRequest(
+      serverIn: providers.datacenter, trustDomain: trustDomain, domain: settings.domain,
+      key: try PrivateKey.generate(.p256))
+    let lifetime = try chain.leafLifetime(try configuration.options.leafLifetime, now: WallClock.now().unixSeconds)
+    let order = LeafOrder(
+      request: request, hosts: [], trustDomain: trustDomain, domain: settings.domain, lifetime: lifetime, isOwn: true)
+    try order.check(try await provider.sign(order, with: chain), signedBy: chain)
   }
 
   /// Stores roots, a configuration, or both at once.
@@ -86,9 +103,12 @@ struct AuthorityChange: Sendable {
     of provider: any CAProvider, under root: CARoot, sign: (String) async throws -> SignedCertificate
   ) async throws -> SigningChain {
     let request = try await provider.requestIntermediate(under: root)
-    let certificate = try await sign(request)
+    let known = providers.unimported.flatMap { (try? root.check(intermediate: $0, for: request)) == nil ? nil : $0 }
+    let certificate = if let known { known } else { try await sign(request) }
     try root.check(intermediate: certificate, for: request)
+    providers.unimported = certificate
     try await provider.importIntermediate(certificate, under: root)
+    providers.unimported = nil
     return try SigningChain(certificate, under: root)
   }
 

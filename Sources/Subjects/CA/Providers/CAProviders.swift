@@ -1,5 +1,7 @@
+import Basics
 import Logging
 import Model
+import ProconsulCertificates
 import ProconsulKernel
 import ProconsulMeshRules
 import Synchronization
@@ -22,10 +24,11 @@ final class CAProviders: Sendable {
     var current: Entry?
     /// Requests may ask for it as soon as its configuration is committed.
     var candidate: Entry?
+    var unimported: SignedCertificate?
   }
 
   private let settings: AuthoritySettings
-  private let datacenter: String
+  let datacenter: String
   private let logger: Logger
   private let state = Mutex(State())
 
@@ -33,6 +36,12 @@ final class CAProviders: Sendable {
     self.settings = settings
     self.datacenter = datacenter
     self.logger = logger
+  }
+
+  /// An intermediate that a provider has failed to accept. It is offered again, because AWS charges for every signature.
+  var unimported: SignedCertificate? {
+    get { state.withLock { $0.unimported }.flatMap { $0.notAfter > WallClock.now().unixSeconds ? $0 : nil } }
+    set { state.withLock { $0.unimported = newValue } }
   }
 
   /// The provider of the configuration in force.

@@ -49,6 +49,13 @@ struct ExaminationTests {
     "critical disk The disk of s2 hangs": { $0.reports[1].vitals?.stalledWork = "disk" },
     "critical servers The Raft thread of s2 has been stalled": { $0.reports[1].vitals?.stalledWork = "consensus" },
     "critical certificates The service mesh has no root": { $0.reports[0].vitals?.lacksMeshRoot = true },
+    "warning certificates The CA of the mesh still signs, but s1 reports: the token ends": {
+      $0.reports[0].vitals?.authorityProblem = "the token ends"
+    },
+    "critical certificates The CA of the mesh cannot sign. s1 reports: Vault is sealed": {
+      $0.reports[0].vitals?.authorityProblem = "Vault is sealed"
+      $0.reports[0].vitals?.authorityStopsSigning = true
+    },
     "critical leader No leader: the Raft log of s1 is lost": {
       $0.reports.removeLast(2)
       $0.reports[0].vitals = ServerStats()

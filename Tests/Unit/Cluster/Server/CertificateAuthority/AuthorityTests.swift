@@ -208,7 +208,9 @@ import TransportSecurity
     let before = try await server.query(ConnectCAConfigurationGet()).value
     var wanted = CAConfiguration()
     wanted.provider = "unknown"
-    await #expect(throws: ServerError.rejected("unsupported CA provider \"unknown\": use \"consul\"")) {
+    await #expect(
+      throws: ServerError.rejected("unsupported CA provider \"unknown\": use \"consul\", \"vault\" or \"aws-pca\"")
+    ) {
       try await server.backend.write(ConnectCAConfigurationSet(wanted), on: server.loop)
     }
     wanted.provider = "consul"

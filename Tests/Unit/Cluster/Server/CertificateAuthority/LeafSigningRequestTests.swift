@@ -123,7 +123,7 @@ import Testing
     let root = try maker.make(serial: 7, now: now)
     #expect(root.certificate.names.uris == ["spiffe://\(Self.domain)"])
     #expect(root.certificate.notAfter - root.certificate.notBefore == 315_360_000)
-    let record = maker.record(root, intermediates: [])
+    let record = try CARoot(pem: root.certificate.pem, clusterID: maker.clusterID)
     #expect(record.active && record.serialNumber == 7 && record.privateKeyBits == 256)
     #expect(record.signingKeyID == HexadecimalPairs.text(root.certificate.keyIdentifier))
     let (request, key) = try Self.request(

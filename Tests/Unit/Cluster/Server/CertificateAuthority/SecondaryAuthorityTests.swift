@@ -88,16 +88,28 @@ import Testing
     let certificate = try IntermediateSigningRequest(pem: request.pem).sign(
       authority, trustDomain: "c.consul", lifetime: .seconds(1000), serial: 2,
       now: now + LeafSigningRequest.clockSkew)
-    return SigningRoot(
-      maker.record(authority, intermediates: []),
-      StoredAuthority(
-        id: "s", authority: try CertificateAuthority(certificate, key: key), isIntermediate: true))
+    let root = try CARoot(pem: authority.certificate.pem, clusterID: "c")
+    return SigningRoot(root, try SigningChain(certificate, under: root))
   }
 
   @Test func anIntermediateCertificateIsRenewedAfterHalfOfItsLife() throws {
     let signing = try Self.signing()
-    #expect(!signing.isDue(at: Self.now + 499))
-    #expect(signing.isDue(at: Self.now + 500))
+    #expect(!signing.chain.isDue(at: Self.now + 499, under: signing.root))
+    #expect(signing.chain.isDue(at: Self.now + 500, under: signing.root))
+    #expect(!signing.chain.isOverdue(at: Self.now + 599) && signing.chain.isOverdue(at: Self.now + 600))
+    // No other would last longer.
+    var ending = signing.root
+    ending.notAfter = Timestamp(unixSeconds: Self.now + 1000)
+    #expect(!signing.chain.isDue(at: Self.now + 500, under: ending))
+  }
+
+  @Test func theRecordNamesTheCertificateThatSigns() throws {
+    let signing = try Self.signing()
+    #expect(try !SigningChain(recordedIn: signing.root).isIntermediate)
+    var root = signing.root.signing(with: signing.chain)
+    // Consul leaves former intermediates in the record.
+    root.intermediateCerts.insert(try Self.signing().chain.certificate.pem, at: 0)
+    #expect(try SigningChain(recordedIn: root).pems == [signing.chain.certificate.pem])
   }
 
   @Test func rootsThatThePrimaryDoesNotHaveStayUntilTheirLeavesHaveExpired() throws {
@@ -125,6 +137,6 @@ import Testing
     let roots = signing.roots(
       primary: [new, replaced], local: [signing.root], leafLifetime: .hours(1), now: Timestamp(unixSeconds: Self.now))
     #expect(roots.count == 2 && roots.filter(\.active).map(\.id) == [signing.root.id])
-    #expect(roots.first(where: \.active)?.intermediateCerts == [signing.stored.authority.certificate.pem])
+    #expect(roots.first(where: \.active)?.intermediateCerts == [signing.chain.certificate.pem])
   }
 }

@@ -116,6 +116,16 @@ import Testing
     }
   }
 
+  @Test(arguments: [("consul", false), ("vault", true), ("aws-pca", true)])
+  func anExternalProviderWaitsForServersThatCanLeadWithIt(provider: String, waits: Bool) {
+    let table = MemberTable(datacenter: "dc1")
+    table.put(Self.server("old", "1.21.4:proconsul-0.2.0"))
+    var request = CARequest(.setRootsAndConfiguration)
+    request.config = CAConfiguration()
+    request.config?.provider = provider
+    #expect((table.outdatedPeers(for: Command(request)) != nil) == waits)
+  }
+
   @Test func theReasonNamesTheReleaseAndTheServers() {
     let table = MemberTable(datacenter: "dc1")
     for (name, build) in [("server-1", Release.build), ("server-2", "1.8.7:x"), ("server-3", "1.7.3:x")] {
