@@ -20,7 +20,8 @@ let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 
 /// Modules that run once or rarely, and leave the heavy work to others.
 let cold: Set = [
-  "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulCloudJoin",
+  "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorities", "ProconsulCertificates",
+  "ProconsulCloudJoin",
 ]
 
 /// Modules in which simulations spend their time. For all others, optimising takes longer than running the tests.
