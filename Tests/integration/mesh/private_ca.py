@@ -7,7 +7,7 @@ from unittest import mock
 
 from cryptography import x509
 from moto.acmpca.models import CertificateAuthority, acmpca_backends
-from moto.server import create_backend_app
+from moto.moto_server.werkzeug_app import create_backend_app
 from werkzeug.serving import make_server
 
 ADDRESS = ("127.78.0.2", 4566)
@@ -36,7 +36,7 @@ class PrivateCA:
         # Actions that fail, each with its error.
         self.failing: dict[str, str] = {}
         self._is_in_progress = False
-        self._moto = create_backend_app("acmpca")
+        self._moto = create_backend_app("acm-pca")
         self._server = make_server(*ADDRESS, self._answer)
         self._patch = mock.patch.object(CertificateAuthority, "_x509_extensions", _extensions)
 

@@ -7,7 +7,7 @@ import uuid
 
 import pytest
 from cryptography import x509
-from harness import Agent, program, wait_until
+from harness import Agent, program, server_certificate, wait_until
 from harness.secured import https_cluster
 
 from .calls import Traffic, who
@@ -104,7 +104,7 @@ def switch(mesh, traffic, configuration):
     return root
 
 
-@pytest.mark.duration(35)
+@pytest.mark.duration(20)
 def test_traffic_goes_on_while_vault_comes_is_sealed_and_goes(binary, tmp_path, vault):
     vault.make_root("root")
     vault.allow("mesh", "dc1", "root")
@@ -166,7 +166,7 @@ def test_traffic_goes_on_while_vault_comes_is_sealed_and_goes(binary, tmp_path, 
         assert token not in server.log.read_text() + agent.log.read_text()
 
 
-@pytest.mark.duration(30)
+@pytest.mark.duration(15)
 def test_a_new_cluster_logs_in_renews_and_keeps_its_root(binary, tmp_path, vault):
     vault.allow("mesh", "dc1", "root", creates_root=True)
     vault.put("sys/auth/approle", type="approle")
@@ -216,12 +216,34 @@ def test_a_new_cluster_logs_in_renews_and_keeps_its_root(binary, tmp_path, vault
         assert all(secret not in each.log.read_text() + json.dumps(each.get("/v1/agent/self")) for each in cluster.agents)
 
 
+def test_agents_get_certificates_under_the_root_of_a_company(binary, tmp_path, vault):
+    vault.make_root("company")
+    vault.put("sys/mounts/root", type="pki", config={"max_lease_ttl": "43800h"})
+    request = vault.put("root/intermediate/generate/internal", common_name="meshes", key_type="rsa")["data"]["csr"]
+    signed = vault.put("company/root/sign-intermediate", csr=request, common_name="meshes", ttl="43800h", format="pem_bundle")["data"]
+    vault.put("root/intermediate/set-signed", certificate=f"{signed['certificate']}\n{signed['issuing_ca']}")
+    vault.allow("mesh", "dc1", "root")
+    options = vault.connection | {"Token": vault.token("mesh", ttl="1h", renewable=False), "RootPKIPath": "root", "IntermediatePKIPath": "dc1"}
+    own = server_certificate(binary, tmp_path)
+    verifying = {"ca_file": own["ca_file"], "verify_outgoing": True, "verify_server_hostname": True}
+    serving = own | verifying | {"verify_incoming_rpc": True, "auto_encrypt": {"allow_tls": True},
+                                 "connect": {"enabled": True, "ca_provider": "vault", "ca_config": options}}
+    with (Agent(binary, "127.79.0.1", serving, mode="server") as server,
+          Agent(binary, "127.79.0.2", verifying | {"auto_encrypt": {"tls": True}}, mode="client", join=[server.ip]) as agent):
+        leaf = new_leaf(agent)
+        root = active_root(agent)
+        names = [found.subject.rfc4514_string() for found in x509.load_pem_x509_certificates(root["RootCert"].encode())]
+        assert names == ["CN=meshes", "CN=company of the company"] and is_trusted(agent, leaf, root)
+        finding = diagnosis(server)
+        assert finding["Status"] == "warning" and "token cannot be renewed" in finding["Finding"]
+
+
 def start_secondary(binary, primary, connect, **options):
     config = {"datacenter": "dc2", "primary_datacenter": "dc1", "retry_join_wan": [primary.ip], "retry_interval_wan": "1s", "connect": connect}
     return Agent(binary, "127.79.0.2", config, **options)
 
 
-@pytest.mark.duration(20)
+@pytest.mark.duration(15)
 def test_each_datacenter_has_its_own_provider_under_one_root(binary, tmp_path, vault):
     vault.allow("dc1", "dc1", "root", creates_root=True, cross_signs=True)
     vault.allow("dc2", "dc2")
@@ -262,7 +284,7 @@ def test_each_datacenter_has_its_own_provider_under_one_root(binary, tmp_path, v
         assert vault.mounts() == {"root"}
 
 
-@pytest.mark.duration(15)
+@pytest.mark.duration(10)
 def test_aws_private_ca_is_created_once_and_deleted_when_it_is_replaced(binary, tmp_path):
     with PrivateCA() as aws, https_cluster(binary, tmp_path, "127.79", environment=ENVIRONMENT) as cluster:
         server, agent = cluster.agents
