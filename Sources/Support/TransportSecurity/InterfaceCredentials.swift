@@ -11,6 +11,7 @@ struct InterfaceCredentials: Sendable {
   private let certificate: CertificatePair?
   /// In seconds since 1970; nil for the certificate of the mesh.
   let expiry: Int?
+  let isCertificateFromFile: Bool
   /// Only those from files.
   let ownAuthorities: [NIOSSLCertificate]
   private let authorities: [NIOSSLCertificate]?
@@ -27,6 +28,7 @@ struct InterfaceCredentials: Sendable {
     authorities = own == nil && given == nil ? nil : (own ?? []) + (given ?? [])
     let mayUseAutomatic = interface != .grpc || settings.usesAutomaticCertificate
     var found = try settings.loadCertificate()
+    isCertificateFromFile = found != nil
     if found == nil, mayUseAutomatic { found = try automatic?.loadCertificate() }
     expiry = found?.chain.first.map { Int($0.notValidAfter) }
     if found == nil { found = try mesh?.loadCertificate() }

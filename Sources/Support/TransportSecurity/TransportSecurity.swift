@@ -144,6 +144,11 @@ public final class TransportSecurity: Sendable {
     state.withLock { state in state.interfaces.values.compactMap(\.expiry).min() }
   }
 
+  /// The same for the certificates that an operator has to replace. One from the servers lasts only days, and is renewed.
+  package var fileCertificateExpiry: Int? {
+    state.withLock { state in state.interfaces.values.filter(\.isCertificateFromFile).compactMap(\.expiry).min() }
+  }
+
   /// The context for a connection to the server port that began this way; nil without a certificate.
   public func serverContext(_ opening: RPCOpening) -> NIOSSLContext? {
     state.withLock { state in

@@ -80,7 +80,7 @@ extension ServerStats {
       authorityRemedy = problem.error.remedy
       authorityStopsSigning = problem.stopsSigning
     }
-    if let expiry = security.certificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
+    if let expiry = security.fileCertificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
     var disk = statvfs()
     if statvfs(dataDirectory, &disk) == 0 {
       diskBytes = UInt64(disk.f_blocks &* disk.f_frsize)

@@ -33,7 +33,7 @@ extension Agent {
 
   private var expiries: [ExpiryWarnings.Certificate: Int64] {
     var expiries: [ExpiryWarnings.Certificate: Int64] = [:]
-    expiries[.agent] = security.certificateExpiry.map { Int64($0) }
+    expiries[.agent] = security.fileCertificateExpiry.map { Int64($0) }
     if let (root, signing) = server?.authorityExpiry {
       expiries[.meshRoot] = root
       if signing != root { expiries[.meshIntermediate] = signing }
