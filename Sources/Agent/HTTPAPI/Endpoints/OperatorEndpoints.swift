@@ -40,10 +40,10 @@ extension Endpoints {
       "/v1/operator/feature/", [],
       Route(
         .get, read, Operations.featureGates,
-        doc: .init("Returns 501: there are no feature gates.", needs: "operator:read")),
+        doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:read")),
       Route(
         .put, write, Operations.featureGates,
-        doc: .init("Returns 501: there are no feature gates.", needs: "operator:write"))),
+        doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:write"))),
     Endpoint(
       "/v1/operator/autopilot/configuration", [],
       Route(
