@@ -41,7 +41,7 @@ class Scripted(Answering):
                 self.wfile.write(bytes(1 << 20))
                 self.server.sent += 1
         elif self.path == "/pause":
-            self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nbegun\r\n")
+            self.request.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nbegun\r\n")
             self.server.release.wait()
             self.wfile.write(b"0\r\n\r\n")
         elif self.path == "/cut":
