@@ -35,7 +35,7 @@ struct ProgramTests {
   @Test(
     "A group without a subcommand, or with an unknown one, explains itself on standard error",
     arguments: [
-      ["kv"], ["kv", "bogus"], ["catalog"], ["catalog", "service", "web"],
+      ["kv"], ["kv", "bogus"], ["catalog"], ["catalog", "bogus", "web"],
     ])
   func groups(words: [String]) async {
     let captured = CapturedConsole()

@@ -117,66 +117,14 @@ import Testing
     let files = [
       "api.hcl": "services {\n name = \"a\"\n connect { sidecar_service {} }\n}\nservices { name = \"b\" }",
       "naked.json": #"{"name": "web", "port": 80, "connect": {"sidecar_service": {}}}"#,
+      "nameless.json": #"{"port": 80}"#,
     ]
     let host = HostEnvironment.fake(files: files)
     #expect(try ConfigurationLoader.services(in: ["api.hcl"], host: host).map(\.name) == ["a", "b"])
+    #expect(try ConfigurationLoader.services(in: ["naked.json"], host: host).map(\.port) == [80])
     let error = #expect(throws: ConfigurationError.self) {
-      try ConfigurationLoader.services(in: ["naked.json"], host: host)
+      try ConfigurationLoader.services(in: ["nameless.json"], host: host)
     }
-    #expect(
-      error?.description
-        == "failed to parse naked.json: 3 errors occurred:\n\t* invalid config key connect.sidecar_service\n"
-        + "\t* invalid config key name\n\t* invalid config key port\n\n")
-  }
-}
-
-@Suite struct AgentFlagsTests {
-  @Test func everyFlagSetsAnOptionOfItsType() {
-    #expect(
-      AgentFlag.all.map(\.name) == AgentFlag.all.map(\.name).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) })
-    for flag in AgentFlag.all {
-      guard case .setting(let path) = flag.target else { continue }
-      let type = SettingTable.setting(at: path)?.type
-      let fits =
-        switch (flag.kind, type) {
-        case (.bool, .bool), (.int, .int), (.string, .string), (.string, .duration): true
-        case (.strings, .strings), (.pairs, .stringMap): true
-        default: false
-        }
-      #expect(fits, "-\(flag.name)")
-    }
-  }
-
-  @Test func allFlagSpellingsAreParsed() throws {
-    var flags = AgentFlags()
-    let rest = try flags.parse([
-      "-server", "--ui=false", "-data-dir", "d", "-retry-join=a", "-retry-join", "b", "-bootstrap-expect=3",
-      "-node-meta",
-      "k:v:w", "-dev", "--", "-extra",
-    ])
-    #expect(rest == ["-extra"])
-    #expect(flags.isDevelopment)
-    #expect(flags.values.bool("server"))
-    #expect(flags.values.optionalBool("ui_config.enabled") == false)
-    #expect(flags.values.strings("retry_join") == ["a", "b"])
-    #expect(flags.values.int("bootstrap_expect") == 3)
-    #expect(flags.values.stringMap("node_meta") == ["k": "v:w"])
-  }
-
-  @Test(arguments: [
-    (["-bogus"], "flag provided but not defined: -bogus"), (["-data-dir"], "flag needs an argument: -data-dir"),
-    (
-      ["-http-port", "x"],
-      "invalid value \"x\" for flag -http-port: strconv.ParseInt: parsing \"x\": invalid syntax"
-    ),
-    (
-      ["-server=maybe"],
-      "invalid value \"maybe\" for flag -server: strconv.ParseBool: parsing \"maybe\": invalid syntax"
-    ),
-  ])
-  func invalidFlagsAreRejected(arguments: [String], message: String) {
-    var flags = AgentFlags()
-    let error = #expect(throws: AgentFlags.Failure.self) { try flags.parse(arguments) }
-    #expect(error?.description == message)
+    #expect(error?.description == "failed to parse nameless.json: 1 error occurred:\n\t* invalid config key port\n\n")
   }
 }

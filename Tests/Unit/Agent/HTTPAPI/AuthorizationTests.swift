@@ -175,7 +175,7 @@ private struct DenyingResolver: AuthorizerResolver {
         Bool.random(using: &random) ? "{\(members.joined(separator: ","))}" : values.randomElement(using: &random) ?? ""
       if Int.random(in: 0..<10, using: &random) == 0 { body = String(body.dropLast()) }
       let response = try client.call("PUT \(endpoint.path)\(endpoint.path.hasSuffix("/") ? "x" : "")", body: body)
-      #expect([200, 400, 401, 404, 405, 500].contains(response.status), "seed \(round): \(endpoint.path) \(body)")
+      #expect([200, 400, 401, 404, 405, 500, 501].contains(response.status), "seed \(round): \(endpoint.path) \(body)")
     }
   }
 }

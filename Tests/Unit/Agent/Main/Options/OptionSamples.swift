@@ -85,6 +85,8 @@ struct OptionSamples {
     case "server_rejoin_age_max": return "77h"
     case "encrypt": return .string(Base64.encode([UInt8](repeating: 7, count: 32)))
     case "connect.ca_provider": return "consul"
+    case "connect.virtual_ip_cidr_v4": return "198.18.0.0/16"
+    case "connect.virtual_ip_cidr_v6": return "fd00:7::/64"
     case "ui_config.metrics_proxy.base_url", "telemetry.otlp.endpoint", "tracing.otlp.endpoint", "tracing.zipkin.url":
       return "http://127.0.0.7"
     case "ui_config.metrics_proxy.path_allowlist": return ["/new"]
