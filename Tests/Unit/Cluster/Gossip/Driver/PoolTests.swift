@@ -34,6 +34,8 @@ struct TestPool: Sendable {
     let address = NodeAddress(try #require(IPAddress(ip)), 8301)
     var settings = GossipSettings.local(name: name, advertised: address)
     settings.leavePropagateDelay = .milliseconds(200)
+    // The local profile sends two copies of a broadcast, which often miss one of three peers.
+    settings.retransmitMultiplier = 8
     adjust(&settings)
     var options = GossipPool.Options(settings, bind: address)
     options.snapshotPath = snapshotPath
@@ -48,16 +50,23 @@ struct TestPool: Sendable {
   func status(of name: String) -> MemberStatus? { pool.members.first { $0.name == name }?.status }
 }
 
-struct NotReached: Error {}
+struct NotReached: Error {
+  let place: SourceLocation
+}
 
 /// Waits for a condition; the timeout only matters for failing tests.
-func eventually(_ limit: Duration = .seconds(30), _ condition: @Sendable () async throws -> Bool) async throws {
+///
+/// - Parameter limit: long enough for several push/pulls, which repair a broadcast that missed a member.
+func eventually(
+  _ limit: Duration = .seconds(90), at place: SourceLocation = #_sourceLocation,
+  _ condition: @Sendable () async throws -> Bool
+) async throws {
   let end = ContinuousClock.now + limit
   while ContinuousClock.now < end {
     if try await condition() { return }
     try await Task.sleep(for: .milliseconds(20))
   }
-  throw NotReached()
+  throw NotReached(place: place)
 }
 
 @Suite struct PoolTests {

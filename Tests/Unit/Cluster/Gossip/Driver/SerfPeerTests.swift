@@ -128,15 +128,15 @@ struct SerfPeerTests {
     try await eventually { ours.status(of: "other") == .left }
 
     serf.agent.signal(SIGSTOP)
-    try await eventually(.seconds(60)) { ours.status(of: "serf") == .failed }
+    try await eventually { ours.status(of: "serf") == .failed }
     // A busy machine may have suspected others in between, but none may be failed in the end.
     #expect(ours.log.failed.last == "serf")
     #expect(ours.status(of: "third") == .left && ours.status(of: "other") == .left)
     serf.agent.signal(SIGCONT)
-    try await eventually(.seconds(90)) { ours.status(of: "serf") == .alive }
+    try await eventually { ours.status(of: "serf") == .alive }
 
     await ours.pool.stop()
-    try await eventually(.seconds(60)) { try await serf.members().contains("ours failed") }
+    try await eventually { try await serf.members().contains("ours failed") }
     try await stop([], [serf, other])
   }
 
@@ -167,7 +167,7 @@ struct SerfPeerTests {
       return (try? String(contentsOfFile: snapshot, encoding: .utf8))?.contains("alive: ours 127.62.8.2:8301") ?? false
     }
     try await serf.stop()
-    try await eventually(.seconds(60)) { ours.status(of: "serf") == .failed }
+    try await eventually { ours.status(of: "serf") == .failed }
     // One of our pools replaces Serf, with its snapshot file.
     let heir = try await TestPool.start("serf", "127.62.8.1", snapshotPath: snapshot)
     try await eventually { ours.status(of: "serf") == .alive && heir.status(of: "ours") == .alive }
@@ -177,7 +177,7 @@ struct SerfPeerTests {
       (try? String(contentsOfFile: snapshot, encoding: .utf8))?.contains("event-clock: \(time)\n") ?? false
     }
     await heir.pool.stop()
-    try await eventually(.seconds(60)) { ours.status(of: "serf") == .failed }
+    try await eventually { ours.status(of: "serf") == .failed }
     let again = try await SerfPeer.start("serf", "127.62.8.1", ["-snapshot=\(snapshot)"])
     try await eventually { try await again.members().contains("ours alive") }
     try await stop([ours], [again])
