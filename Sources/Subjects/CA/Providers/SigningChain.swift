@@ -73,10 +73,18 @@ extension CARoot {
     notAfter = Timestamp(unixSeconds: certificate.notAfter)
     active = true
     switch certificate.publicKey.kind {
-    case .rsa(let bits): (privateKeyType, privateKeyBits) = ("rsa", bits)
-    case .p256: (privateKeyType, privateKeyBits) = ("ec", 256)
-    case .p384: (privateKeyType, privateKeyBits) = ("ec", 384)
-    case .p521: (privateKeyType, privateKeyBits) = ("ec", 521)
+    case .rsa(let bits):
+      privateKeyType = "rsa"
+      privateKeyBits = bits
+    case .p256:
+      privateKeyType = "ec"
+      privateKeyBits = 256
+    case .p384:
+      privateKeyType = "ec"
+      privateKeyBits = 384
+    case .p521:
+      privateKeyType = "ec"
+      privateKeyBits = 521
     case nil: throw .malformed(what: "root certificate", reason: "its key is neither an EC nor an RSA key")
     }
   }
