@@ -1,3 +1,5 @@
+import Basics
+
 /// Why the input is not the expected MessagePack value.
 public enum MessagePackError: Error, Equatable, CustomStringConvertible {
   /// The input ends within the value.
@@ -76,6 +78,15 @@ public struct MessagePackReader {
   public mutating func skipNull() throws(MessagePackError) -> Bool {
     guard try peek() == 0xC0 else { return false }
     offset += 1
+    return true
+  }
+
+  /// Skips the next value if it is encoded as `value`, and tells whether it was.
+  mutating func skip(exactly value: UnsafeRawBufferPointer) -> Bool {
+    guard bytes.count - offset >= value.count, let own = bytes.baseAddress, let other = value.baseAddress,
+      Platform.areEqual(own + offset, other, count: value.count)
+    else { return false }
+    offset += value.count
     return true
   }
 
@@ -180,7 +191,8 @@ public struct MessagePackReader {
   }
 
   public mutating func string() throws(MessagePackError) -> String {
-    String(wire: try raw(allowsBinary: false))
+    let bytes = try raw(allowsBinary: false)
+    return bytes.isEmpty ? "" : String(wire: bytes)
   }
 
   public mutating func binary() throws(MessagePackError) -> [UInt8] {

@@ -65,6 +65,7 @@ public struct MessagePackWriter: Sendable {
   }
 
   public mutating func string(_ text: String) {
+    if text.isEmpty { return bytes.append(0xA0) }
     text.withWireBytes { raw(header: $0.count, $0) }
   }
 

@@ -27,15 +27,23 @@ extension Boxed: FieldValue {
     if let row {
       row.encodeJSON(&writer, inherited: inherited)
     } else if inherited.isEmpty {
-      Value.schema.defaultJSON.withUnsafeBytes { writer.json($0) }
+      writer.json(Value.schema.plans.pointee.unsetJSON)
     } else {
       Value().encodeJSON(&writer, inherited)
     }
   }
   public func encode(_ writer: inout MessagePackWriter) {
-    if let row { row.encode(&writer) } else { Value().encode(&writer) }
+    if let row { row.encode(&writer) } else { writer.raw(Value.schema.plans.pointee.unsetMessagePack) }
   }
-  public init(from reader: inout MessagePackReader) throws(MessagePackError) { self.init(try Value(from: &reader)) }
+  public init(from reader: inout MessagePackReader) throws(MessagePackError) {
+    // An unset record is written with all of its fields, which are recognised without reading each.
+    let plans = Value.schema.plans
+    if plans.pointee.isUnsetEmpty, reader.skip(exactly: plans.pointee.unsetMessagePack) {
+      self.init()
+    } else {
+      self.init(try Value(from: &reader))
+    }
+  }
   public init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError) {
     self.init(try Value(from: value, context))
   }

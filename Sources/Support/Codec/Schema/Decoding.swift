@@ -1,5 +1,3 @@
-import Basics
-
 /// Why input did not fit a record.
 public enum DecodingError: Error, Equatable, CustomStringConvertible {
   /// The value at `path` has the wrong type. `found` names a JSON type, `expected` the field's type.
@@ -114,7 +112,7 @@ extension Record {
     self.init()
     guard let count = try reader.mapHeader() else { return }
     try withUnsafeMutablePointer(to: &self) { (record) throws(MessagePackError) in
-      try Self.schema.table.decodeMap(into: record, count: count, &reader)
+      try Self.schema.plans.pointee.decode(into: record, count: count, &reader)
     }
   }
 
@@ -129,57 +127,6 @@ extension Record {
       }
     }
     self = try result.get()
-  }
-}
-
-extension FieldTable {
-  /// Keys usually come in our own order: the search starts where the last one was found.
-  func decode(
-    _ base: UnsafeMutableRawPointer, count: Int, _ reader: inout MessagePackReader
-  ) throws(MessagePackError) {
-    let result: Result<Void, MessagePackError> = fields.withUnsafeBufferPointer { fields in
-      do throws(MessagePackError) {
-        var next = 0
-        for _ in 0..<count {
-          let key = try reader.rawString()
-          guard let found = place(of: key, in: fields, from: next) else {
-            try reader.skipField(key, of: name)
-            continue
-          }
-          next = found + 1
-          try fields[wireOrder[found]].decode(base, &reader)
-        }
-        return .success(())
-      } catch {
-        return .failure(error)
-      }
-    }
-    try result.get()
-  }
-
-  /// The position in `wireOrder` of the field with this name. The search begins at `start` and wraps around.
-  private func place(of key: UnsafeRawBufferPointer, in fields: UnsafeBufferPointer<Field>, from start: Int) -> Int? {
-    for step in 0..<wireOrder.count {
-      let candidate = (start + step) % wireOrder.count
-      if fields[wireOrder[candidate]].isNamed(key) { return candidate }
-    }
-    return nil
-  }
-}
-
-extension Field {
-  /// Whether `key` is this field's name on the wire: `wireKey` ends with it, after a header of at most three bytes.
-  func isNamed(_ key: UnsafeRawBufferPointer) -> Bool {
-    wireKey.withUnsafeBytes { encoded in
-      let header = encoded.count - key.count
-      guard header == (key.count < 32 ? 1 : 3) else { return false }
-      guard let name = encoded.baseAddress, let other = key.baseAddress else { return key.isEmpty }
-      return Platform.areEqual(name + header, other, count: key.count)
-    }
-  }
-
-  func decode(_ base: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {
-    try operations.decode(base + offset, &reader)
   }
 }
 
@@ -199,12 +146,5 @@ extension FieldTable {
       if case .null = value, !field.isEmptiedByNull { continue }
       try field.operations.decode(record + field.offset, value, context.member(field.name))
     }
-  }
-
-  @inline(never)
-  fileprivate func decodeMap(
-    into record: UnsafeMutableRawPointer, count: Int, _ reader: inout MessagePackReader
-  ) throws(MessagePackError) {
-    try reader.nested { (reader) throws(MessagePackError) in try decode(record, count: count, &reader) }
   }
 }

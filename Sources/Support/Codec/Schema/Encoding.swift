@@ -22,30 +22,19 @@ extension EncodingPlan {
   }
 }
 
-extension [Field] {
-  /// Whether all of them hold their zero values in the record at `record`.
-  func areEmpty(in record: UnsafeRawPointer) -> Bool {
-    withUnsafeBufferPointer { fields in fields.indices.allSatisfy { fields[$0].isEmpty(record) } }
-  }
-}
-
-extension Field {
-  func isEmpty(_ base: UnsafeRawPointer) -> Bool { operations.isEmpty(base + offset) }
-}
-
 extension Record {
   public var isEmptyValue: Bool {
-    withUnsafePointer(to: self) { Self.schema.table.fields.areEmpty(in: $0) }
+    withUnsafePointer(to: self) { Self.schema.plans.pointee.isEmpty($0) }
   }
 
   public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions = []) {
     withUnsafePointer(to: self) {
-      Self.schema.table.jsonPlan.encodeJSON($0, &writer, inherited: options.intersection(.nullLists))
+      Self.schema.plans.pointee.json.encodeJSON($0, &writer, inherited: options.intersection(.nullLists))
     }
   }
 
   public func encode(_ writer: inout MessagePackWriter) {
-    withUnsafePointer(to: self) { Self.schema.table.wirePlan.encode($0, &writer) }
+    withUnsafePointer(to: self) { Self.schema.plans.pointee.wire.encode($0, &writer) }
   }
 
   public var selected: Selected { .record(self) }
@@ -54,7 +43,7 @@ extension Record {
 
   /// Writes the record's JSON members without braces, for responses that add their own.
   public func encodeJSONMembers(_ writer: inout JSONWriter) {
-    withUnsafePointer(to: self) { Self.schema.table.jsonPlan.encodeJSONMembers($0, &writer) }
+    withUnsafePointer(to: self) { Self.schema.plans.pointee.json.encodeJSONMembers($0, &writer) }
   }
 
   /// This record as JSON text.

@@ -1,5 +1,7 @@
-/// A flat form of a schema for encoders: each field's offset, encoded name and operations. Steps hold no references, so
-/// encoding touches no reference counts except those of the record's own values.
+import Basics
+
+/// A flat form of a schema for encoders and decoders: each field's offset, encoded name and operations. Steps hold no
+/// references, so walking a record touches no reference counts except those of its own values.
 struct EncodingPlan: @unchecked Sendable {
   // Sendable: immutable after initialization, and never freed, since schemas live as long as the process.
   private let first: UnsafeMutablePointer<Step>
@@ -17,9 +19,7 @@ struct EncodingPlan: @unchecked Sendable {
     init(_ field: Field, key: [UInt8]) {
       offset = field.offset
       options = field.options
-      let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: key.count, alignment: 1)
-      bytes.copyBytes(from: key)
-      self.key = UnsafeRawBufferPointer(bytes)
+      self.key = .permanent(key)
       operations = field.operations
     }
 
@@ -49,6 +49,20 @@ struct EncodingPlan: @unchecked Sendable {
       }
       operations.encode(record + offset, &writer)
     }
+
+    @inline(__always)
+    func decode(_ record: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {
+      try operations.decode(record + offset, &reader)
+    }
+
+    /// Whether `name` is this field's name in MessagePack: `key` ends with it, after a header of at most three bytes.
+    @inline(__always)
+    func hasWireName(_ name: UnsafeRawBufferPointer) -> Bool {
+      let header = key.count - name.count
+      guard header == (name.count < 32 ? 1 : 3) else { return false }
+      guard let own = key.baseAddress, let other = name.baseAddress else { return name.isEmpty }
+      return Platform.areEqual(own + header, other, count: name.count)
+    }
   }
 
   init(_ steps: [Step]) {
@@ -61,5 +75,15 @@ struct EncodingPlan: @unchecked Sendable {
   @inline(__always)
   func forEach(_ body: (UnsafePointer<Step>) -> Void) {
     for place in 0..<count { body(first + place) }
+  }
+
+  subscript(place: Int) -> Step { first[place] }
+
+  /// Whether all fields hold their zero values in the record at `record`.
+  func isEmpty(_ record: UnsafeRawPointer) -> Bool { (0..<count).allSatisfy { first[$0].isEmpty(record) } }
+
+  /// The position of the field with this name in MessagePack. The search begins at `start` and wraps around.
+  func place(ofWireName name: UnsafeRawBufferPointer, from start: Int) -> Int? {
+    (start..<count).first { first[$0].hasWireName(name) } ?? (0..<start).first { first[$0].hasWireName(name) }
   }
 }

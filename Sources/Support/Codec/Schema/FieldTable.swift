@@ -1,13 +1,9 @@
-/// The fields of a record with the lookup tables of encoders and decoders. It is not generic, so its code is compiled
+/// The fields of a record with the tables that find them by the names in JSON and HCL. It is not generic, so its code is compiled
 /// once instead of once per record.
 struct FieldTable: Sendable {
   /// The schema's name.
   let name: String
   let fields: [Field]
-  /// Indexes into `fields`: those that MessagePack carries, in ascending byte order of their names.
-  let wireOrder: [Int]
-  let jsonPlan: EncodingPlan
-  let wirePlan: EncodingPlan
   /// Lower-case names and aliases to indexes into `fields`.
   private let byFoldedName: [String: Int]
   /// The same with underscores removed, for configuration files (`service_id` is `ServiceID`).
@@ -16,11 +12,6 @@ struct FieldTable: Sendable {
   init(_ fields: [Field], name: String) {
     self.name = name
     self.fields = fields
-    wireOrder = fields.indices
-      .filter { !fields[$0].options.contains(.notOnWire) }
-      .sorted { bytewiseLess(fields[$0].name, fields[$1].name) }
-    jsonPlan = EncodingPlan(fields.filter { !$0.options.contains(.hiddenInJSON) }.map { .init($0, key: $0.jsonKey) })
-    wirePlan = EncodingPlan(wireOrder.map { .init(fields[$0], key: fields[$0].wireKey) })
     var folded: [String: Int] = [:]
     var plain: [String: Int] = [:]
     for (index, field) in fields.enumerated() where !field.options.contains(.onlyOnWire) {

@@ -17,11 +17,11 @@ public final class Row<Value: Record>: Sendable {
   public func encodeJSON(_ writer: inout JSONWriter) { encodeJSON(&writer, inherited: []) }
 
   func encodeJSON(_ writer: inout JSONWriter, inherited: FieldOptions) {
-    withExtendedLifetime(self) { Value.schema.table.jsonPlan.encodeJSON(address, &writer, inherited: inherited) }
+    withExtendedLifetime(self) { Value.schema.plans.pointee.json.encodeJSON(address, &writer, inherited: inherited) }
   }
 
   public func encode(_ writer: inout MessagePackWriter) {
-    withExtendedLifetime(self) { Value.schema.table.wirePlan.encode(address, &writer) }
+    withExtendedLifetime(self) { Value.schema.plans.pointee.wire.encode(address, &writer) }
   }
 }
 

@@ -93,6 +93,9 @@ public struct Field: Sendable {
   /// The field's shape, for validating input without decoding it.
   public var shape: Shape { type.shape }
 
+  /// Whether this field holds its zero value in the record at `base`.
+  func isEmpty(_ base: UnsafeRawPointer) -> Bool { operations.isEmpty(base + offset) }
+
   /// The value of this field in the record at `base`.
   func select(_ base: UnsafeRawPointer) -> Selected { operations.select(base + offset) }
 }
@@ -150,28 +153,31 @@ final class TypedOperations<Value: FieldValue>: FieldOperations {
 }
 
 /// The fields of a record type, in the order in which the API shows them.
-public struct Schema<Root: Record>: Sendable {
-  public let name: String
-  /// The record's Protocol Buffers layout.
-  public let message: ProtobufLayout<Root>
-  let table: FieldTable
-  /// The JSON of an unset record.
-  let defaultJSON: [UInt8]
+///
+/// A schema is copied whenever a record is encoded or decoded. It consists of pointers to memory that is never freed, so a
+/// copy counts no references. Create it once, in a static constant.
+public struct Schema<Root: Record>: @unchecked Sendable {
+  // Sendable: what the pointers refer to is immutable.
+  private let layout: UnsafePointer<ProtobufLayout<Root>>
+  private let storedTable: UnsafePointer<FieldTable>
+  let plans: UnsafePointer<RecordPlans>
 
   // Not specialized: a schema is built once, and a copy per record would only add compile time.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   public init(_ name: String, _ build: (inout SchemaBuilder<Root>) -> Void) {
     var builder = SchemaBuilder<Root>()
     build(&builder)
-    self.name = name
-    message = builder.message
-    table = FieldTable(builder.fields, name: name)
-    var writer = JSONWriter()
-    withUnsafePointer(to: Root()) { [table] in table.jsonPlan.encodeJSON($0, &writer) }
-    defaultJSON = writer.finish()
+    layout = .permanent(builder.message)
+    let table = UnsafePointer.permanent(FieldTable(builder.fields, name: name))
+    storedTable = table
+    plans = withUnsafePointer(to: Root()) { .permanent(RecordPlans(table, unset: $0)) }
   }
 
+  public var name: String { table.name }
+  /// The record's Protocol Buffers layout.
+  public var message: ProtobufLayout<Root> { layout.pointee }
   public var fields: [Field] { table.fields }
+  var table: FieldTable { storedTable.pointee }
 
   /// The field of that exact API name.
   public func field(named name: String) -> Field? { fields.first { $0.name == name } }

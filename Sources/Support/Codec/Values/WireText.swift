@@ -35,7 +35,7 @@ enum WireText {
   /// Fast path for valid UTF-8 that needs no markers; nil otherwise.
   static func valid(_ bytes: UnsafeRawBufferPointer) -> String? {
     // Most strings are ASCII, for which this is much faster than the generic validation.
-    if bytes.allSatisfy({ $0 < 0x80 }) { return String(decoding: bytes, as: UTF8.self) }
+    if bytes.reduce(0, |) < 0x80 { return String(decoding: bytes, as: UTF8.self) }
     return mayHoldMarks(bytes) ? nil : bytes.withMemoryRebound(to: UInt8.self) { String(validating: $0, as: UTF8.self) }
   }
 
