@@ -202,10 +202,10 @@ let cluster: [Target] = [
   module(
     "ProconsulRPC", at: "Sources/Cluster/RPC",
     [
-      "Basics", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel",
-      "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
-      "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
+      "Basics", "Crypto", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL",
+      "NIOTLS", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC",
+      "ProconsulKernel", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer", "ProconsulSnapshotArchive",
+      "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
     ]),
 ]
 
@@ -409,7 +409,9 @@ let unitTests: [Target] = [
     "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
     ["Crypto", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulJWTTestSupport", "X509"]),
   tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
-  tests("ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel", ["Model", "ProconsulKernel", "ProconsulStore"]),
+  tests(
+    "ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel",
+    ["Model", "NIOCore", "NIOEmbedded", "ProconsulKernel", "ProconsulStore"]),
   tests(
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [

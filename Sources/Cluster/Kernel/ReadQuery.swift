@@ -63,6 +63,13 @@ package protocol ReadQuery: Sendable {
   func forPrimary(_ here: ForwardingContext) -> Self?
   /// Applies a filter expression, if the response is a collection.
   static func filter(_ response: inout Response, by expression: String) throws(FilterError)
+
+  /// Under which an agent keeps the last result of this query; nil if it keeps none (`Reuse/CacheableElement.swift`).
+  var heldReplyKey: RecentResults.Key? { get }
+  /// Under which a server keeps the encoding of a result; nil if it keeps none.
+  static func key(of reply: Reply) -> RecentResults.Key?
+  /// A received result, made of the rows that the agent already holds wherever those are equal.
+  static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply
 }
 
 extension ReadQuery {
@@ -82,6 +89,9 @@ extension ReadQuery {
   package static func meta(of response: Response) -> RPCQueryMeta? { nil }
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
+  package var heldReplyKey: RecentResults.Key? { nil }
+  package static func key(of reply: Reply) -> RecentResults.Key? { nil }
+  package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }
 }
 
 extension ReadQuery where Response: RPCReply {

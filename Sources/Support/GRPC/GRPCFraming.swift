@@ -36,6 +36,8 @@ package struct GRPCMessageDecoder: Sendable {
     }
     guard buffer.readableBytes >= 5 + Int(length) else { return nil }
     buffer.moveReaderIndex(forwardBy: 5)
+    // An idle stream would pin the buffer that its connection has read into.
+    defer { if buffer.readableBytes == 0 { buffer = ByteBuffer() } }
     return buffer.readSlice(length: Int(length))
   }
 }

@@ -76,6 +76,7 @@ extension Resolver {
   /// Writes the indices of healthy instances to `order`.
   mutating func pick(_ instances: [ServiceInstance], onlyPassing: Bool) {
     order.removeAll(keepingCapacity: true)
+    if instances.arePassing { return order.append(contentsOf: instances.indices) }
     for index in instances.indices where instances[index].checks.areHealthy(onlyPassing: onlyPassing) {
       order.append(index)
     }

@@ -11,6 +11,8 @@ final class DatagramHandler: ChannelInboundHandler {
   private let engine: QueryEngine
   private var answers: ByteBuffer
   private var recipients: [(route: Route, start: Int, length: Int)] = []
+  private var isSendScheduled = false
+  private var isOpen = true
 
   /// The destination of a response and, for a socket bound to a wildcard address, its source.
   private struct Route {
@@ -30,24 +32,33 @@ final class DatagramHandler: ChannelInboundHandler {
     let route = Route(client: sender, source: envelope.metadata?.packetInfo.map(ResponseSource.init))
     let outcome = envelope.data.withUnsafeReadableBytes { bytes in
       engine.handle(bytes, over: .datagram, from: sender.dnsAddress) {
-        let channel = context.channel
-        return { bytes in
-          if let source = route.source {
-            Self.withSocket(of: channel) { source.send(bytes, to: route.client, over: $0) }
-          } else {
-            // No promise is needed: datagrams may get lost anyway.
-            channel.writeAndFlush(
-              AddressedEnvelope(remoteAddress: route.client, data: channel.allocator.buffer(bytes: bytes)), promise: nil
-            )
-          }
+        { [self] bytes in
+          guard isOpen else { return }
+          enqueue(bytes, to: route, context)
+          sendSoon(context)
         }
       }
     }
-    guard case .ready = outcome else { return }
+    if case .ready = outcome { enqueue(engine.answer, to: route, context) }
+  }
+
+  private func enqueue(_ answer: UnsafeRawBufferPointer, to route: Route, _ context: ChannelHandlerContext) {
     let start = answers.writerIndex
-    recipients.append((route, start, answers.writeBytes(engine.answer)))
+    recipients.append((route, start, answers.writeBytes(answer)))
     if answers.readableBytes > Self.batchByteLimit { send(context) }
   }
+
+  /// Servers answer many queries at once, so late responses are batched, too.
+  private func sendSoon(_ context: ChannelHandlerContext) {
+    guard !isSendScheduled else { return }
+    isSendScheduled = true
+    context.eventLoop.assumeIsolated().execute { [self] in
+      isSendScheduled = false
+      if isOpen { send(context) }
+    }
+  }
+
+  func handlerRemoved(context: ChannelHandlerContext) { isOpen = false }
 
   func channelReadComplete(context: ChannelHandlerContext) {
     send(context)

@@ -78,8 +78,11 @@ struct ClusterConnections: Sendable {
       }
       views =
         configuration.useStreamingBackend
-        ? HealthViews(datacenter: configuration.datacenter, servers: servers, connections: streams, group: group) : nil
+        ? HealthViews(
+          datacenter: configuration.datacenter, servers: servers, connections: streams, group: group,
+          rows: backend.replies.rows) : nil
       members.observe { [unowned members] _ in servers.update(Self.addresses(members)) }
+      Self.observeConsul(in: members, for: servers)
       return
     }
     let address = configuration.addresses.advertiseLAN.with(port: configuration.ports.server)
@@ -96,6 +99,7 @@ struct ClusterConnections: Sendable {
         configuration, security: security, keyrings: keyrings, members: members),
       overload: overload, transport: connections, loop: group.next())
     backend = ClusterBackend(server, client: client, holdTimeout: hold)
+    Self.observeConsul(in: members, for: backend.servers)
     var settings = ServerListener.Settings()
     settings.handshakeTimeout = .nanoseconds(configuration.limits.rpcHandshakeTimeout.nanoseconds)
     settings.connectionsPerClientMax = configuration.limits.rpcMaxConnectionsPerClient
@@ -187,6 +191,11 @@ struct ClusterConnections: Sendable {
   private static func localAddress(_ configuration: RuntimeConfiguration) -> String? {
     let bind = configuration.addresses.bind.description
     return ["0.0.0.0", "::"].contains(bind) ? nil : bind
+  }
+
+  private static func observeConsul(in members: MemberTable, for servers: ServerList) {
+    members.observe { [unowned members] _ in servers.includesConsul = members.servers.contains(where: \.isActiveConsul)
+    }
   }
 
   /// The servers available to a client.

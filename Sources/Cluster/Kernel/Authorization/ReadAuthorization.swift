@@ -78,8 +78,12 @@ extension ReadQuery where Reply: GuardedReply {
 
 extension Array: GuardedReply where Element: Guarded {
   package mutating func limit(to reader: Reader) -> Bool {
-    // Avoids a copy if nothing has to be removed.
-    guard contains(where: { !$0.isVisible(to: reader) }) else { return false }
+    // Copies neither the list nor an element if nothing has to be removed.
+    let isVisible = withUnsafeBufferPointer { elements in
+      guard let first = elements.baseAddress else { return true }
+      return elements.indices.allSatisfy { first[$0].isVisible(to: reader) }
+    }
+    if isVisible { return false }
     removeAll { !$0.isVisible(to: reader) }
     return true
   }
@@ -94,5 +98,7 @@ extension Optional: GuardedReply where Wrapped: Guarded {
 }
 
 extension Row: Guarded where Value: Guarded {
-  package func isVisible(to reader: Reader) -> Bool { value.isVisible(to: reader) }
+  package func isVisible(to reader: Reader) -> Bool {
+    withExtendedLifetime(self) { address.pointee.isVisible(to: reader) }
+  }
 }

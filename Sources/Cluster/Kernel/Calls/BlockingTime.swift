@@ -9,7 +9,9 @@ package enum BlockingTime {
   /// The requested wait within its bounds, plus jitter of up to 1/16 so that waiting clients do not all return at once.
   package static func timeout(_ asked: GoDuration) -> TimeAmount {
     let wait = bounded(asked)
-    return .nanoseconds(wait.nanoseconds + Int64.random(in: 0...max(wait.nanoseconds / 16, 1)))
+    // The rest is left to `WaitTimer`, which rounds up.
+    let jitter = wait.nanoseconds / 16 - 2 * wait.nanoseconds / WaitTimer.precision
+    return .nanoseconds(wait.nanoseconds + Int64.random(in: 0...max(jitter, 1)))
   }
 
   /// The upper bound of `timeout`.

@@ -19,6 +19,10 @@ package struct RPCQueryOptions: Record {
   package var mustRevalidate = false
   package var staleIfError = GoDuration.zero
   package var allowNotModified = false
+  /// Asks for the digest of the result. This field and the next are sent to Proconsul's servers only.
+  package var wantsDigest = false
+  /// The digest of the result that the caller holds. If that is still the result, the response has only metadata.
+  package var heldDigest = Bytes()
 
   package init() {}
 
@@ -35,6 +39,8 @@ package struct RPCQueryOptions: Record {
     $0.field("MustRevalidate", \.mustRevalidate)
     $0.field("StaleIfError", \.staleIfError)
     $0.field("AllowNotModifiedResponse", \.allowNotModified)
+    $0.field("WantsDigest", \.wantsDigest, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("HeldDigest", \.heldDigest, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 
@@ -50,6 +56,8 @@ package struct RPCQueryMeta: Record {
   /// 0: a blocking query.
   package var backend = 0
   package var isFiltered = false
+  /// Identifies the result, if the request asked for that.
+  package var digest = Bytes()
 
   package init() {}
 
@@ -61,6 +69,7 @@ package struct RPCQueryMeta: Record {
     $0.field("NotModified", \.notModified)
     $0.field("Backend", \.backend)
     $0.field("ResultsFilteredByACLs", \.isFiltered)
+    $0.field("Digest", \.digest, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 

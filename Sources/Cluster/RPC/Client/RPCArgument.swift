@@ -25,6 +25,15 @@ extension ClusterBackend {
   /// The argument for another server. A request without a datacenter is for this one.
   func argument(_ request: some RPCRequest) -> RPCArgument { RPCArgument(request, in: datacenter) }
 
+  /// Makes the argument of a blocking query with another wait.
+  func shortening(_ request: some RPCReadRequest) -> @Sendable (GoDuration) -> RPCArgument {
+    { [self] wait in
+      var request = request
+      request.options.maxTime = wait
+      return argument(request)
+    }
+  }
+
   /// The argument for forwarding a received request: the received bytes, unless the request `isChanged`. Also sets the
   /// datacenter of `request` if it is missing.
   func forwarded<Request: RPCRequest>(

@@ -5,20 +5,19 @@ import Synchronization
 
 /// A pending RPC. Completed once, or cancelled.
 final class RPCCall: PendingQuery, @unchecked Sendable {
-  // Sendable: `completion` is behind a lock; `stream` and `timer` are used on the connection's loop only.
+  // Sendable: `completion` is behind a lock; `stream` is used on the connection's loop only.
 
   let method: String
   let body: ByteBuffer
-  let timeout: TimeAmount
+  let deadline: NIODeadline
   let span: OpenSpan?
   /// The loop for the completion.
   private let loop: any EventLoop
-  private weak var connection: RPCConnection?
+  private let connection: RPCConnection
   private let completion: Mutex<(@Sendable (Result<ByteBuffer, RPCError>) -> Void)?>
 
   /// The stream of the call.
   var stream: UInt32?
-  var timer: Scheduled<Void>?
 
   init(
     _ method: String, _ body: ByteBuffer, timeout: TimeAmount, on loop: any EventLoop, _ connection: RPCConnection,
@@ -27,7 +26,7 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
     self.method = method
     span = Tracer.shared.step(method, .client)
     self.body = body
-    self.timeout = timeout
+    deadline = .now() + timeout
     self.loop = loop
     self.connection = connection
     self.completion = Mutex(completion)
@@ -37,8 +36,6 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
   var isOver: Bool { completion.withLock { $0 == nil } }
 
   func finish(_ result: Result<ByteBuffer, RPCError>) {
-    timer?.cancel()
-    timer = nil
     let completion = completion.withLock { completion in
       defer { completion = nil }
       return completion
@@ -53,6 +50,6 @@ final class RPCCall: PendingQuery, @unchecked Sendable {
       defer { completion = nil }
       return completion != nil
     }
-    if wasWaiting { connection?.cancel(self) }
+    if wasWaiting { connection.cancel(self) }
   }
 }

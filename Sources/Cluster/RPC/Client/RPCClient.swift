@@ -19,7 +19,7 @@ package final class RPCClient: Sendable {
     package var dialTimeout = TimeAmount.seconds(10)
     /// Timeout of a non-blocking call.
     package var callTimeout = TimeAmount.seconds(60)
-    /// Idle streams kept for reuse, per connection.
+    /// Idle streams kept for reuse, per connection. Others are closed within a second.
     package var idleStreamsMax = 64
     /// How long an idle connection is kept.
     package var idleTimeout = TimeAmount.seconds(120)

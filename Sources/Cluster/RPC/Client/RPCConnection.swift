@@ -17,10 +17,17 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   }
 
   /// An open stream.
-  private struct Stream {
+  private final class Stream {
     var decoder: RPCMessageDecoder<RPCResponseHeader>
     var call: RPCCall?
+
+    init(replyBytesMax: Int) { decoder = RPCMessageDecoder(bodyBytesMax: replyBytesMax) }
   }
+
+  /// How long streams beyond `idleStreamsMax` stay open, for the next burst of calls.
+  private static let surplusTime = TimeAmount.seconds(1)
+  /// The least time between two searches for calls that have timed out.
+  private static let timeoutPrecision = TimeAmount.milliseconds(10)
 
   let address: String
   private let client: RPCClient
@@ -35,6 +42,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private var sequence: UInt64 = 0
   private var lastUse = NIODeadline.now()
   private var idleCheck: Scheduled<Void>?
+  private var surplusCheck: Scheduled<Void>?
+  /// One timer for all calls, no later than the first deadline. Nearly all calls end in time and never touch it.
+  private var timeoutCheck: (deadline: NIODeadline, task: Scheduled<Void>)?
 
   init(to address: String, client: RPCClient, on loop: any EventLoop) {
     self.address = address
@@ -59,17 +69,32 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   private func begin(_ call: RPCCall) {
     if call.isOver { return }
-    lastUse = .now()
     if case .over = state { return call.finish(.failure(.connecting("connection is closed"))) }
-    call.timer = loop.scheduleTask(in: call.timeout) { [weak self] in
-      call.finish(.failure(.timeout))
-      self?.cancelNow(call)
-    }
+    checkTimeouts(at: call.deadline)
     if case .connected(let handler, _) = state {
       send(call, handler)
     } else {
       waiting.append(call)
       connect()
+    }
+  }
+
+  private func checkTimeouts(at deadline: NIODeadline) {
+    if let timeoutCheck, timeoutCheck.deadline <= deadline { return }
+    timeoutCheck?.task.cancel()
+    timeoutCheck = (deadline, loop.scheduleTask(deadline: deadline) { self.failOverdueCalls() })
+  }
+
+  private func failOverdueCalls() {
+    timeoutCheck = nil
+    let now = NIODeadline.now()
+    let calls = streams.values.compactMap(\.call) + waiting
+    if let next = calls.lazy.map(\.deadline).filter({ $0 > now }).min() {
+      checkTimeouts(at: max(next, now + Self.timeoutPrecision))
+    }
+    for call in calls where call.deadline <= now {
+      cancelNow(call)
+      call.finish(.failure(.timeout))
     }
   }
 
@@ -87,14 +112,13 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   private func open(_ handler: YamuxHandler) -> UInt32? {
     guard let id = handler.open() else { return nil }
-    streams[id] = Stream(decoder: RPCMessageDecoder(bodyBytesMax: client.settings.replyBytesMax))
+    streams[id] = Stream(replyBytesMax: client.settings.replyBytesMax)
     return id
   }
 
   /// Removes a cancelled call from its stream. Closing the stream tells the server.
   private func cancelNow(_ call: RPCCall) {
-    call.timer?.cancel()
-    call.timer = nil
+    lastUse = .now()
     guard let id = call.stream, streams[id]?.call === call else {
       waiting.removeAll { $0 === call }
       return
@@ -175,7 +199,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   }
 
   private func checkUseLater() {
-    idleCheck = loop.scheduleTask(deadline: lastUse + client.settings.idleTimeout) { [weak self] in self?.checkUse() }
+    idleCheck = loop.scheduleTask(deadline: lastUse + client.settings.idleTimeout) { self.checkUse() }
   }
 
   private func checkUse() {
@@ -196,7 +220,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     state = .over
     over.store(true, ordering: .releasing)
     client.forget(self)
-    idleCheck?.cancel()
+    idleCheck.take()?.cancel()
+    surplusCheck.take()?.cancel()
+    timeoutCheck.take()?.task.cancel()
     let unsent = waiting
     let sent = streams.values.compactMap(\.call)
     waiting = []
@@ -239,8 +265,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       receive(bytes, on: id)
       sendWaiting()
     case .ended(let id), .reset(let id):
-      idle.removeAll { $0 == id }
-      let call = streams.removeValue(forKey: id)?.call
+      let stream = streams.removeValue(forKey: id)
+      let call = stream?.call
+      if stream != nil, call == nil { idle.removeAll { $0 == id } }
       handler.close(id)
       call?.finish(.failure(.broken("EOF")))
       sendWaiting()
@@ -261,19 +288,18 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   func yamuxClosed(_ handler: YamuxHandler, _ reason: String) { end(.connecting("session shutdown")) }
 
   private func receive(_ bytes: ByteBuffer, on id: UInt32) {
-    guard streams[id] != nil else { return }
-    streams[id]?.decoder.append(bytes)
+    guard let stream = streams[id] else { return }
+    stream.decoder.append(bytes)
     do throws(MessageFramingError) {
-      guard let message = try streams[id]?.decoder.next(), let call = streams[id]?.call else { return }
+      guard let message = try stream.decoder.next(), let call = stream.call.take() else { return }
       finish(call, on: id, message)
     } catch {
-      streams[id]?.call?.finish(.failure(.malformed(error.description)))
+      stream.call?.finish(.failure(.malformed(error.description)))
       close(id)
     }
   }
 
   private func finish(_ call: RPCCall, on id: UInt32, _ message: RPCMessageDecoder<RPCResponseHeader>.Message) {
-    streams[id]?.call = nil
     call.stream = nil
     lastUse = .now()
     let text = message.header.error
@@ -287,9 +313,20 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       }
       return
     }
-    if idle.count < client.settings.idleStreamsMax, !isOver { idle.append(id) } else { close(id) }
+    if isOver { close(id) } else { keep(id) }
     call.finish(.success(message.body))
     endIfDone()
+  }
+
+  private func keep(_ id: UInt32) {
+    idle.append(id)
+    let limit = client.settings.idleStreamsMax
+    guard idle.count > limit, surplusCheck == nil else { return }
+    surplusCheck = loop.scheduleTask(in: Self.surplusTime) { [self] in
+      surplusCheck = nil
+      for id in idle.dropLast(limit) { close(id) }
+      idle = idle.suffix(limit)
+    }
   }
 
   /// Closes a connection that accepts no more calls after its last response.

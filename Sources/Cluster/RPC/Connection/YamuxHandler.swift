@@ -17,12 +17,15 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler, @unche
 
   /// How long a write may make no progress.
   private static let writeTimeout = TimeAmount.seconds(10)
+  /// The most messages that leave together. With larger batches, each side would idle while the other works on one.
+  private static let batchMax = 16
 
   private var session: YamuxSession
   private var delegate: (any YamuxDelegate)?
   private var context: ChannelHandlerContext?
   private var isReading = false
   private var isFlushScheduled = false
+  private var unflushedMessages = 0
   private var timer: (deadline: UInt64, task: Scheduled<Void>)?
   private var writeDeadline: Scheduled<Void>?
   private var writtenBytes = 0
@@ -45,7 +48,8 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler, @unche
 
   func write(_ bytes: ByteBuffer, to stream: UInt32) {
     session.write(bytes, to: stream)
-    scheduleFlush()
+    unflushedMessages += 1
+    if unflushedMessages < Self.batchMax { scheduleFlush() } else { flush() }
   }
 
   func consume(_ count: Int, of stream: UInt32) {
@@ -142,6 +146,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler, @unche
   }
 
   private func flush() {
+    unflushedMessages = 0
     guard let context, session.hasOutput else { return }
     for buffer in session.takeOutput() {
       writtenBytes &+= buffer.readableBytes

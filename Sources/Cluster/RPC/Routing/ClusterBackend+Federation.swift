@@ -29,8 +29,14 @@ extension ClusterBackend {
   /// - Returns: whether the target datacenter or the token has changed.
   func redirect<Query: ReadQuery>(_ type: Query.Type, _ request: inout Query.Request) -> Bool {
     guard server?.secondary != nil, isOwn(request.datacenter) else {
-      return redact(&request.options.token, from: request.datacenter)
+      return !isOwn(request.datacenter) && redact(&request.options.token, from: request.datacenter)
     }
+    return redirectInSecondary(type, &request)
+  }
+
+  /// Not inlined: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  @inline(never)
+  private func redirectInSecondary<Query: ReadQuery>(_ type: Query.Type, _ request: inout Query.Request) -> Bool {
     let options = request.options.queryOptions(datacenter: request.datacenter)
     guard let query = try? Query(request: request), let (redirected, remoteOptions) = forPrimary(query, options) else {
       return false

@@ -2,6 +2,7 @@ import Logging
 import Model
 import NIOCore
 import ProconsulKernel
+import ProconsulRPCFraming
 import ProconsulServer
 import Synchronization
 
@@ -10,7 +11,8 @@ import Synchronization
 ///
 ///     stale read  ──▶ this server, once it has heard from a leader
 ///     other       ──▶ the leader; held for a while if there is none
-///     client      ──▶ one of the servers, always the same until it fails or loses the leader (`ServerMonitor`)
+///     client      ──▶ one of the servers, always the same until it fails or loses the leader (`ServerMonitor`);
+///                     a busy client calls the leader itself (`LeaderShortcut`)
 package final class ClusterBackend: Sendable {
   package let datacenter: String
   /// Nil on client agents.
@@ -21,6 +23,7 @@ package final class ClusterBackend: Sendable {
   /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
   let holdTimeout: TimeAmount
   let monitor: ServerMonitor
+  package let replies = HeldReplies()
   let clientView = Mutex(ClusterView())
   /// This agent's gossip, once it runs.
   package let gossip = GossipHandle()
@@ -63,7 +66,8 @@ package final class ClusterBackend: Sendable {
   /// - Parameter tried: servers of another datacenter that have already failed this request.
   func destination(of requirements: RouteRequirements, tried: Set<String> = []) -> Destination {
     guard let server else {
-      return servers.first.map { .server($0) } ?? .refused(.noServers)
+      let needsLeader = isOwn(requirements.datacenter) && !requirements.isStale && !requirements.isForAnyServer
+      return (needsLeader ? servers.forLeaderCall() : servers.first).map { .server($0) } ?? .refused(.noServers)
     }
     if !isOwn(requirements.datacenter) { return destination(in: requirements.datacenter, server, tried: tried) }
     if requirements.isForAnyServer || server.isLeader || (requirements.isStale && server.hasHeardFromLeader) {
@@ -225,58 +229,73 @@ extension ClusterBackend: Backend {
     _ query: Query, _ requirements: RouteRequirements, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    route(
+    // Consul's servers are sent no field that they do not know.
+    let offer = servers.includesConsul || !isOwn(options.datacenter) ? nil : replies.offer(for: query)
+    return route(
       requirements, on: loop,
-      { (result: Result<Answer<Query.Reply>, RouteError>) in completion(result.mapError(\.serverError)) },
+      { [replies] (result: Result<ReadOutcome, RouteError>) in
+        Self.complete(Query.self, result, replies, offer, on: loop, completion)
+      },
       local: { [server] done in
-        if let server { return server.query(query, requirements.continuing(options), on: loop, done) }
-        done(.failure(.noServers))
-        return nil
+        guard let server else {
+          done(.failure(.noServers))
+          return nil
+        }
+        return server.query(query, requirements.continuing(options), on: loop) { done($0.map { .evaluated($0) }) }
       },
       remote: { [self] address, done in
         client.call(
-          Query.method, argument(of: query, requirements.continuing(options)), to: address,
+          requirements.method, argument(of: query, requirements.continuing(options), offer), to: address,
           timeout: timeout(of: requirements), on: loop
         ) { result in
-          let size = (try? result.get())?.readableBytes ?? 0
-          LongReplies.work(isLong: size > LongReplies.bytes, on: loop, { Self.answer(to: query, result) }, done)
+          // Some results are sent as errors.
+          if case .failure(.remote(let text)) = result, let answer = Self.answer(to: Query.self, error: text) {
+            return done(.success(.evaluated(answer)))
+          }
+          done(result.map { .received($0) })
         }
       })
   }
 
-  private func argument<Query: ReadQuery>(of query: Query, _ options: QueryOptions) -> RPCArgument {
+  /// The result of a routed read. It is not generic, so that routing needs no type metadata at run time.
+  private enum ReadOutcome: Sendable {
+    case received(ByteBuffer)
+    /// An `Answer` to the query.
+    case evaluated(any Sendable)
+  }
+
+  private func argument<Query: ReadQuery>(
+    of query: Query, _ options: QueryOptions, _ offer: HeldReplies.Offer?
+  ) -> RPCArgument {
     var request = query.request
-    let filter = request.options.filter
-    request.options = RPCQueryOptions(options)
-    request.options.filter = filter
+    var sent = RPCQueryOptions(options)
+    sent.filter = request.options.filter
+    sent.wantsDigest = offer != nil
+    if let held = offer?.held { sent.heldDigest = held.digest }
     if request.datacenter.isEmpty || !isOwn(options.datacenter) { request.datacenter = options.datacenter }
-    if !isOwn(request.datacenter) { request.options.token = tokenForOtherDatacenter(options.token) }
+    if !isOwn(request.datacenter) { sent.token = tokenForOtherDatacenter(options.token) }
+    request.options = sent
     return argument(request)
   }
 
-  private static func answer<Query: ReadQuery>(
-    to query: Query, _ result: Result<ByteBuffer, RPCError>
-  ) -> Result<Answer<Query.Reply>, RPCError> {
+  @inline(never)
+  private static func answer<Query: ReadQuery>(to query: Query.Type, error: String) -> (any Sendable)? {
+    Query.reply(error: error).map { Answer(value: $0, index: .max) }
+  }
+
+  private static func complete<Query: ReadQuery>(
+    _ query: Query.Type, _ result: Result<ReadOutcome, RouteError>, _ replies: HeldReplies, _ offer: HeldReplies.Offer?,
+    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) {
     switch result {
-    case .failure(.remote(let text)):
-      // Some results are sent as errors.
-      guard let reply = Query.reply(error: text) else { return .failure(.remote(text)) }
-      return .success(Answer(value: reply, index: .max))
-    case .failure(let error): return .failure(error)
-    case .success(let body):
-      do throws(MessagePackError) {
-        let response = try Query.Response(decoding: body, whole: Query.isReplicated)
-        var answer = Answer(value: Query.reply(response), index: 1)
-        if let meta = Query.meta(of: response) {
-          answer.index = max(meta.index, 1)
-          answer.knownLeader = meta.knownLeader
-          answer.isFiltered = meta.isFiltered
-          answer.lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
-        }
-        return .success(answer)
-      } catch {
-        return .failure(.malformed("\(error)"))
-      }
+    case .failure(let error): completion(.failure(error.serverError))
+    case .success(.evaluated(let answer)):
+      guard let answer = answer as? Answer<Query.Reply> else { preconditionFailure("an answer to another query") }
+      completion(.success(answer))
+    case .success(.received(let body)) where body.readableBytes <= LongReplies.bytes:
+      completion(replies.answer(to: query, body, offer, on: loop))
+    case .success(.received(let body)):
+      LongReplies.work(isLong: true, on: loop, { replies.answer(to: query, body, offer, on: loop) }, completion)
     }
   }
 
@@ -329,21 +348,5 @@ extension ClusterBackend: Backend {
     } catch {
       return .failure(.malformed("\(error)"))
     }
-  }
-}
-
-extension FieldValue {
-  /// Decodes one MessagePack value.
-  ///
-  /// - Parameter whole: whether a field that would be lost is an error.
-  init(decoding body: ByteBuffer, whole: Bool = false) throws(MessagePackError) {
-    let result = body.withUnsafeReadableBytes { bytes in
-      Result { () throws(MessagePackError) in
-        var reader = MessagePackReader(bytes)
-        guard whole else { return try Self(from: &reader) }
-        return try reader.whole { (reader) throws(MessagePackError) in try Self(from: &reader) }
-      }
-    }
-    self = try result.get()
   }
 }

@@ -7,6 +7,7 @@ package final class ServerList: Sendable {
     var addresses: [String] = []
     /// Servers that were replaced, and until when calls to their datacenter prefer the others.
     var avoided: [String: NIODeadline] = [:]
+    var shortcut = LeaderShortcut()
   }
 
   private static let avoidanceTime = TimeAmount.seconds(30)
@@ -14,6 +15,7 @@ package final class ServerList: Sendable {
   private let state: Mutex<State>
   /// The pending calls and streams on these servers and on those of other datacenters.
   let users = ServerUsers()
+  private let hasConsul = Atomic(true)
 
   /// - Parameter addresses: `host:port` of each server, in any order.
   package init(_ addresses: [String] = []) { state = Mutex(State(addresses: addresses.shuffled())) }
@@ -22,6 +24,19 @@ package final class ServerList: Sendable {
   package var addresses: [String] { state.withLock { $0.addresses } }
 
   var first: String? { state.withLock { $0.addresses.first } }
+
+  /// The server for a call that only the leader can execute.
+  func forLeaderCall() -> String? { state.withLock { $0.shortcut.takeCall() ?? $0.addresses.first } }
+
+  func withShortcut<Result: Sendable>(_ body: (inout LeaderShortcut, _ servers: [String]) -> Result) -> Result {
+    state.withLock { body(&$0.shortcut, $0.addresses) }
+  }
+
+  /// Whether any server of the datacenter may run Consul. This is kept on servers, too.
+  package var includesConsul: Bool {
+    get { hasConsul.load(ordering: .relaxed) }
+    set { hasConsul.store(newValue, ordering: .relaxed) }
+  }
 
   /// Updates the set of servers. Known servers keep their order.
   package func update(_ addresses: [String]) {
@@ -38,6 +53,7 @@ package final class ServerList: Sendable {
   /// Moves a failed server to the end.
   func failed(_ address: String) {
     state.withLock { state in
+      state.shortcut.failed(address)
       guard state.addresses.first == address, state.addresses.count > 1 else { return }
       state.addresses.append(state.addresses.removeFirst())
     }
@@ -48,6 +64,7 @@ package final class ServerList: Sendable {
     let now = NIODeadline.now()
     state.withLock { state in
       state.avoided = state.avoided.filter { $0.value > now && $0.key != better }
+      state.shortcut.failed(address)
       state.avoided[address] = now + Self.avoidanceTime
       guard state.addresses.first == address, state.addresses.contains(better) else { return }
       state.addresses = [better] + state.addresses.filter { $0 != better && $0 != address } + [address]

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulKernel
+import ProconsulRPCFraming
 import ProconsulServer
 import ProconsulSubjects
 import ProconsulTelemetry
@@ -91,6 +92,7 @@ struct RPCMethodTable {
   let server: ServerNode
   private(set) var methods: [String: RPCMethods.Method] = [:]
   private(set) var reads: Set<String> = []
+  private let replies = ReplyEncoder()
 
   init(backend: ClusterBackend, server: ServerNode) {
     self.backend = backend
@@ -110,7 +112,7 @@ struct RPCMethodTable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func read<Query: ReadQuery>(_ query: Query.Type) {
     reads.insert(Query.method)
-    register(Query.method) { [backend, server] body, loop, completion in
+    register(Query.method) { [backend, server, replies] body, loop, completion in
       var request: Query.Request
       do throws(MessagePackError) {
         request = try Query.Request(decoding: body)
@@ -120,55 +122,38 @@ struct RPCMethodTable {
       }
       let isChanged = backend.redirect(Query.self, &request)
       let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
-      let options = request.options.queryOptions(datacenter: request.datacenter)
+      let received = request.options
+      let options = received.queryOptions(datacenter: request.datacenter)
       let requirements = RouteRequirements(Query.method, options)
-      let shortened: @Sendable (GoDuration) -> RPCArgument = { [request] wait in
-        var request = request
-        request.options.maxTime = wait
-        return backend.argument(request)
-      }
-      return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) {
-        [request] completion in
-        Self.evaluate(Query.self, request, requirements.continuing(options), server, on: loop, completion)
+      let shortened = options.minIndex == 0 ? nil : backend.shortening(request)
+      return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) { [request] done in
+        do throws(ServerError) {
+          return server.query(try Query(request: request), requirements.continuing(options), on: loop) { result in
+            switch result {
+            case .failure(let error): done(.failure(error))
+            case .success(let answer) where received.filter.isEmpty:
+              replies.encode(answer, of: Query.self, received, on: loop, done)
+            case .success(let answer): Self.filter(answer, of: Query.self, received, server, on: loop, done)
+            }
+          }
+        } catch {
+          done(.failure(error))
+          return nil
+        }
       }
     }
   }
 
-  private static func evaluate<Query: ReadQuery>(
-    _ query: Query.Type, _ request: Query.Request, _ options: QueryOptions, _ server: ServerNode,
-    on loop: any EventLoop, _ completion: @escaping RPCMethods.LocalCompletion
-  ) -> (any PendingQuery)? {
-    let filter = request.options.filter
-    do throws(ServerError) {
-      return server.query(try Query(request: request), options, on: loop) { result in
-        let encoded: @Sendable () -> Result<ByteBuffer, ServerError> = {
-          result.flatMap { encode($0, of: Query.self, filter: filter) }
-        }
-        guard filter.isEmpty else {
-          let caller = [options.token, Query.method]
-          return FilterThreads.run(for: caller, server.settings.overload, on: loop, then: completion, encoded)
-        }
-        let isLong = (try? result.get()).map { Query.isLong($0.value) } ?? false
-        LongReplies.work(isLong: isLong, on: loop, encoded, completion)
+  /// Applies the caller's filter expression off the event loop.
+  @inline(never)
+  private static func filter<Query: ReadQuery>(
+    _ answer: Answer<Query.Reply>, of query: Query.Type, _ options: RPCQueryOptions, _ server: ServerNode,
+    on loop: any EventLoop, _ done: @escaping RPCMethods.LocalCompletion
+  ) {
+    FilterThreads.run(for: [options.token, Query.method], server.settings.overload, on: loop, then: done) {
+      Result { () throws(ServerError) in
+        try ReplyEncoder.encode(answer.value, of: query, RPCQueryMeta(answer), filter: options.filter)
       }
-    } catch {
-      completion(.failure(error))
-      return nil
-    }
-  }
-
-  private static func encode<Query: ReadQuery>(
-    _ answer: Answer<Query.Reply>, of query: Query.Type, filter: String
-  ) -> Result<ByteBuffer, ServerError> {
-    do {
-      var response = try Query.response(answer.value)
-      if !filter.isEmpty { try Query.filter(&response, by: filter) }
-      Query.setMeta(RPCQueryMeta(answer), of: &response)
-      return .success(.messagePack(response))
-    } catch let error as ServerError {
-      return .failure(error)
-    } catch {
-      return .failure(.invalid("\(error)"))
     }
   }
 
@@ -329,13 +314,4 @@ struct RPCWriteCall: Sendable {
   }
 
   func fail(_ error: ServerError) { completion(.failure(error)) }
-}
-
-extension ByteBuffer {
-  /// A value as MessagePack.
-  static func messagePack(_ value: some FieldValue) -> ByteBuffer {
-    var writer = MessagePackWriter()
-    value.encode(&writer)
-    return ByteBuffer(bytes: writer.bytes)
-  }
 }

@@ -3,14 +3,10 @@ import Model
 /// Finds the end of MessagePack values without decoding them. Values follow each other without lengths and arrive in pieces:
 /// the scanner resumes where it stopped, so that no byte is scanned twice.
 package struct MessagePackScanner: Sendable {
-  /// Maximum nesting of lists and maps. More than `Nesting.readable`, so that a peer that exceeds that limit gets an error
-  /// instead of being disconnected.
-  package static let depthLimit = 512
-
   /// Bytes of the value that were scanned or are known to belong to it.
   package private(set) var offset = 0
-  /// The number of missing values per open level.
-  private var missing: [UInt64] = [1]
+  /// The number of values that are still to come, on all levels. Their nesting is limited by the decoder.
+  private var missing = 1
   private let bytesMax: Int
 
   /// - Parameter bytesMax: maximum bytes of one value; larger values are rejected before they arrive.
@@ -21,15 +17,15 @@ package struct MessagePackScanner: Sendable {
   /// - Parameter bytes: the bytes of the value received so far, from its start.
   /// - Returns: the length of the value if it is complete.
   package mutating func scan(_ bytes: UnsafeRawBufferPointer) throws(MessageFramingError) -> Int? {
-    while !missing.isEmpty {
+    while missing > 0 {
       guard offset < bytes.count, try step(bytes) else { return nil }
-      while let last = missing.last, last == 0 { missing.removeLast() }
     }
     return offset <= bytes.count ? offset : nil
   }
 
   /// Skips one scalar, or the header of a list or map.
   /// - Returns: false if its length has not arrived yet.
+  @inline(__always)
   private mutating func step(_ bytes: UnsafeRawBufferPointer) throws(MessageFramingError) -> Bool {
     let tag = bytes[offset]
     switch tag {
@@ -74,19 +70,18 @@ package struct MessagePackScanner: Sendable {
     return bytes[(offset + 1)...(offset + width)].reduce(0) { $0 << 8 | Int($1) }
   }
 
+  @inline(__always)
   private mutating func take(_ count: Int) throws(MessageFramingError) {
     offset += count
     guard offset <= bytesMax else { throw .tooLarge(limit: bytesMax) }
-    missing[missing.count - 1] -= 1
+    missing -= 1
   }
 
   private mutating func open(_ count: Int, header: Int) throws(MessageFramingError) {
     try take(header)
-    if count == 0 { return }
-    // Every element takes at least one byte.
-    guard count <= bytesMax - offset else { throw .tooLarge(limit: bytesMax) }
-    guard missing.count < Self.depthLimit else { throw .tooDeep(limit: Self.depthLimit) }
-    missing.append(UInt64(count))
+    missing += count
+    // Every value takes at least one byte.
+    guard missing <= bytesMax - offset else { throw .tooLarge(limit: bytesMax) }
   }
 }
 
@@ -95,7 +90,6 @@ package enum MessageFramingError: Error, Equatable, CustomStringConvertible {
   /// An invalid first byte of a value.
   case malformed(byte: UInt8, offset: Int)
   case tooLarge(limit: Int)
-  case tooDeep(limit: Int)
   /// The header of a message is invalid.
   case header(MessagePackError)
 
@@ -103,7 +97,6 @@ package enum MessageFramingError: Error, Equatable, CustomStringConvertible {
     switch self {
     case .malformed(let byte, let offset): "invalid MessagePack byte \(byte) at offset \(offset)"
     case .tooLarge(let limit): "message exceeds the limit of \(limit) bytes"
-    case .tooDeep(let limit): "message is nested deeper than \(limit) levels"
     case .header(let error): "malformed header: \(error)"
     }
   }

@@ -58,7 +58,11 @@ extension ByteBuffer {
   }
 
   package mutating func writeRPCMessage(_ header: some Record, body: ByteBuffer) {
-    writeBytes(header.messagePack)
+    var writer = MessagePackWriter()
+    writer.reserve(96)
+    header.encode(&writer)
+    reserveCapacity(minimumWritableBytes: writer.bytes.count + body.readableBytes)
+    writer.bytes.withUnsafeBytes { _ = writeBytes($0) }
     writeImmutableBuffer(body)
   }
 }
@@ -102,6 +106,8 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
   /// The next complete message.
   ///
   /// - Throws: `MessageFramingError` once: the rest of the stream is unreadable.
+  @_specialize(where Header == RPCRequestHeader)
+  @_specialize(where Header == RPCResponseHeader)
   package mutating func next() throws(MessageFramingError) -> Message? {
     while true {
       guard let value = try nextValue() else { return nil }
@@ -111,7 +117,7 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
         return Message(header: header, body: value)
       }
       do throws(MessagePackError) {
-        header = try Header(messagePack: value.readableBytesView)
+        header = try Header(decoding: value)
       } catch {
         throw .header(error)
       }
@@ -120,10 +126,10 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
   }
 
   private mutating func nextValue() throws(MessageFramingError) -> ByteBuffer? {
-    let length = received.withUnsafeReadableBytes { bytes in
-      Result { () throws(MessageFramingError) in try scanner.scan(bytes) }
-    }
-    guard let length = try length.get() else { return nil }
+    let length = try received.withUnsafeReadableBytes { (bytes) throws(MessageFramingError) in try scanner.scan(bytes) }
+    guard let length else { return nil }
+    // An idle stream would pin the buffer that its connection has read into.
+    defer { if received.readableBytes == 0 { received = ByteBuffer() } }
     return received.readSlice(length: length)
   }
 }

@@ -87,8 +87,13 @@ package struct YamuxSession: Sendable {
 
   /// Sends `bytes`, as far as the send window allows, and the rest later. Does nothing on a closed stream.
   package mutating func write(_ bytes: ByteBuffer, to id: UInt32) {
-    guard let stream = streams[id], !stream.isClosing else { return }
-    streams[id]?.unsent.append(bytes)
+    guard let place = streams.index(forKey: id), !streams.values[place].isClosing, bytes.readableBytes > 0 else {
+      return
+    }
+    if streams.values[place].takeWindow(for: bytes.readableBytes) {
+      return send(YamuxHeader(.data, stream: id, length: UInt32(bytes.readableBytes)), payload: bytes)
+    }
+    streams.values[place].unsent.append(bytes)
     flush(id)
   }
 
@@ -97,15 +102,8 @@ package struct YamuxSession: Sendable {
 
   /// Reports `count` bytes of a stream as processed, so that the peer may send more.
   package mutating func consume(_ count: Int, of id: UInt32) {
-    guard var stream = streams[id], count > 0 else { return }
-    let outstanding = YamuxSettings.initialWindow - stream.receiveWindow - stream.consumed
-    stream.consumed += min(UInt32(clamping: count), outstanding)
-    if stream.consumed >= YamuxSettings.initialWindow / 2, !stream.hasReceivedEnd {
-      send(YamuxHeader(.windowUpdate, stream: id, length: stream.consumed))
-      stream.receiveWindow += stream.consumed
-      stream.consumed = 0
-    }
-    streams[id] = stream
+    guard count > 0, let update = streams[id]?.consume(count) else { return }
+    send(YamuxHeader(.windowUpdate, stream: id, length: update))
   }
 
   /// Ends the outgoing side of a stream. The stream is closed once the peer has done the same.
@@ -214,9 +212,9 @@ package struct YamuxSession: Sendable {
       try takeEnds(header)
     case .data:
       try takeBeginnings(header)
-      if let stream = streams[header.stream] {
-        guard header.length <= stream.receiveWindow else { throw .windowExceeded(stream: header.stream) }
-        streams[header.stream]?.receiveWindow -= header.length
+      if let place = streams.index(forKey: header.stream) {
+        guard header.length <= streams.values[place].receiveWindow else { throw .windowExceeded(stream: header.stream) }
+        streams.values[place].receiveWindow -= header.length
       }
       if header.length > 0 { reading = .payload(header, left: Int(header.length)) } else { try takeEnds(header) }
     }
@@ -247,7 +245,7 @@ package struct YamuxSession: Sendable {
   /// Handles the flags that take effect after the frame's content.
   private mutating func takeEnds(_ header: YamuxHeader) throws(YamuxError) {
     let id = header.stream
-    guard let stream = streams[id] else { return }
+    guard !header.flags.isDisjoint(with: [.rst, .fin]), let stream = streams[id] else { return }
     if header.flags.contains(.rst) {
       remove(id)
       events.append(.reset(id))
@@ -312,7 +310,7 @@ package struct YamuxSession: Sendable {
   private static let copiedBytesMax = 4096
 
   private mutating func send(_ header: YamuxHeader, payload: ByteBuffer? = nil) {
-    if output.isEmpty { output.append(ByteBuffer()) }
+    if output.isEmpty { output.append(ByteBufferAllocator().buffer(capacity: 1024)) }
     header.write(to: &output[output.count - 1])
     guard let payload else { return }
     if payload.readableBytes <= Self.copiedBytesMax {

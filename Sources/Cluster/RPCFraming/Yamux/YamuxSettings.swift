@@ -39,4 +39,22 @@ struct YamuxStream: Sendable {
   var acceptBefore: UInt64?
   /// The deadline for the peer to close the stream; nil until this side has closed it.
   var closeBefore: UInt64?
+
+  /// Reduces the send window by `count` bytes, if they can be sent at once.
+  mutating func takeWindow(for count: Int) -> Bool {
+    guard unsent.isEmpty, count <= sendWindow else { return false }
+    sendWindow -= UInt64(count)
+    return true
+  }
+
+  /// Counts processed bytes.
+  ///
+  /// - Returns: the bytes to report to the peer, once there are enough.
+  mutating func consume(_ count: Int) -> UInt32? {
+    consumed += min(UInt32(clamping: count), YamuxSettings.initialWindow - receiveWindow - consumed)
+    guard consumed >= YamuxSettings.initialWindow / 2, !hasReceivedEnd else { return nil }
+    defer { consumed = 0 }
+    receiveWindow += consumed
+    return consumed
+  }
 }

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import ProconsulStore
 
 /// List responses. Long ones are encoded and sent one chunk per turn of the event loop.
@@ -24,25 +25,36 @@ extension Exchange {
   ) {
     guard mayRespond() else { return }
     let format = BodyFormat(view: view, isPretty: isPretty, acceptsGzip: acceptsGzip && head.isFromAPI)
-    let key = BodyCache.Key(format, elements)
-    if let cached = resources.cached(key) { return send(head, cached) }
+    let key = format.key(of: elements)
+    if let known = resources.sharedBodies.findShort(key) { return send(head, known) }
     let list = ListEncoder(elements, isObject: view == .tags, write)
-    let body = resources.body(key, elements, list) { [self] in send(head, $0) }
+    let body = resources.body(key, format, elements, list) { [self] in send(head, $0) }
     if let body { send(head, body) } else { beginLongResponse() }
   }
 
-  /// Sends a body of any length, as fast as the client reads it.
-  fileprivate func send(_ head: ResponseHead, _ body: BodyCache.Body) {
-    if isNoLongerAllowed { return }
-    guard body.bytes.readableBytes > Self.partSize, !isHead else {
-      return finish { response in
-        response.send(head.status, sharing: body.bytes) {
-          head.write(to: &$0, api.settings, isCompressed: body.isCompressed)
+  private func send(_ head: ResponseHead, _ body: EncodedBody) {
+    switch body.bytes {
+    case .long(let bytes): send(head, bytes, isCompressed: body.isCompressed)
+    case .short(let bytes):
+      if isNoLongerAllowed { return }
+      finish { response in
+        bytes.withUnsafeBytes { bytes in
+          response.send(head.status, bytes) { head.write(to: &$0, api.settings, isCompressed: body.isCompressed) }
         }
       }
     }
-    beginStream(head, .document, size: body.bytes.readableBytes, isCompressed: body.isCompressed)
-    sendRest(body.bytes)
+  }
+
+  /// Sends a body of any length, as fast as the client reads it.
+  fileprivate func send(_ head: ResponseHead, _ body: ByteBuffer, isCompressed: Bool) {
+    if isNoLongerAllowed { return }
+    guard body.readableBytes > Self.partSize, !isHead else {
+      return finish { response in
+        response.send(head.status, sharing: body) { head.write(to: &$0, api.settings, isCompressed: isCompressed) }
+      }
+    }
+    beginStream(head, .document, size: body.readableBytes, isCompressed: isCompressed)
+    sendRest(body)
   }
 
   /// Bytes that are handed to the system, or encrypted, in one turn.
@@ -93,7 +105,7 @@ private final class LongList: @unchecked Sendable {
     let isLast = encoder.encodeNext(&resources.json, to: &body)
     if isLast { resources.trim() }
     if !isStreamed {
-      if isLast { return exchange.send(head, BodyCache.Body(bytes: body, isCompressed: encoder.isCompressed)) }
+      if isLast { return exchange.send(head, body, isCompressed: encoder.isCompressed) }
       if body.readableBytes <= Self.wholeLimit { return resources.turns.add { self.sendNext() } }
       isStreamed = true
       exchange.beginStream(head, .document, isCompressed: encoder.isCompressed)

@@ -1,8 +1,9 @@
 import Model
 import NIOCore
 import ProconsulHTTPServer
+import ProconsulKernel
 
-/// What all requests of one event loop share: buffers to encode responses in, and a cache of encoded bodies.
+/// What all requests of one event loop share: buffers to encode responses in, and the bodies that are encoded already.
 package final class LoopResources: @unchecked Sendable {
   // Sendable so that a server can hold one per loop: everything here is used on `loop` only.
 
@@ -16,15 +17,11 @@ package final class LoopResources: @unchecked Sendable {
   let turns: TurnQueue
   /// Counts the requests of this loop.
   package var page: RequestLedger.Page?
-  private var bodies = BodyCache(limit: 8 << 20, largest: 1 << 20)
-  private let sharedBodies: SharedBodies
-  private var aging: Scheduled<Void>?
+  package let sharedBodies: SharedBodies
   /// Deferred and streaming requests, whose tokens are rechecked periodically.
   private var watched: [ObjectIdentifier: Exchange] = [:]
   private var watcher: RepeatedTask?
 
-  /// The length of a generation of cached bodies.
-  package static let generation = TimeAmount.seconds(10)
   /// How often the tokens of watched requests are checked.
   static let watchInterval = TimeAmount.seconds(1)
 
@@ -59,64 +56,48 @@ package final class LoopResources: @unchecked Sendable {
 
   // MARK: bodies
 
-  /// A body that this loop encoded before.
-  package func cached(_ key: BodyCache.Key) -> BodyCache.Body? { bodies.find(key) }
-
-  /// A body that shows `rows`: one that another loop encoded, or what `list` writes.
+  /// A body that shows `rows`, for which there is no short one: a long one that was encoded before, or what `list` writes.
   ///
   /// - Parameter later: called on this loop with a body that is too long to encode at once; the result is then nil.
   package func body(
-    _ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder,
-    later: @escaping @Sendable (BodyCache.Body) -> Void
-  ) -> BodyCache.Body? {
+    _ key: RecentResults.Key, _ format: BodyFormat, _ rows: any Sendable, _ list: ListEncoder,
+    later: @escaping @Sendable (EncodedBody) -> Void
+  ) -> EncodedBody? {
     let receiver: SharedBodies.Receiver = { [loop] body in loop.execute { later(body) } }
-    switch sharedBodies.find(key, receiver) {
+    switch sharedBodies.findLong(key, receiver) {
     case .ready(let body): return body
     case .inProgress: return nil
     case .nothing: break
     }
-    if aging == nil { scheduleAging() }
     if list.writeNext(&json) {
-      let body = body(key.format)
-      bodies.store(body, key, rows)
+      let body = body(format, rows)
+      sharedBodies.storeShort(body, key, on: loop)
       return body
     }
-    if sharedBodies.begin(key, receiver) { encodeLong(key, rows, list) }
+    if sharedBodies.begin(key, receiver) { encodeLong(key, format, rows, list) }
     return nil
   }
 
   /// Encodes the rest of a body, the first chunk of which is in `json`, for all who wait for it.
-  private func encodeLong(_ key: BodyCache.Key, _ rows: [some CacheableElement], _ list: ListEncoder) {
+  private func encodeLong(_ key: RecentResults.Key, _ format: BodyFormat, _ rows: any Sendable, _ list: ListEncoder) {
     var body = ByteBuffer()
-    let encoder = BodyEncoder(
-      list, json.bytes, to: &body, isPretty: key.format.isPretty, compresses: key.format.acceptsGzip)
+    let encoder = BodyEncoder(list, json.bytes, to: &body, isPretty: format.isPretty, compresses: format.acceptsGzip)
     func encodeNext() {
       guard encoder.encodeNext(&json, to: &body) else { return turns.add(encodeNext) }
       trim()
-      sharedBodies.finish(key, BodyCache.Body(bytes: body, isCompressed: encoder.isCompressed), rows)
+      sharedBodies.finish(key, EncodedBody(body, isCompressed: encoder.isCompressed, of: rows), on: loop)
     }
     turns.add(encodeNext)
   }
 
   /// The contents of `json`, indented and compressed as requested.
-  private func body(_ format: BodyFormat) -> BodyCache.Body {
+  private func body(_ format: BodyFormat, _ rows: any Sendable) -> EncodedBody {
     if format.isPretty { printer.format(json.bytes) }
     let bytes = format.isPretty ? printer.bytes : json.bytes
     defer { trim(after: bytes.count) }
     if format.acceptsGzip, bytes.count >= Gzip.threshold, let compressed = Gzip.compress(bytes) {
-      return BodyCache.Body(bytes: ByteBuffer(bytes: compressed), isCompressed: true)
+      return compressed.withUnsafeBytes { EncodedBody($0, isCompressed: true, of: rows) }
     }
-    return BodyCache.Body(bytes: ByteBuffer(bytes: bytes), isCompressed: false)
-  }
-
-  /// Ages the caches periodically until they are empty.
-  private func scheduleAging() {
-    aging = loop.scheduleTask(in: Self.generation) { [weak self] in
-      guard let self else { return }
-      aging = nil
-      bodies.age()
-      sharedBodies.age(every: Self.generation, now: loop.now)
-      if !bodies.isEmpty || !sharedBodies.isEmpty { scheduleAging() }
-    }
+    return EncodedBody(bytes, isCompressed: false, of: rows)
   }
 }

@@ -1,73 +1,71 @@
 import NIOCore
-import ProconsulStore
+import ProconsulKernel
 import Synchronization
 
-/// Bodies that take more than one turn of an event loop to encode, shared by all loops of a server: each is encoded once, however
-/// many clients ask for it meanwhile.
+/// The encoded bodies of a server, keyed by their rows and shared by its event loops. Many clients query the same few services,
+/// and a change to one service leaves the other responses valid.
+///
+/// A body that takes more than one turn of a loop to encode is encoded once, however many clients ask for it meanwhile.
 package final class SharedBodies: Sendable {
   /// Called on the event loop that encoded the body.
-  package typealias Receiver = @Sendable (BodyCache.Body) -> Void
+  package typealias Receiver = @Sendable (EncodedBody) -> Void
 
   package enum Found {
-    case ready(BodyCache.Body)
+    case ready(EncodedBody)
     /// It is being encoded; the receiver will get it.
     case inProgress
     case nothing
   }
 
-  private struct Contents {
-    /// A service with 100,000 instances is one body of 100 MB.
-    var cache = BodyCache(limit: 128 << 20, largest: 128 << 20)
-    var inProgress: [BodyCache.Key: [Receiver]] = [:]
-    /// Digests of the bodies encoded in this generation. A body is cached only when it recurs: a client agent gets new
-    /// rows with every RPC response, so its bodies would never be hit.
-    var encoded: Set<Int> = []
-    var lastAging = NIODeadline.uptimeNanoseconds(0)
+  private struct LongBodies {
+    var inProgress: [RecentResults.Key: [Receiver]] = [:]
+    /// Digests of the latest keys. A long body is kept only when it recurs: the rows that a client agent receives may be
+    /// new with every response.
+    var encoded = CircularBuffer<Int>()
   }
 
-  private let contents = Mutex(Contents())
+  /// An unused body is dropped after one to two of these.
+  package static let sweepInterval = TimeAmount.seconds(10)
+  private static let rememberedKeys = 1024
 
-  package var isEmpty: Bool { contents.withLock { $0.cache.isEmpty } }
+  private let short = RecentResults(limit: 16 << 20, sweepInterval: sweepInterval)
+  /// A service with 100,000 instances is one body of 100 MB.
+  private let long = RecentResults(limit: 128 << 20, sweepInterval: sweepInterval)
+  private let longBodies = Mutex(LongBodies())
+
+  package var isEmpty: Bool { short.count + long.count == 0 }
 
   package init() {}
 
-  package func find(_ key: BodyCache.Key, _ receiver: @escaping Receiver) -> Found {
-    contents.withLock { contents in
-      if let body = contents.cache.find(key) { return .ready(body) }
-      guard contents.inProgress[key]?.append(receiver) != nil else { return .nothing }
-      return .inProgress
+  /// A body that was encoded in one turn.
+  package func findShort(_ key: RecentResults.Key) -> EncodedBody? { short.find(key) as? EncodedBody }
+
+  func storeShort(_ body: EncodedBody, _ key: RecentResults.Key, on loop: any EventLoop) {
+    short.store(body, key, size: body.size, on: loop)
+  }
+
+  func findLong(_ key: RecentResults.Key, _ receiver: @escaping Receiver) -> Found {
+    if let body = long.find(key) as? EncodedBody { return .ready(body) }
+    return longBodies.withLock { $0.inProgress[key]?.append(receiver) == nil ? .nothing : .inProgress }
+  }
+
+  /// Registers a receiver for a long body. Returns false if the body is already being encoded.
+  func begin(_ key: RecentResults.Key, _ receiver: @escaping Receiver) -> Bool {
+    longBodies.withLock { bodies in
+      bodies.inProgress[key, default: []].append(receiver)
+      return bodies.inProgress[key]?.count == 1
     }
   }
 
-  /// Registers a receiver for a body. Returns false if the body is already being encoded.
-  package func begin(_ key: BodyCache.Key, _ receiver: @escaping Receiver) -> Bool {
-    contents.withLock { contents in
-      contents.inProgress[key, default: []].append(receiver)
-      return contents.inProgress[key]?.count == 1
-    }
-  }
-
-  /// Delivers a body to its receivers, and caches it if it was requested more than once.
-  package func finish(_ key: BodyCache.Key, _ body: BodyCache.Body, _ rows: [some CacheableElement]) {
-    let receivers = contents.withLock { contents in
-      let receivers = contents.inProgress.removeValue(forKey: key) ?? []
-      let isNew = contents.encoded.insert(key.digest).inserted
-      if receivers.count > 1 || !isNew { contents.cache.store(body, key, rows) }
+  /// Delivers a long body to its receivers, and keeps it if it was requested more than once.
+  func finish(_ key: RecentResults.Key, _ body: EncodedBody, on loop: any EventLoop) {
+    let receivers = longBodies.withLock { bodies in
+      let receivers = bodies.inProgress.removeValue(forKey: key) ?? []
+      if receivers.count > 1 || bodies.encoded.contains(key.digest) { long.store(body, key, size: body.size, on: loop) }
+      bodies.encoded.append(key.digest)
+      if bodies.encoded.count > Self.rememberedKeys { bodies.encoded.removeFirst() }
       return receivers
     }
     for receiver in receivers { receiver(body) }
-  }
-
-  /// Drops what was not used for two generations of this length. Every event loop calls this now and then.
-  package func age(every interval: TimeAmount, now: NIODeadline) {
-    let dropped: BodyCache? = contents.withLock { contents in
-      guard now - contents.lastAging >= interval else { return nil }
-      contents.lastAging = now
-      let before = contents.cache
-      contents.cache.age()
-      contents.encoded = []
-      return before
-    }
-    if let dropped { Disposal.release(dropped) }
   }
 }

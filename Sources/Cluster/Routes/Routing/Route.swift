@@ -2,8 +2,8 @@ import ProconsulAuthorization
 import ProconsulHTTPServer
 import ProconsulTelemetry
 
-/// What an endpoint does for one method.
-package struct Route: Sendable {
+/// What an endpoint does for one method. A class, like `Endpoint`, because every request refers to one.
+package final class Route: Sendable {
   package typealias Handler = @Sendable (API, inout Request, Exchange) throws(HTTPError) -> Void
 
   /// How a route is authorized. Every route declares this, and an exchange refuses to respond if permissions were never
@@ -22,8 +22,8 @@ package struct Route: Sendable {
     package static let servers = Authorization.servers { _, _ in nil }
   }
 
-  /// The route's entry in docs/reference/http-api.md. A class, because routes are copied for every request.
-  package final class Documentation: Sendable {
+  /// The route's entry in docs/reference/http-api.md.
+  package struct Documentation: Sendable {
     /// One line.
     package let summary: String
     /// Placeholders for what follows a path that ends with a slash, such as `:key`.
@@ -63,7 +63,7 @@ package struct Route: Sendable {
   /// Replaces the usual error for an unknown token.
   package let unknownToken: HTTPError?
   /// The latency metric; set once the route has a path.
-  package fileprivate(set) var duration: MetricSample?
+  package let duration: MetricSample?
 
   package init(
     _ method: HTTPMethod, _ authorization: Authorization, bodyLimit: BodyLimit = .standard, isOffered: Bool = true,
@@ -76,11 +76,23 @@ package struct Route: Sendable {
     self.isOffered = isOffered
     self.handler = handler
     documentation = doc
+    duration = nil
+  }
+
+  fileprivate init(_ route: Route, at path: String) {
+    unknownToken = route.unknownToken
+    method = route.method
+    authorization = route.authorization
+    bodyLimit = route.bodyLimit
+    isOffered = route.isOffered
+    handler = route.handler
+    documentation = route.documentation
+    duration = RouteMetrics.duration(route.method, path)
   }
 }
 
 /// The routes of one path.
-package struct Endpoint: Sendable {
+package final class Endpoint: Sendable {
   package struct Traits: OptionSet, Sendable {
     package let rawValue: UInt8
 
@@ -111,11 +123,7 @@ package struct Endpoint: Sendable {
     self.path = path
     self.traits = traits
     isEssential = ["/v1/status/", "/v1/operator/", "/v1/agent/requests"].contains { path.hasPrefix($0) }
-    self.routes = routes.map { route in
-      var route = route
-      route.duration = RouteMetrics.duration(route.method, path)
-      return route
-    }
+    self.routes = routes.map { Route($0, at: path) }
     allow = (["OPTIONS"] + routes.filter(\.isOffered).map(\.method.name)).joined(separator: ",")
   }
 

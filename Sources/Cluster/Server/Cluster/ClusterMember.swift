@@ -70,7 +70,7 @@ package struct ServerMember: Sendable, Equatable {
   package var release: String { software.description }
 
   /// Whether it runs Consul and has not left.
-  var isActiveConsul: Bool { software.own == nil && status != .left }
+  package var isActiveConsul: Bool { software.own == nil && status != .left }
 
   /// Nil for a member that is not a server or has invalid tags.
   package init?(_ member: ClusterMember) {

@@ -7,7 +7,7 @@ import Synchronization
 /// A blocking query: evaluated once, and again whenever one of its watch points changes, until its index exceeds `minIndex` or
 /// the wait times out.
 ///
-/// Everything runs on the event loop of the request, so a waiting connection costs only one scheduled task and one watch.
+/// Everything runs on the event loop of the request, so a waiting connection costs only one timer and one watch.
 final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   // Sendable: every property but `loop` is used on `loop` only.
 
@@ -21,7 +21,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private let loop: any EventLoop
   private var completion: (@Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void)?
   private var watch: Watch?
-  private var deadline: Scheduled<Void>?
+  private var deadline: WaitTimer?
 
   init(
     _ query: Query, store: StateStore, minIndex: UInt64, access: RequestAuthorization? = nil, on loop: any EventLoop,
@@ -42,7 +42,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     ServerMetrics.blockingQueries.add(1)
     // Return when the token expires.
     let lifetime = access?.lifetime().map { TimeAmount.nanoseconds(max($0, 0) &+ 1_000_000) }
-    deadline = loop.scheduleTask(in: min(timeout, lifetime ?? timeout)) { [weak self] in self?.answerNow() }
+    deadline = WaitTimer(min(timeout, lifetime ?? timeout), on: loop) { [weak self] in self?.answerNow() }
   }
 
   private func evaluate() {

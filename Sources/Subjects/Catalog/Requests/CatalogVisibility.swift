@@ -28,7 +28,10 @@ extension HealthCheck: Guarded {
 }
 
 extension ServiceInstance: Guarded {
-  package func isVisible(to reader: Reader) -> Bool { node.isVisible(to: reader) && service.isVisible(to: reader) }
+  package func isVisible(to reader: Reader) -> Bool {
+    reader.allows(.nodeRead(node.value.node), at: node.value.peerName)
+      && reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
+  }
 }
 
 extension NodeDetails {

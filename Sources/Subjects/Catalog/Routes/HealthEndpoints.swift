@@ -125,7 +125,7 @@ enum Health {
     exchange.readFollowed(query, options) { answer in
       filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
         var found = found
-        if onlyPassing, !found.allSatisfy(\.isPassing) { found.removeAll { !$0.isPassing } }
+        if onlyPassing, !found.arePassing { found.removeAll { !$0.isPassing } }
         exchange.list(exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed), .health, found) {
           $1.encodeHealth(&$0)
         }

@@ -38,3 +38,19 @@ extension ServiceInstance {
 
   var isPassing: Bool { checks.areHealthy(onlyPassing: true) }
 }
+
+extension [ServiceInstance] {
+  /// Whether all checks of all instances pass, as they nearly always do.
+  ///
+  /// It retains no row. The processor can then load all of them at the same time, which is most of the cost.
+  package var arePassing: Bool {
+    let passing = CheckStatus.passing.rawValue
+    return withUnsafeBufferPointer { instances in
+      instances.indices.allSatisfy { place in
+        instances[place].checks.withUnsafeBufferPointer { checks in
+          checks.indices.allSatisfy { checks[$0].value.status == passing }
+        }
+      }
+    }
+  }
+}

@@ -138,7 +138,7 @@ struct LongBodyTests {
   }
 
   private final class Taken: Sendable {
-    let bodies = Mutex<[BodyCache.Body]>([])
+    let bodies = Mutex<[EncodedBody]>([])
   }
 
   @Test func aBodyIsEncodedOnceForAllWhoAskMeanwhile() {
@@ -148,22 +148,24 @@ struct LongBodyTests {
       LoopResources(loop: loop, sharedBodies: sharedBodies), LoopResources(loop: loop, sharedBodies: sharedBodies)
     )
     let (written, taken) = (Written(), Taken())
-    let key = BodyCache.Key(BodyFormat(view: .records, isPretty: false, acceptsGzip: false), Self.rows)
-    func ask(_ resources: LoopResources) -> BodyCache.Body? {
+    let format = BodyFormat(view: .records, isPretty: false, acceptsGzip: false)
+    func ask(_ resources: LoopResources) -> EncodedBody? {
       let list = ListEncoder(Self.rows) { writer, row in
         written.count += 1
         writer.string(row.value.node)
       }
-      return resources.body(key, Self.rows, list) { body in taken.bodies.withLock { $0.append(body) } }
+      return resources.body(format.key(of: Self.rows), format, Self.rows, list) { body in
+        taken.bodies.withLock { $0.append(body) }
+      }
     }
     #expect(ask(first) == nil && ask(second) == nil && ask(first) == nil)
     loop.advanceTime(by: .seconds(1))
     let bodies = taken.bodies.withLock { $0 }
-    #expect(bodies.count == 3 && bodies.allSatisfy { $0.bytes == bodies[0].bytes })
-    #expect(ask(second)?.bytes == bodies[0].bytes)
+    #expect(bodies.count == 3 && bodies.allSatisfy { $0 === bodies[0] })
+    #expect(ask(second) === bodies[0])
     #expect(written.count == Self.rows.count)
     // An unused body is dropped.
-    withExtendedLifetime((first, second)) { loop.advanceTime(by: LoopResources.generation * 4) }
+    withExtendedLifetime((first, second)) { loop.advanceTime(by: SharedBodies.sweepInterval * 4) }
     #expect(sharedBodies.isEmpty)
   }
 

@@ -56,7 +56,7 @@ import Testing
       ([0xDD, 0xFF, 0xFF, 0xFF, 0xFF], .tooLarge(limit: 1000)),
       ([0xDF, 0xFF, 0xFF, 0xFF, 0xFF], .tooLarge(limit: 1000)),
       ([0xC9, 0xFF, 0xFF, 0xFF, 0xFF], .tooLarge(limit: 1000)),
-      ([UInt8](repeating: 0x91, count: 600), .tooDeep(limit: MessagePackScanner.depthLimit)),
+      ([UInt8](repeating: 0x92, count: 600), .tooLarge(limit: 1000)),
     ]
     for (bytes, error) in cases {
       var scanner = MessagePackScanner(bytesMax: 1000)

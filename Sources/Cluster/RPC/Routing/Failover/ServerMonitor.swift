@@ -5,7 +5,7 @@ import ProconsulServer
 import ProconsulSubjects
 import Synchronization
 
-/// Runs `ServerChoice`: on a client for the servers of its datacenter, on a server for those of other datacenters. The probe is
+/// Runs `ServerChoice` and `LeaderShortcut`: on a client for the servers of its datacenter, on a server for those of other datacenters. The probe is
 /// `Status.RaftStats`, which Consul's servers answer, too.
 final class ServerMonitor: Sendable {
   private struct State {
@@ -59,6 +59,7 @@ final class ServerMonitor: Sendable {
       inUse.removeAll { $0.datacenter.isEmpty }
     } else if let first = servers.first {
       inUse.append(ServerUsers.Server(address: first))
+      perform(servers.withShortcut { shortcut, _ in shortcut.beginRound() }, asking: first, on: loop)
     } else {
       state.withLock { $0.isCurrent = false }
     }
@@ -92,6 +93,29 @@ final class ServerMonitor: Sendable {
     }
   }
 
+  private func perform(_ step: LeaderShortcut.Step?, asking first: String, on loop: any EventLoop) {
+    switch step {
+    case nil: break
+    case .findLeader:
+      ask("Status.Leader", at: first, on: loop) { [self] result in
+        let leader = try? String(decoding: result.get())
+        perform(servers.withShortcut { $0.named(leader, among: $1) }, asking: first, on: loop)
+      }
+    case .confirm(let address):
+      ask("Status.RaftStats", at: address, on: loop) { [servers] result in
+        let isLeader = (try? RaftStats(decoding: result.get()))?.isOfLeader == true
+        servers.withShortcut { shortcut, _ in shortcut.confirmed(address, isLeader: isLeader) }
+      }
+    }
+  }
+
+  private func ask(
+    _ method: String, at address: String, timeout: TimeAmount = TimeAmount(ServerChoice.probeTimeout),
+    on loop: any EventLoop, _ done: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
+  ) {
+    client.call(method, RPCArgument(RPCEmpty()), to: address, timeout: timeout, isRateLimited: false, on: loop, done)
+  }
+
   private func noteFirstServer(_ condition: ServerChoice.Condition, _ lastContact: Duration?) {
     let now = NIODeadline.now()
     state.withLock { state in
@@ -108,9 +132,7 @@ final class ServerMonitor: Sendable {
     _ done: @escaping @Sendable (ServerChoice.Condition, Duration?) -> Void
   ) {
     let timeout = isRemote ? Self.remoteTimeout : TimeAmount(ServerChoice.probeTimeout)
-    client.call(
-      "Status.RaftStats", RPCArgument(RPCEmpty()), to: address, timeout: timeout, isRateLimited: false, on: loop
-    ) { result in
+    ask("Status.RaftStats", at: address, timeout: timeout, on: loop) { result in
       switch result {
       case .success(let body):
         let lastContact = (try? RaftStats(decoding: body)).flatMap { GoDuration($0.lastContact)?.duration }

@@ -14,23 +14,40 @@ final class ServerUsers: Sendable {
     var datacenter = ""
   }
 
-  private let users = Mutex<[Server: [ObjectIdentifier: any ServerUser]]>([:])
+  private struct Entry {
+    let server: Server
+    var users: [ObjectIdentifier: any ServerUser] = [:]
+  }
 
-  var servers: [Server] { users.withLock { Array($0.keys) } }
+  /// A list, because few servers are in use at a time. An empty entry stays until `servers` is read.
+  private let entries = Mutex<[Entry]>([])
+
+  var servers: [Server] {
+    entries.withLock { entries in
+      entries.removeAll(where: \.users.isEmpty)
+      return entries.map(\.server)
+    }
+  }
 
   func add(_ user: any ServerUser, at server: Server) {
-    users.withLock { $0[server, default: [:]][ObjectIdentifier(user)] = user }
+    entries.withLock { entries in
+      let place = entries.firstIndex { $0.server == server } ?? entries.endIndex
+      if place == entries.endIndex { entries.append(Entry(server: server)) }
+      entries[place].users[ObjectIdentifier(user)] = user
+    }
   }
 
   func remove(_ user: any ServerUser, at server: Server) {
-    users.withLock { users in
-      users[server]?[ObjectIdentifier(user)] = nil
-      if users[server]?.isEmpty == true { users[server] = nil }
+    entries.withLock { entries in
+      guard let place = entries.firstIndex(where: { $0.server == server }) else { return }
+      entries[place].users[ObjectIdentifier(user)] = nil
     }
   }
 
   func evict(from server: Server) {
-    let evicted = users.withLock { $0.removeValue(forKey: server) } ?? [:]
-    for user in evicted.values { user.leave(server: server.address) }
+    let evicted = entries.withLock { entries in
+      entries.firstIndex { $0.server == server }.map { entries.remove(at: $0).users }
+    }
+    for user in (evicted ?? [:]).values { user.leave(server: server.address) }
   }
 }

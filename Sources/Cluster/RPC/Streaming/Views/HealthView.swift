@@ -28,7 +28,9 @@ struct HealthView: Sendable {
   mutating func clear() { self = HealthView() }
 
   /// Applies an event. Returns whether the visible content has changed.
-  mutating func receive(_ event: StreamEvent) -> Bool {
+  ///
+  /// - Parameter share: gives an equal instance, which is stored instead of the received one.
+  mutating func receive(_ event: StreamEvent, share: (ServiceInstance) -> ServiceInstance = { $0 }) -> Bool {
     if event.newSnapshotToFollow {
       incoming = []
       return false
@@ -44,11 +46,11 @@ struct HealthView: Sendable {
     if var all = incoming {
       // Moved out while it changes, so that it is not copied.
       incoming = nil
-      Self.apply(event, to: &all)
+      Self.apply(event, to: &all, share)
       incoming = all
       return false
     }
-    Self.apply(event, to: &instances)
+    Self.apply(event, to: &instances, share)
     if event.isFiltered { isFiltered = true }
     show(event.index)
     return true
@@ -59,15 +61,19 @@ struct HealthView: Sendable {
     resumeIndex = self.index
   }
 
-  private static func apply(_ event: StreamEvent, to instances: inout [ServiceInstance]) {
-    if let update = event.serviceHealth { apply(update, to: &instances) }
+  private static func apply(
+    _ event: StreamEvent, to instances: inout [ServiceInstance], _ share: (ServiceInstance) -> ServiceInstance
+  ) {
+    if let update = event.serviceHealth { apply(update, to: &instances, share) }
     // Batches are not nested.
     for event in event.batch?.events ?? [] {
-      if let update = event.serviceHealth { apply(update, to: &instances) }
+      if let update = event.serviceHealth { apply(update, to: &instances, share) }
     }
   }
 
-  private static func apply(_ update: ServiceHealthUpdate, to instances: inout [ServiceInstance]) {
+  private static func apply(
+    _ update: ServiceHealthUpdate, to instances: inout [ServiceInstance], _ share: (ServiceInstance) -> ServiceInstance
+  ) {
     guard let instance = update.instance?.instance else { return }
     let position = InstancePosition(instance)
     let index = lowerBound(of: position, in: instances)
@@ -75,9 +81,9 @@ struct HealthView: Sendable {
     if update.op == CatalogOp.deregister {
       if exists { instances.remove(at: index) }
     } else if exists {
-      instances[index] = instance
+      instances[index] = share(instance)
     } else {
-      instances.insert(instance, at: index)
+      instances.insert(share(instance), at: index)
     }
   }
 

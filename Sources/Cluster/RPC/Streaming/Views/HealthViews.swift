@@ -43,6 +43,7 @@ package final class HealthViews: HealthStreams {
   let settings: Settings
   let servers: ServerList
   let connections: StreamConnections
+  let rows: RowPool
   private let datacenter: String
   private let group: any EventLoopGroup
   private let state = Mutex(State())
@@ -52,8 +53,9 @@ package final class HealthViews: HealthStreams {
   ///   - servers: the servers to subscribe to.
   package init(
     datacenter: String, servers: ServerList, connections: StreamConnections, group: any EventLoopGroup,
-    settings: Settings = Settings()
+    rows: RowPool = RowPool(), settings: Settings = Settings()
   ) {
+    self.rows = rows
     self.datacenter = datacenter
     self.servers = servers
     self.connections = connections
@@ -173,7 +175,7 @@ extension ViewResult {
 final class ViewWaiter: PendingQuery, Sendable {
   private struct State {
     var completion: (@Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void)?
-    var deadline: Scheduled<Void>?
+    var deadline: WaitTimer?
     weak var service: ServiceSubscription?
     /// The fallback query.
     var other: (any PendingQuery)?
@@ -200,7 +202,7 @@ final class ViewWaiter: PendingQuery, Sendable {
 
   func start(_ service: ServiceSubscription, atMost limit: TimeAmount) {
     state.withLock { $0.service = service }
-    let deadline = loop.scheduleTask(in: limit) { [weak self, weak service] in
+    let deadline = WaitTimer(limit, on: loop) { [weak self, weak service] in
       guard let self, let service else { return }
       service.forget(self)
       // Without any result this is an error; otherwise the current result is returned unchanged.

@@ -214,7 +214,7 @@ final class ServiceSubscription: ServerUser, Sendable {
     }
     let (waiters, result) = state.withLock { state in
       let before = state.view.index
-      guard state.attempt == attempt, state.view.receive(event) else {
+      guard state.attempt == attempt, state.view.receive(event, share: { views.rows.share($0, on: loop) }) else {
         return ([ViewWaiter](), ViewResult(instances: [], index: 0))
       }
       state.failures = 0
