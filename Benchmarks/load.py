@@ -86,13 +86,24 @@ def grpc_calls(url: str, seconds: int, calls: int) -> Load:
     return Load(len(microseconds) / seconds, percentile(microseconds, 99) / 1000)
 
 
-def dnsperf(ip: str, questions: Sequence[str], seconds: int, outstanding: int = 200) -> Figures:
-    """Asks the questions in turn on port 8600. At least 99 % of the answers have to be free of errors."""
+def _dnsperf(ip: str, questions: Sequence[str], seconds: int, outstanding: int, *more: str) -> str:
     path = _file("questions", "".join(f"{question}\n" for question in questions))
     text = output_of(program("dnsperf", "Debian: dnsperf"), "-s", ip, "-p", "8600", "-d", path, "-l", str(seconds),
-                     "-c", "8", "-q", str(outstanding))
-    assert float(find(r"NOERROR \d+ \(([\d.]+)%\)", text)[1]) >= 99, text
+                     "-c", "8", "-q", str(outstanding), *more)
+    assert float(find(r"NOERROR \d+ \(([\d.]+)%\)", text)[1]) >= 99, text[-2000:]
+    return text
+
+
+def dnsperf(ip: str, questions: Sequence[str], seconds: int, outstanding: int = 200) -> Figures:
+    """Asks the questions in turn on port 8600. At least 99 % of the answers have to be free of errors."""
+    text = _dnsperf(ip, questions, seconds, outstanding)
     return {
         "per_s": float(find(r"Queries per second:\s+([\d.]+)", text)[1]),
         "lost_pct": float(find(r"Queries lost:\s+\d+ \(([\d.]+)%\)", text)[1]),
     }
+
+
+def dns_p99_ms(ip: str, questions: Sequence[str], seconds: int, outstanding: int) -> float:
+    """A run of its own, because printing the time of each answer slows dnsperf down."""
+    text = _dnsperf(ip, questions, seconds, outstanding, "-v")
+    return percentile([float(time) for time in re.findall(r"^> \w+ \S+ \w+ ([\d.]+)$", text, re.MULTILINE)], 99) * 1000

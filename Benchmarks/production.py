@@ -11,7 +11,7 @@ from harness.secured import create_token, secured_cluster
 
 from .agents import COMMON, FAST_RAFT, PREFIX
 from .data import LABELS, address, set_key, transact
-from .load import dnsperf, wrk
+from .load import dns_p99_ms, dnsperf, wrk
 from .measure import Figures, Run
 
 RULES = """
@@ -76,6 +76,7 @@ def datacenter(run: Run) -> Figures:
         before = cpu_us()
         figures["dns_per_s"] = dnsperf(client.ip, questions, run.seconds(), outstanding=64)["per_s"]
         figures["dns_cpu_us"] = (cpu_us() - before) / (figures["dns_per_s"] * run.seconds())
+        figures["dns_p99_ms"] = dns_p99_ms(client.ip, questions, run.seconds(2), outstanding=64)
         figures["server_mb"] = max(server.process.memory() for server in cluster.servers)
         figures["client_mb"] = client.process.memory()
     return figures
