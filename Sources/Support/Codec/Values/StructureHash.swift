@@ -13,20 +13,30 @@ public struct StructureHash: Equatable, Sendable {
 
   private init(value: UInt64) { self.value = value }
 
+  private static let offsetBasis: UInt64 = 0xCBF2_9CE4_8422_2325
+  private static let prime: UInt64 = 0x100_0000_01B3
+
   private init(bytes: some Sequence<UInt8>) {
-    var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-    for byte in bytes { hash = hash &* 0x100_0000_01B3 ^ UInt64(byte) }
+    var hash = Self.offsetBasis
+    for byte in bytes { hash = hash &* Self.prime ^ UInt64(byte) }
     value = hash
   }
 
-  private init(words: UInt64...) {
-    self.init(bytes: words.lazy.flatMap { word in (0..<8).lazy.map { UInt8(truncatingIfNeeded: word >> ($0 * 8)) } })
+  /// - Parameter start: the hash of the bytes before the word.
+  private init(word: UInt64, after start: UInt64 = offsetBasis) {
+    var hash = start
+    for place in 0..<8 { hash = hash &* Self.prime ^ (word &>> (place &* 8) & 0xFF) }
+    value = hash
   }
 
-  public init(_ text: String) { self.init(bytes: text.wireBytes) }
-  public init(_ number: Int) { self.init(words: UInt64(bitPattern: Int64(number))) }
-  public init(_ number: UInt64) { self.init(words: number) }
-  public init(_ number: Double) { self.init(words: number.bitPattern) }
+  private init(pair first: StructureHash, _ second: StructureHash) {
+    self.init(word: second.value, after: StructureHash(word: first.value).value)
+  }
+
+  public init(_ text: String) { self = text.withWireBytes { StructureHash(bytes: $0) } }
+  public init(_ number: Int) { self.init(word: UInt64(bitPattern: Int64(number))) }
+  public init(_ number: UInt64) { self.init(word: number) }
+  public init(_ number: Double) { self.init(word: number.bitPattern) }
   public init(_ flag: Bool) { self.init(bytes: [flag ? 1 : 0]) }
   /// The hash of a 32-bit integer, or of the bits of a float.
   private init(short number: UInt32) {
@@ -34,7 +44,7 @@ public struct StructureHash: Equatable, Sendable {
   }
 
   public init(list: some Sequence<StructureHash>) {
-    self = list.reduce(Self.nothing) { StructureHash(words: $0.value, $1.value) }
+    self = list.reduce(Self.nothing) { StructureHash(pair: $0, $1) }
   }
 
   public init(map: some Sequence<(String, StructureHash)>) { self = Self.nothing.joined(with: map) }
@@ -45,7 +55,7 @@ public struct StructureHash: Equatable, Sendable {
   }
 
   private func joined(with members: some Sequence<(String, StructureHash)>) -> StructureHash {
-    let joined = members.reduce(value) { $0 ^ StructureHash(words: StructureHash($1.0).value, $1.1.value).value }
+    let joined = members.reduce(value) { $0 ^ StructureHash(pair: StructureHash($1.0), $1.1).value }
     return StructureHash(value: joined)
   }
 
@@ -81,13 +91,44 @@ extension StructureHash {
   ///
   /// - Parameter except: fields to ignore.
   public init<Value: Record>(_ record: Value, except: Set<String> = []) {
-    let name = String(Value.schema.name.split(separator: ".").last ?? "")
-    let fields = Value.schema.fields.filter { !except.contains($0.name) }
-    let namespace = Self.hasNamespace(name) ? [("EnterpriseMeta", StructureHash("EnterpriseMeta", [:]))] : []
-    self = withUnsafePointer(to: record) { record in
-      let present = fields.filter { !$0.options.contains(.omitEmptyOnWire) || !$0.isEmpty(record) }
-      return StructureHash(name).joined(with: present.map { ($0.name, StructureHash($0, of: record)) } + namespace)
+    self = Layout(like: record, except: except).hash(record)
+  }
+
+  /// What the hashes of all records of one type have in common. A list of records computes it once.
+  private struct Layout {
+    private let start: StructureHash
+    private let fields: [Field]
+    /// For each field, the hash of the first half of its pair of name and value.
+    private let names: [UInt64]
+
+    init<Value: Record>(like _: Value, except: Set<String> = []) {
+      let name = String(Value.schema.name.split(separator: ".").last ?? "")
+      start = StructureHash(name, hasNamespace(name) ? ["EnterpriseMeta": StructureHash("EnterpriseMeta", [:])] : [:])
+      fields = Value.schema.fields.filter { !except.contains($0.name) }
+      names = fields.map { StructureHash(word: StructureHash($0.name).value).value }
     }
+
+    /// - Parameter record: of the type of the layout.
+    func hash(_ record: some Record) -> StructureHash {
+      withUnsafePointer(to: record) { record in
+        var hash = start.value
+        for place in fields.indices {
+          if fields[place].options.contains(.omitEmptyOnWire), fields[place].isEmpty(record) { continue }
+          hash ^= StructureHash(word: StructureHash(fields[place], of: record).value, after: names[place]).value
+        }
+        return StructureHash(value: hash)
+      }
+    }
+  }
+
+  /// - Parameter records: all of one type.
+  private init(records: [any Record]) {
+    guard let first = records.first else {
+      self = .nothing
+      return
+    }
+    let layout = Layout(like: first)
+    self.init(list: records.lazy.map { layout.hash($0) })
   }
 
   /// Whether a struct embeds one for its namespace, which is empty outside Consul Enterprise.
@@ -125,7 +166,7 @@ extension StructureHash {
     case .map(let map): self.init(map)
     case .lists(let lists): self.init(map: lists.lazy.map { ($0.key, StructureHash($0.value)) })
     case .record(let record): self.init(record)
-    case .records(let records): self.init(list: records.lazy.map { StructureHash($0) })
+    case .records(let records): self.init(records: records)
     case .recordMap(let members): self.init(map: members.lazy.map { name, record in (name, StructureHash(record)) })
     case .dynamic(let value): self.init(value)
     }
