@@ -13,6 +13,12 @@ package protocol ConfigEntrySource {
   func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind?
   /// All entries of this kind, in byte order of their lower-case names.
   func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind]
+  /// At least the entries of this kind that have the service among their `destinations`, in any order.
+  func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind]
+}
+
+extension ConfigEntrySource {
+  package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] { entries(kind) }
 }
 
 /// Why a config entry was rejected.

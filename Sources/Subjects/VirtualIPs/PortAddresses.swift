@@ -23,7 +23,7 @@ extension StateTransaction {
   mutating func releasePortAddresses(of service: String, except kept: Set<String>) {
     for row in tables.portAddresses(of: service) where !kept.contains(row.portName) {
       tables.virtualIPs.remove(row.key, owner: owner)
-      bumpIndex(IndexName.virtualIPs)
+      addressesChanged(of: ServiceKey(service), at: index)
       bumpIndex(IndexName.portVirtualIPs)
     }
   }
@@ -43,6 +43,6 @@ extension StateSnapshot {
     let addresses = tables.portAddresses(of: service).map { ($0.portName, $0.addresses) }
     return QueryResult(
       index: tables.index(of: IndexName.portVirtualIPs), value: Dictionary(addresses) { first, _ in first },
-      watch: [.index(IndexName.virtualIPs)])
+      watch: [.virtualIPs(ServiceKey(service))])
   }
 }

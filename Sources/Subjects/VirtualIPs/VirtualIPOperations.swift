@@ -161,7 +161,7 @@ extension StateTransaction {
       !isConfigured(service.name), !isLinked(service.name),
       let row = tables.virtualIPs.remove(.of(service.peer, service.name), owner: owner)
     else { return }
-    addressesChanged(of: service.peer, at: index)
+    addressesChanged(of: service, at: index)
     if service.peer.isEmpty { releasePortAddresses(of: service.name, except: []) }
     // Consul remembers only the address that was released last.
     if assignsLikeConsul { takeReleasedAddresses() }
@@ -185,13 +185,12 @@ extension StateTransaction {
   }
 
   /// Whether a terminating gateway names the service.
-  private func isLinked(_ name: String) -> Bool {
-    tables.entries(TerminatingGateway.self).contains { $0.services.contains { $0.name.isSameName(as: name) } }
-  }
+  private func isLinked(_ name: String) -> Bool { tables.isMentioned(name, as: .service(.terminatingGateway)) }
 
-  private mutating func addressesChanged(of peer: String, at index: UInt64) {
+  mutating func addressesChanged(of service: ServiceKey, at index: UInt64) {
     bumpIndex(IndexName.virtualIPs, to: index)
-    if !peer.isEmpty { bumpIndex(IndexName.importedVirtualIPs, to: index) }
+    if !service.peer.isEmpty { bumpIndex(IndexName.importedVirtualIPs, to: index) }
+    notifyWatchers(of: .virtualIPs(service))
   }
 
   // MARK: Manual virtual IPs and snapshots
@@ -224,7 +223,7 @@ extension StateTransaction {
   mutating func restore(_ row: ServiceVirtualIP) {
     var row = row
     row.service = row.service.normalized
-    addressesChanged(of: row.service.peer, at: row.modifyIndex)
+    addressesChanged(of: ServiceKey(row.service.serviceName.name, peer: row.service.peer), at: row.modifyIndex)
     if !row.portName.isEmpty { bumpIndex(IndexName.portVirtualIPs, to: row.modifyIndex) }
     tables.virtualIPs.put(Row(row), owner: owner)
   }
@@ -240,7 +239,7 @@ extension StateSnapshot {
       index: tables.index(of: IndexName.virtualIPs),
       value: row.flatMap { row in
         row.value.address == nil ? nil : (assigned: row.value.addresses, manual: row.value.manualIPs)
-      }, watch: [.index(IndexName.virtualIPs)])
+      }, watch: [.virtualIPs(ServiceKey(service))])
   }
 
   /// The assigned virtual IP of a local service, if any.
@@ -248,6 +247,6 @@ extension StateSnapshot {
     let row = tables.virtualIPs[.of("", service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
-      value: row?.value.address, watch: [.index(IndexName.virtualIPs)])
+      value: row?.value.address, watch: [.virtualIPs(ServiceKey(service))])
   }
 }

@@ -34,6 +34,18 @@ extension IndexName {
   static let importedVirtualIPs = "service-virtual-ips.imported"
 }
 
+extension WatchPoint {
+  /// The virtual IPs of a service and of its named ports.
+  static func virtualIPs(_ service: ServiceKey) -> Self {
+    .part(virtualIPTopic, name: service.name, scope: service.peer)
+  }
+
+  private static let virtualIPTopic = WatchTopic { old, new, name, peer in
+    old.virtualIPs[.of(peer, name)] !== new.virtualIPs[.of(peer, name)]
+      || old.virtualIPs.rows.differs(from: new.virtualIPs.rows, below: .of(peer, name, closed: true))
+  }
+}
+
 extension ServiceVirtualIP {
   /// The rows of a service's ports follow that of the service.
   var key: Key { .of(service.peer, service.serviceName.name, portName.isEmpty ? nil : portName) }

@@ -31,6 +31,16 @@ extension ConfigEntry {
   }
 }
 
+extension ServiceIntentions {
+  /// Like `ConfigEntry.prepared`, without the hash: that reads every source, and is computed when the entry is stored.
+  package func validated() throws(ConfigEntryError) -> ServiceIntentions {
+    var entry = self
+    entry.normalize()
+    try entry.validate()
+    return entry
+  }
+}
+
 extension ConfigEntryError {
   /// Formats several errors like Consul.
   init(list problems: [String]) { self.init(Self.list(problems)) }

@@ -3,6 +3,7 @@ import Model
 extension ServiceIntentions: EntryRules {
   mutating func normalize() {
     for index in sources.indices { sources[index].normalize(destination: name) }
+    if sources.indices.dropFirst().allSatisfy({ sources[$0 - 1].precedence >= sources[$0].precedence }) { return }
     // Sources of the same precedence keep the user's order.
     sources = sources.enumerated()
       .sorted { ($1.element.precedence, $0.offset) < ($0.element.precedence, $1.offset) }
@@ -15,16 +16,28 @@ extension ServiceIntentions: EntryRules {
     try checkMeta()
     try require(!sources.isEmpty, "Sources is empty; add a source, or delete the entry")
     try jwt?.check("JWT")
-    var seen: Set<[String]> = []
+    var seen = Set<SourceName>(minimumCapacity: sources.count)
+    let hasWildcardDestination = name == "*"
     for (index, source) in sources.enumerated() {
-      let place = "Sources[\(index)]"
-      try source.check(place, hasWildcardDestination: name == "*")
+      try source.check(SourcePlace(index: index), hasWildcardDestination: hasWildcardDestination)
+      if seen.insert(SourceName(peer: source.peer, name: source.name)).inserted { continue }
       let who = source.peer.isEmpty ? "" : "peer(\(source.peer.goQuoted)) "
-      try require(
-        seen.insert([source.peer, source.name]).inserted,
-        "\(place) repeats the source \(who)\(source.name.goQuoted); merge the two")
+      throw ConfigEntryError(
+        "\(SourcePlace(index: index)) repeats the source \(who)\(source.name.goQuoted); merge the two")
     }
   }
+}
+
+private struct SourceName: Hashable {
+  let peer: String
+  let name: String
+}
+
+/// Becomes text only in an error, since every change of an intention validates all sources of its entry.
+private struct SourcePlace: CustomStringConvertible {
+  let index: Int
+
+  var description: String { "Sources[\(index)]" }
 }
 
 private let partialWildcard = "Name: '*' cannot be part of a name; use it alone, or name one service"
@@ -43,7 +56,7 @@ extension SourceIntention {
     }
   }
 
-  fileprivate func check(_ place: String, hasWildcardDestination: Bool) throws(ConfigEntryError) {
+  fileprivate func check(_ place: SourcePlace, hasWildcardDestination: Bool) throws(ConfigEntryError) {
     try require(!name.isEmpty, "\(place).Name is required")
     try require(!name.isPartialWildcard, "\(place).\(partialWildcard)")
     try require(

@@ -5,7 +5,7 @@ struct ChainRules<Base: ConfigEntrySource> {
   private let before: Base
   private let source: ChangedEntries<Base>
   private let change: ConfigEntryChange
-  private let references: ChainReferences
+  private let references: ChainReferences<ChangedEntries<Base>>
   private let compiler: DiscoveryChainCompiler
   private let gateways: [IngressGateway]
   private let exports: PeerExports
@@ -14,15 +14,38 @@ struct ChainRules<Base: ConfigEntrySource> {
     self.before = before
     self.change = change
     source = ChangedEntries(base: before, change: change)
-    references = ChainReferences(source)
+    references = ChainReferences(source: source)
     // Target names are irrelevant here.
     compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
     gateways = source.entries(IngressGateway.self)
     exports = PeerExports(source.entries(ExportedServices.self))
   }
 
-  /// The services whose chains a change can affect: its own first, then the others in order.
-  func services(concernedBy change: ConfigEntryChange) -> [String] {
+  /// - Throws: for the first affected chain that cannot be compiled, or conflicts with entries that depend on it.
+  func check() throws(ConfigEntryError) {
+    let services = concernedServices
+    let listeners = listeners(of: Set(services))
+    for service in services { try check(service, listeners[service] ?? []) }
+  }
+
+  private typealias Listener = (gateway: String, protocol: String)
+
+  /// The ingress listeners that name each of the services.
+  private func listeners(of services: Set<String>) -> [String: [Listener]] {
+    var found: [String: [Listener]] = [:]
+    if services.isEmpty { return found }
+    for gateway in gateways {
+      for listener in gateway.listeners {
+        for service in listener.services where services.contains(service.name) {
+          found[service.name, default: []].append((gateway.name, listener.protocol))
+        }
+      }
+    }
+    return found
+  }
+
+  /// The services whose chains the change can affect: its own first, then the others in order.
+  private var concernedServices: [String] {
     let services: Set<String>
     switch change.kind {
     case .serviceRouter: services = [change.name]
@@ -49,8 +72,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     return services
   }
 
-  /// - Throws: if the chain of a service cannot be compiled, or conflicts with entries that depend on it.
-  func check(_ service: String) throws(ConfigEntryError) {
+  private func check(_ service: String, _ listeners: [Listener]) throws(ConfigEntryError) {
     if exports.include(service) { try checkReach(ofExported: service) }
     let chain: CompiledDiscoveryChain
     do {
@@ -59,7 +81,7 @@ struct ChainRules<Base: ConfigEntrySource> {
       throw ConfigEntryError(error.description)
     }
     if exports.include(service) { try checkTargets(ofExported: chain) }
-    try checkListeners(chain)
+    try check(listeners, of: chain)
     if hasPermissions(service), !ServiceProtocol.hasRequests(chain.protocol) {
       throw ConfigEntryError(
         "intentions with Permissions need HTTP, but \(service.goQuoted) has protocol "
@@ -71,22 +93,20 @@ struct ChainRules<Base: ConfigEntrySource> {
     service != "*" && source.entry(ServiceIntentions.self, service)?.hasPermissions == true
   }
 
-  private func checkListeners(_ chain: CompiledDiscoveryChain) throws(ConfigEntryError) {
-    for gateway in gateways {
-      for listener in gateway.listeners where listener.services.contains(where: { $0.name == chain.serviceName }) {
-        let expected = listener.protocol.isEmpty ? ServiceProtocol.fallback : listener.protocol
-        guard expected != chain.protocol, !tolerates(chain, on: expected, of: gateway) else { continue }
-        throw ConfigEntryError(
-          "\(chain.serviceName.goQuoted) has protocol \(chain.protocol.goQuoted), but its ingress listener has "
-            + "\(expected.goQuoted); give both the same Protocol")
-      }
+  private func check(_ listeners: [Listener], of chain: CompiledDiscoveryChain) throws(ConfigEntryError) {
+    for listener in listeners {
+      let expected = listener.protocol.isEmpty ? ServiceProtocol.fallback : listener.protocol
+      guard expected != chain.protocol, !tolerates(chain, on: expected, of: listener.gateway) else { continue }
+      throw ConfigEntryError(
+        "\(chain.serviceName.goQuoted) has protocol \(chain.protocol.goQuoted), but its ingress listener has "
+          + "\(expected.goQuoted); give both the same Protocol")
     }
   }
 
   /// A TCP listener may have a service with a layer 7 protocol as long as its chain uses no layer 7 features, since the author
   /// of the gateway may know better.
-  private func tolerates(_ chain: CompiledDiscoveryChain, on `protocol`: String, of gateway: IngressGateway) -> Bool {
-    let isWritten = change.kind == .ingressGateway && change.name == gateway.name
+  private func tolerates(_ chain: CompiledDiscoveryChain, on `protocol`: String, of gateway: String) -> Bool {
+    let isWritten = change.kind == .ingressGateway && change.name == gateway
     return !isWritten && `protocol` == ServiceProtocol.fallback && chain.nodes[chain.startNode]?.resolver != nil
   }
 

@@ -40,4 +40,10 @@ struct ChangedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
     if case .put(let entry) = change, let record = entry.as(kind) { entries.insert(record, at: place) }
     return entries
   }
+
+  func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] {
+    let entries = base.entries(kind, leadingTo: service)
+    guard Kind.kind == change.kind else { return entries }
+    return entries.filter { !$0.name.isSameName(as: change.name) } + [entry(kind, change.name)].compactMap(\.self)
+  }
 }

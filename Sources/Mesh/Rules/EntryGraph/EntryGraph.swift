@@ -22,8 +22,7 @@ package enum EntryGraph {
     case .delete: break
     }
     guard concernsChains(change) else { return }
-    let rules = ChainRules(change, in: source, datacenter: datacenter)
-    for service in rules.services(concernedBy: change) { try rules.check(service) }
+    try ChainRules(change, in: source, datacenter: datacenter).check()
   }
 
   private static func concernsChains(_ change: ConfigEntryChange) -> Bool {
@@ -82,7 +81,7 @@ package enum EntryGraph {
 extension ServiceIntentions {
   /// The distinct JWT providers of the intentions, in order of first appearance.
   fileprivate var providers: [String] {
-    let requirements = [jwt] + sources.flatMap { $0.permissions.map(\.jwt) }
+    let requirements = [jwt] + sources.flatMap(\.permissions).map(\.jwt)
     var names: [String] = []
     for provider in requirements.flatMap({ $0?.providers ?? [] }) where !names.contains(provider.name) {
       names.append(provider.name)

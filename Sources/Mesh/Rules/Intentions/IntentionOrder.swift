@@ -38,6 +38,17 @@ extension ServiceIntentions {
 
   /// The sources as intentions, in order.
   package var intentions: [Intention] { sources.map { Intention($0, of: self) } }
+
+  /// The first of the `intentions` whose source meets a condition.
+  package func intention(where isWanted: (SourceIntention) -> Bool) -> Intention? {
+    sources.first(where: isWanted).map { Intention($0, of: self) }
+  }
+
+  /// Those of the `intentions` that concern a local service as their source.
+  package func intentions(from service: String) -> [Intention] {
+    sources.filter { $0.peer.isEmpty && ($0.name == anyService || $0.name.isSameName(as: service)) }
+      .map { Intention($0, of: self) }
+  }
 }
 
 extension Intention {

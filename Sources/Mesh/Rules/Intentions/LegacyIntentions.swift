@@ -80,7 +80,10 @@ extension IntentionChange {
     case .delete: return old == nil ? [] : [deletion]
     case .create, .update, .upsert: break
     }
-    if let other = entry?.intentions.first(where: { $0.isSameSource(as: intention) && $0.id != intention.id }) {
+    let other = entry?.intention {
+      $0.isLocal && $0.name.isSameName(as: intention.sourceName) && $0.legacyID != intention.id
+    }
+    if let other {
       throw ConfigEntryError(
         "duplicate intention found: \(other.sourceName) => \(other.destinationName) (ID: \(other.id))")
     }
@@ -110,10 +113,4 @@ extension IntentionChange.Step {
 extension SourceIntention {
   /// Whether it is for services of this cluster, the only ones that older releases support.
   fileprivate var isLocal: Bool { peer.isEmpty && samenessGroup.isEmpty }
-}
-
-extension Intention {
-  fileprivate func isSameSource(as other: Intention) -> Bool {
-    sourcePeer.isEmpty && sourceSamenessGroup.isEmpty && sourceName.isSameName(as: other.sourceName)
-  }
 }

@@ -188,7 +188,7 @@ package struct IntentionCheck: ReadQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Bool> {
-    let intentions = state.intentions(about: destination, as: .destination).value
+    let intentions = state.intentions(from: source, to: destination)
     return .immediate(
       IntentionDecision(source: source, among: intentions, allowsByDefault: allowsByDefault).isAllowed)
   }

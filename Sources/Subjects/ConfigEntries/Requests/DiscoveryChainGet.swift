@@ -53,7 +53,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
       compiled = .failure(.invalid(error.description))
     }
     return QueryResult(
-      index: max(state.configEntryIndex, roots.index, ports.index), value: compiled,
+      index: max(state.configEntryIndex, roots.index, addresses.index), value: compiled,
       watch: source.points + addresses.watch + roots.watch)
   }
 

@@ -14,6 +14,18 @@ extension Tables: ConfigEntrySource {
   package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
     configEntries.rows.values(prefix: .of(Kind.kind.rawValue, closed: true)).compactMap { $0.entry.as(Kind.self) }
   }
+
+  package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] {
+    entries(kind, mentioning: [service], as: .service(Kind.kind))
+  }
+
+  /// The names of the services whose service-defaults have a `Destination`.
+  var destinations: [String] { entries(ServiceDefaults.self, mentioning: [""], as: .destination).map(\.name) }
+
+  /// The entries that may have intentions with a local service as their source.
+  func intentionEntries(from source: String) -> [ServiceIntentions] {
+    entries(ServiceIntentions.self, mentioning: [source, anyService], as: .source)
+  }
 }
 
 extension StateSnapshot: ConfigEntrySource {
@@ -43,13 +55,13 @@ extension StateSnapshot: ConfigEntrySource {
 
   /// All intentions, in order of precedence.
   package func intentions() -> QueryResult<[Intention]> {
-    intentions { $0.flatMap(\.intentions) }
+    ordered(tables.entries(ServiceIntentions.self).flatMap(\.intentions))
   }
 
   /// The intentions with a service as source or destination, in order of precedence.
   package func intentions(about service: String, as side: IntentionSide) -> QueryResult<[Intention]> {
     guard side == .destination else {
-      return intentions { $0.flatMap(\.intentions).filter { $0.concerns(service, as: .source) } }
+      return ordered(tables.intentionEntries(from: service).flatMap { $0.intentions(from: service) })
     }
     let entries = Set([service, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
     return QueryResult(
@@ -57,12 +69,18 @@ extension StateSnapshot: ConfigEntrySource {
       watch: [.configEntry(.serviceIntentions, service.folded), .configEntry(.serviceIntentions, anyService)])
   }
 
+  /// The intentions that decide whether one service may call another, in order of precedence.
+  func intentions(from source: String, to destination: String) -> [Intention] {
+    let entries = Set([destination, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
+    return entries.flatMap { $0.intentions(from: source) }.inOrder()
+  }
+
   /// An intention by source and destination.
   package func intention(source: String, destination: String) -> QueryResult<Intention?> {
     QueryResult(
       index: configEntryIndex,
-      value: tables.entry(ServiceIntentions.self, destination)?.intentions
-        .first { $0.sourceName == source && $0.sourcePeer.isEmpty && $0.sourceSamenessGroup.isEmpty },
+      value: tables.entry(ServiceIntentions.self, destination)?
+        .intention { $0.name == source && $0.peer.isEmpty && $0.samenessGroup.isEmpty },
       watch: [.configEntry(.serviceIntentions, destination.folded)])
   }
 
@@ -70,11 +88,11 @@ extension StateSnapshot: ConfigEntrySource {
   package func intention(id: String) -> QueryResult<Intention?> {
     QueryResult(
       index: configEntryIndex,
-      value: tables.legacyIntentions(id: id)?.intentions.first { $0.id == id },
+      value: tables.legacyIntentions(id: id)?.intention { $0.legacyID == id },
       watch: [.configEntries(.serviceIntentions)])
   }
 
-  /// The result of changing one intention in its config entry.
+  /// The result of changing one intention in its config entry, without the hash.
   ///
   /// - Throws: `ConfigEntryError` if the change is invalid.
   package func outcome(of op: IntentionOp, _ mutation: IntentionMutation) throws(ConfigEntryError)
@@ -83,9 +101,7 @@ extension StateSnapshot: ConfigEntrySource {
     try tables.outcome(of: op, mutation)
   }
 
-  private func intentions(_ choose: ([ServiceIntentions]) -> [Intention]) -> QueryResult<[Intention]> {
-    QueryResult(
-      index: configEntryIndex,
-      value: choose(tables.entries(ServiceIntentions.self)).inOrder(), watch: [.configEntries(.serviceIntentions)])
+  private func ordered(_ intentions: [Intention]) -> QueryResult<[Intention]> {
+    QueryResult(index: configEntryIndex, value: intentions.inOrder(), watch: [.configEntries(.serviceIntentions)])
   }
 }

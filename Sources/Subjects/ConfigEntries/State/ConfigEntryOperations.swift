@@ -66,6 +66,7 @@ extension StateTransaction {
     try check(.delete(kind, name: row.entry.name), datacenter)
     let links = linkedServices(before: kind, name)
     tables.configEntries.remove(key, owner: owner)
+    updateMentions(from: row.entry, to: nil)
     configEntryChanged(kind, name)
     if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
     if let links { linksChanged(of: name, before: links) }
@@ -86,8 +87,13 @@ extension StateTransaction {
 
   /// Stores an entry unchanged, with its own indexes.
   mutating func store(_ entry: ConfigEntry) {
-    tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
+    put(entry)
     configEntryChanged(entry.kind, entry.name)
+  }
+
+  private mutating func put(_ entry: ConfigEntry) {
+    let old = tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
+    updateMentions(from: old?.entry, to: entry)
   }
 
   private mutating func configEntryChanged(_ kind: ConfigEntryKind, _ name: String) {
@@ -114,7 +120,7 @@ extension StateTransaction {
 
   /// Converts a command of releases before 1.9.
   private func steps(_ op: IntentionOp, _ intention: Intention) throws(StateError) -> [IntentionChange.Step] {
-    let old = tables.legacyIntentions(id: intention.id)?.intentions.first { $0.id == intention.id }
+    let old = tables.legacyIntentions(id: intention.id)?.intention { $0.legacyID == intention.id }
     do throws(ConfigEntryError) {
       return try IntentionChange.steps(
         op, legacy: intention, replacing: old, entry: tables.entry(ServiceIntentions.self, intention.destinationName))
@@ -151,7 +157,7 @@ extension StateTransaction {
         let entry = tables.entry(ServiceIntentions.self, destination)
         let converted = try ServiceIntentions.converted(group, destination: destination, entry: entry)
         guard let converted else { continue }
-        tables.configEntries.put(ConfigEntryRow(ConfigEntry(converted)), owner: owner)
+        put(ConfigEntry(converted))
         bumpIndex(IndexName.configEntries, to: converted.common.modifyIndex)
       } catch {
         throw .inconsistent(
@@ -171,16 +177,13 @@ extension Tables {
       mutation.id.isEmpty
       ? entry(ServiceIntentions.self, mutation.destination.name) : legacyIntentions(id: mutation.id)
     let outcome = try IntentionChange.outcome(op, mutation, entry: entry)
-    guard case .write(let written) = outcome,
-      let prepared = try ConfigEntry(written).prepared().as(ServiceIntentions.self)
-    else { return outcome }
-    return .write(prepared)
+    guard case .write(let written) = outcome else { return outcome }
+    return .write(try written.validated())
   }
 
   /// The config entry with an intention of the legacy API.
   func legacyIntentions(id: String) -> ServiceIntentions? {
-    let rows = configEntries.index(Schemas.ConfigEntryIndex.legacyIntention).values(prefix: .of(id, closed: true))
-    return rows.lazy.compactMap { $0.entry.as(ServiceIntentions.self) }.first { entry in
+    entries(ServiceIntentions.self, mentioning: [id], as: .legacyID).first { entry in
       entry.sources.contains { $0.legacyID == id }
     }
   }

@@ -9,20 +9,7 @@ extension Tables {
 }
 
 extension Schemas {
-  static let configEntries = TableKey<ConfigEntryRow>(
-    primary: { .of($0.entry.kind.rawValue, $0.entry.name) },
-    indexes: [
-      .init { row in
-        guard let intentions = row.entry.as(ServiceIntentions.self) else { return [] }
-        return intentions.sources.filter { !$0.legacyID.isEmpty }.map { .of($0.legacyID, row.entry.name) }
-      }
-    ])
-
-  enum ConfigEntryIndex {
-    /// Only intentions of the legacy API, by id and entry name: duplicates of an id are then found in the same order by all
-    /// servers, including those that restored a snapshot.
-    static let legacyIntention = 0
-  }
+  static let configEntries = TableKey<ConfigEntryRow>(primary: { .of($0.entry.kind.rawValue, $0.entry.name) })
 }
 
 extension IndexName {

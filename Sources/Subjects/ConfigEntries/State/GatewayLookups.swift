@@ -17,7 +17,7 @@ extension Tables {
 
   private func links(of gateway: IngressGateway) -> [GatewayService] {
     gateway.listeners.flatMap { listener in
-      let candidates = names(ofKind: KindOf.connectEnabled).filter { speaks($0, listener.protocol) }
+      let candidates = { names(ofKind: KindOf.connectEnabled).filter { speaks($0, listener.protocol) } }
       return expand(gateway.common, listener.services, candidates, \.name) { link, service in
         link.port = listener.port
         link.protocol = listener.protocol
@@ -27,8 +27,8 @@ extension Tables {
   }
 
   private func links(of gateway: TerminatingGateway) -> [GatewayService] {
-    let candidates = names(ofKind: KindOf.typical) + entries(ServiceDefaults.self).map(\.common.name)
-    return expand(gateway.common, gateway.services, candidates.filter(isOutsideMesh), \.name) { link, service in
+    let candidates = { (names(ofKind: KindOf.typical) + destinations).filter(isOutsideMesh) }
+    return expand(gateway.common, gateway.services, candidates, \.name) { link, service in
       link.caFile = service.caFile
       link.certFile = service.certFile
       link.keyFile = service.keyFile
@@ -39,13 +39,13 @@ extension Tables {
 
   /// One link for each named service and, for the wildcard, for each other candidate.
   private func expand<Service>(
-    _ gateway: ConfigEntryFields, _ services: [Service], _ candidates: [String], _ name: (Service) -> String,
+    _ gateway: ConfigEntryFields, _ services: [Service], _ candidates: () -> [String], _ name: (Service) -> String,
     _ fill: (inout GatewayService, Service) -> Void
   ) -> [GatewayService] {
     var taken = Set(services.map { name($0).folded })
     return services.flatMap { service in
       let isWildcard = name(service) == anyService
-      let names = isWildcard ? candidates.filter { taken.insert($0.folded).inserted } : [name(service)]
+      let names = isWildcard ? candidates().filter { taken.insert($0.folded).inserted } : [name(service)]
       return names.map { name in
         var link = GatewayService()
         link.gateway = ServiceName(gateway.name)
@@ -74,11 +74,10 @@ extension Tables {
         }
       }.map(\.common.name)
     case .terminatingGateway:
-      return entries(TerminatingGateway.self).filter { gateway in
-        gateway.services.contains {
-          $0.name == anyService ? isOutsideMesh(service) : $0.name.isSameName(as: service)
-        }
-      }.map(\.common.name)
+      let names =
+        (service == anyService ? [] : [service])
+        + (hasTerminatingWildcard && isOutsideMesh(service) ? [anyService] : [])
+      return entries(TerminatingGateway.self, mentioning: names, as: .service(kind)).map(\.common.name)
     case .apiGateway:
       // A bound gateway also lists the former services of its routes.
       let candidates = entries(BoundAPIGateway.self).filter { gateway in
@@ -91,7 +90,21 @@ extension Tables {
     }
   }
 
+  /// What the result of `gateways` depends on, except for the entries of API gateways and their routes.
+  fileprivate func watch(_ kind: ConfigEntryKind, leadingTo service: ServiceKey) -> [WatchPoint] {
+    let defaults = WatchPoint.configEntry(.serviceDefaults, service.name)
+    switch kind {
+    case .ingressGateway: return [.configEntries(kind), .configEntries(.proxyDefaults), defaults, .connect(service)]
+    case .terminatingGateway:
+      return [service.name, anyService].map { .mentions(of: $0, as: .service(kind)) }
+        + (hasTerminatingWildcard ? [defaults, .instances(service)] : [])
+    default: return []
+    }
+  }
+
   // MARK: Wildcard candidates
+
+  private var hasTerminatingWildcard: Bool { isMentioned(anyService, as: .service(.terminatingGateway)) }
 
   private func names(ofKind kind: String) -> [String] {
     kindNames.rows.values(prefix: .of(kind, closed: true)).map(\.name)
@@ -122,15 +135,15 @@ extension StateSnapshot {
     let services = tables.services(behindGateway: gateway)
     let exists = [ConfigEntryKind.ingressGateway, .terminatingGateway]
       .contains { tables.configEntry($0, gateway) != nil }
-    return following(services, catalog: exists)
+    return following(services, catalog: exists, [tables.entry(IngressGateway.self, gateway)].compactMap(\.self))
   }
 
   /// The links of all gateways.
   package func gatewayServices() -> QueryResult<[GatewayService]> {
-    let names = tables.entries(IngressGateway.self).map(\.common.name)
+    let ingress = tables.entries(IngressGateway.self)
     let others = tables.entries(TerminatingGateway.self).map(\.common.name)
-    let all = Set(names + others).sorted(by: bytewiseLess)
-    return following(all.flatMap { tables.services(behindGateway: $0) }, catalog: !all.isEmpty)
+    let all = Set(ingress.map(\.common.name) + others).sorted(by: bytewiseLess)
+    return following(all.flatMap { tables.services(behindGateway: $0) }, catalog: !all.isEmpty, ingress)
   }
 
   /// The instances of the datacenter's mesh gateways, with their checks.
@@ -166,7 +179,8 @@ extension StateSnapshot {
   ) -> QueryResult<[ServiceEntry]> {
     guard service.peer.isEmpty else { return QueryResult(index: 0, value: [], watch: [.connect(service)]) }
     let names = tables.gateways(kind, leadingTo: service.name).map { ServiceKey($0) }
-    var result = following([ServiceEntry](), catalog: !tables.isEmpty(kind))
+    var result = QueryResult<[ServiceEntry]>(
+      index: linkIndex(catalog: !tables.isEmpty(kind)), value: [], watch: tables.watch(kind, leadingTo: service))
     for name in names {
       let found = instances(of: name, Schemas.ServiceIndex.name).filter { $0.service.value.kind == kind.rawValue }
       result.value += found
@@ -178,17 +192,24 @@ extension StateSnapshot {
 
   /// A result that depends on the gateways' config entries.
   ///
-  /// - Parameter catalog: whether it also depends on the catalog and the services' protocols.
-  private func following<Value>(_ value: Value, catalog: Bool) -> QueryResult<Value> {
-    var indexes = [IndexName.gatewayServices]
-    var watch: [WatchPoint] = []
-    if catalog {
-      indexes += [IndexName.kindNames(KindOf.typical), IndexName.kindNames(KindOf.connectEnabled)]
-      watch = [.configEntries(.serviceDefaults), .configEntries(.proxyDefaults)]
+  /// - Parameters:
+  ///   - catalog: whether it also depends on the catalog and on service-defaults.
+  ///   - ingress: the ingress gateways in it. Their wildcards depend on the protocols of all services.
+  private func following<Value>(_ value: Value, catalog: Bool, _ ingress: [IngressGateway]) -> QueryResult<Value> {
+    var watch = linkIndexNames(catalog: catalog).map { WatchPoint.index($0) }
+    if catalog { watch.append(.mentions(of: "", as: .destination)) }
+    if ingress.flatMap(\.listeners).contains(where: { $0.services.contains { $0.name == anyService } }) {
+      watch += [.configEntries(.serviceDefaults), .configEntries(.proxyDefaults)]
     }
-    let index = indexes.map { tables.index(of: $0) }.max() ?? 0
-    return QueryResult(
-      index: catalog ? max(index, configEntryIndex) : index, value: value, watch: watch + indexes.map { .index($0) })
+    return QueryResult(index: linkIndex(catalog: catalog), value: value, watch: watch)
+  }
+
+  private func linkIndex(catalog: Bool) -> UInt64 {
+    linkIndexNames(catalog: catalog).reduce(catalog ? configEntryIndex : 0) { max($0, tables.index(of: $1)) }
+  }
+
+  private func linkIndexNames(catalog: Bool) -> [String] {
+    [IndexName.gatewayServices] + (catalog ? [KindOf.typical, KindOf.connectEnabled].map(IndexName.kindNames) : [])
   }
 }
 

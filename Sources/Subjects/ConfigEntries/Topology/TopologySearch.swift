@@ -74,7 +74,7 @@ struct TopologySearch {
   private func decision(_ source: String, _ destination: String) -> IntentionSummary {
     IntentionSummary(
       IntentionDecision(
-        source: source, among: state.intentions(about: destination, as: .destination).value,
+        source: source, among: state.intentions(from: source, to: destination),
         allowsByDefault: server.allowsByDefault),
       allowsByDefault: server.allowsByDefault)
   }

@@ -12,7 +12,9 @@ where Reply == [ServiceName], Request == ServiceSpecificRequest, Response == Ind
   var allowsByDefault: Bool { get set }
   init(service: String)
   /// The names of the candidate upstreams.
-  func candidates(in state: StateSnapshot) -> QueryResult<[String]>
+  ///
+  /// - Parameter entries: only their destinations are of interest; nil for all.
+  func candidates(in state: StateSnapshot, among entries: [ServiceIntentions]?) -> QueryResult<[String]>
 }
 
 extension UpstreamQuery {
@@ -23,18 +25,23 @@ extension UpstreamQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> {
-    let found = candidates(in: state)
+    let entries = state.tables.intentionEntries(from: service)
+    let general = entries.first { $0.name == anyService }?.intentions(from: service) ?? []
+    let allowsOthers = mayCall(general)
+    let decisions = Dictionary(entries.map { (Key.of($0.name), mayCall($0.intentions(from: service) + general)) }) {
+      $1
+    }
+    let found = candidates(in: state, among: allowsOthers ? nil : entries)
+    let allowed = decisions.isEmpty ? found.value : found.value.filter { decisions[.of($0)] ?? allowsOthers }
     return QueryResult(
-      index: max(found.index, state.configEntryIndex),
-      value: found.value.filter { mayCall($0, state) }.map { ServiceName($0) },
-      watch: found.watch + [.configEntries(.serviceIntentions)])
+      index: max(found.index, state.configEntryIndex), value: allowed.map { ServiceName($0) },
+      watch: found.watch + [.mentions(of: service, as: .source), .mentions(of: anyService, as: .source)])
   }
 
   /// An intention with L7 permissions may allow some requests.
-  private func mayCall(_ name: String, _ state: StateSnapshot) -> Bool {
+  private func mayCall(_ intentions: [Intention]) -> Bool {
     IntentionDecision(
-      source: service, among: state.intentions(about: name, as: .destination).value, allowsByDefault: allowsByDefault,
-      allowsPermissions: true
+      source: service, among: intentions.inOrder(), allowsByDefault: allowsByDefault, allowsPermissions: true
     ).isAllowed
   }
 
@@ -52,8 +59,11 @@ package struct IntentionUpstreams: UpstreamQuery, CacheableQuery {
 
   package init(service: String) { self.service = service }
 
-  package func candidates(in state: StateSnapshot) -> QueryResult<[String]> {
-    state.serviceNames(kind: KindOf.connectEnabled)
+  package func candidates(in state: StateSnapshot, among entries: [ServiceIntentions]?) -> QueryResult<[String]> {
+    guard let entries else { return state.serviceNames(kind: KindOf.connectEnabled) }
+    let names = entries.compactMap { state.tables.kindNames[.of(KindOf.connectEnabled, $0.name)]?.name }
+    let index = IndexName.kindNames(KindOf.connectEnabled)
+    return QueryResult(index: state.tables.index(of: index), value: names, watch: [.index(index)])
   }
 }
 
@@ -65,9 +75,10 @@ package struct IntentionDestinations: UpstreamQuery, CacheableQuery {
 
   package init(service: String) { self.service = service }
 
-  package func candidates(in state: StateSnapshot) -> QueryResult<[String]> {
-    let names = state.entries(ServiceDefaults.self).filter { $0.destination != nil }.map(\.name)
-    return QueryResult(index: state.configEntryIndex, value: names, watch: [.configEntries(.serviceDefaults)])
+  package func candidates(in state: StateSnapshot, among entries: [ServiceIntentions]?) -> QueryResult<[String]> {
+    let defaults = entries?.compactMap { state.entry(ServiceDefaults.self, $0.name) }
+    let names = defaults?.filter { $0.destination != nil }.map(\.name) ?? state.tables.destinations
+    return QueryResult(index: state.configEntryIndex, value: names, watch: [.mentions(of: "", as: .destination)])
   }
 }
 

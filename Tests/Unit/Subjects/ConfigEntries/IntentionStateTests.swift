@@ -230,8 +230,10 @@ import Testing
       Issue.record("no entry would be written")
       return
     }
-    #expect(entry.sources.map(\.precedence) == [9] && entry.common.hash != 0)
+    #expect(entry.sources.map(\.precedence) == [9])
     #expect(catalog.entries.isEmpty)
+    catalog.intention(.upsert, "web", "db", value: mutation.value)
+    #expect(catalog.entries.map(\.record.common.hash) == [ConfigEntry(entry).hashed().record.common.hash])
     mutation.value = intentionSource("web", "maybe")
     #expect(throws: ConfigEntryError.self) { try catalog.state.outcome(of: .upsert, mutation) }
   }
