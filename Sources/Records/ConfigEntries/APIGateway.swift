@@ -95,7 +95,7 @@ public struct GatewayJWTRequirement: Record {
 }
 
 /// A reference to a config entry, or to a section of one.
-public struct ResourceReference: Record {
+public struct ResourceReference: Record, Hashable {
   public var kind = ""
   public var name = ""
   public var sectionName = ""

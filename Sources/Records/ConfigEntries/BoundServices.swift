@@ -5,6 +5,12 @@ public struct BoundServices: Sendable, Equatable {
 
   public init() {}
 
+  /// - Parameter routes: by service name.
+  package init(_ routes: [String: [ResourceReference]]) {
+    self.routes = routes.compactMap { $0.value.isEmpty ? nil : (service: $0.key, routes: $0.value) }
+      .sorted { bytewiseLess($0.service, $1.service) }
+  }
+
   /// The routes that lead to a service.
   public subscript(service: String) -> [ResourceReference] {
     get { routes.first { $0.service == service }?.routes ?? [] }
@@ -41,18 +47,19 @@ extension BoundServices: FieldValue {
     }
   }
   public init(from reader: inout MessagePackReader) throws(MessagePackError) {
-    self.init()
-    guard let count = try reader.mapHeader() else { return }
-    try reader.nested { (reader) throws(MessagePackError) in
-      for _ in 0..<count {
-        let service = try ServiceName(from: &reader)
-        self[service.name] = try [ResourceReference](from: &reader)
+    var routes: [String: [ResourceReference]] = [:]
+    if let count = try reader.mapHeader() {
+      try reader.nested { (reader) throws(MessagePackError) in
+        for _ in 0..<count {
+          let service = try ServiceName(from: &reader)
+          routes[service.name] = try [ResourceReference](from: &reader)
+        }
       }
     }
+    self.init(routes)
   }
   public init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError) {
-    self.init()
-    for (service, routes) in try [String: [ResourceReference]](from: value, context) { self[service] = routes }
+    self.init(try [String: [ResourceReference]](from: value, context))
   }
   public var selected: Selected { .absent }
   public static var shape: Shape { .hidden }

@@ -14,6 +14,8 @@ final class GatewayController: LeaderTask {
   private struct State {
     var isLeading = false
     var isDue = false
+    /// The entries that commands have named since the last run; nil if anything may have changed.
+    var changed: [(kind: ConfigEntryKind, name: String)]?
   }
 
   private let datacenter: String
@@ -21,6 +23,8 @@ final class GatewayController: LeaderTask {
   private let loop: any EventLoop
   private let propose: @Sendable (Command) -> Void
   private let state = Mutex(State())
+  /// Used on `loop` only, so that the thread that applies the log never waits for a run.
+  private let binding = Mutex<APIGatewayBinding?>(nil)
 
   init(
     datacenter: String, store: StateStore, loop: any EventLoop, propose: @escaping @Sendable (Command) -> Void
@@ -32,19 +36,30 @@ final class GatewayController: LeaderTask {
   }
 
   func startLeading() {
-    state.withLock { $0.isLeading = true }
-    entriesChanged()
+    state.withLock { state in
+      state.isLeading = true
+      state.changed = nil
+    }
+    schedule()
   }
 
-  func stopLeading() { state.withLock { $0.isLeading = false } }
+  func stopLeading() {
+    state.withLock { state in
+      state.isLeading = false
+      state.changed = nil
+    }
+    loop.execute { self.binding.withLock { $0 = nil } }
+  }
 
   func applied(_ batch: AppliedBatch) {
-    let requests = batch.commands(ConfigEntryRequest.self)
-    if requests.contains(where: { APIGatewayBinding.isConcerned(by: $0.command.entry.kind) }) { entriesChanged() }
+    let names = batch.commands(ConfigEntryRequest.self).map { ($0.command.entry.kind, $0.command.entry.name) }
+    if names.isEmpty { return }
+    state.withLock { $0.changed?.append(contentsOf: names) }
+    schedule()
   }
 
-  /// Schedules a run after a change of relevant config entries. Several changes share one run.
-  func entriesChanged() {
+  /// Several changes share one run.
+  private func schedule() {
     let isNew = state.withLock {
       guard $0.isLeading, !$0.isDue else { return false }
       $0.isDue = true
@@ -54,15 +69,22 @@ final class GatewayController: LeaderTask {
   }
 
   private func bind() {
-    let isLeading = state.withLock {
-      $0.isDue = false
-      return $0.isLeading
+    let due = state.withLock { state in
+      defer {
+        state.isDue = false
+        if state.isLeading { state.changed = [] }
+      }
+      return state
     }
-    guard isLeading else { return }
+    guard due.isLeading else { return }
+    // It has at least the changes that were noted, since batches are published before they are reported.
     let current = store.current
-    for change in APIGatewayBinding.changes(in: current, datacenter: datacenter, now: WallClock.now()) {
-      propose(command(change, in: current))
+    let changes = binding.withLock { binding in
+      if due.changed == nil || binding == nil { binding = APIGatewayBinding(datacenter: datacenter) }
+      for (kind, name) in due.changed ?? [] { binding?.entryChanged(kind, name) }
+      return binding?.changes(in: current, now: WallClock.now()) ?? []
     }
+    for change in changes { propose(command(change, in: current)) }
   }
 
   private func command(_ change: ConfigEntryChange, in current: StateSnapshot) -> Command {
