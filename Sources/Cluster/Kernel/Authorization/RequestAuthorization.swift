@@ -35,7 +35,7 @@ package struct RequestAuthorization: Sendable {
 
 /// Detects changes to the permissions of a subscriber's token, which end its stream.
 package final class StreamAuthorization: Sendable {
-  private let token: String
+  package let token: String
   private let seen: ObjectIdentifier?
   private let resolver: any AuthorizerResolver
 

@@ -71,7 +71,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     while true {
       let state = store.current
       guard !permissions.audience.hasChanged() else { return finish(Self.reset) }
-      watch = store.register(StateSnapshot.accessWatch, seen: state) { [weak self] _ in
+      watch = store.register(state.accessWatch(of: permissions.audience.token), seen: state) { [weak self] _ in
         guard let self else { return }
         loop.execute { self.watchPermissions() }
       }

@@ -56,7 +56,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
       } catch {
         return finish(.failure(error))
       }
-      let points = access == nil ? found.result.watch : found.result.watch + StateSnapshot.accessWatch
+      let points = access.map { found.result.watch + snapshot.accessWatch(of: $0.token) } ?? found.result.watch
       watch = store.register(points, seen: snapshot) { [weak self] restored in
         guard let self else { return }
         loop.execute { self.watchFired(restored: restored) }

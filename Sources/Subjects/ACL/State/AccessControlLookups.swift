@@ -2,8 +2,8 @@ import Model
 import ProconsulStore
 
 extension StateSnapshot {
-  /// Watches everything that can change a token's permissions.
-  package static let accessWatch: [WatchPoint] = [
+  /// Watches everything that can change the permissions of any token.
+  static let accessWatch: [WatchPoint] = [
     .index(IndexName.aclTokens), .index(IndexName.aclPolicies), .index(IndexName.aclRoles),
   ]
 

@@ -76,7 +76,7 @@ extension StateTransaction {
     token.createIndex = old?.createIndex ?? index
     token.modifyIndex = index
     if let old, !old.accessorID.isSameName(as: token.accessorID) {
-      tables.aclTokens.remove(.of(old.accessorID), owner: owner)
+      deleteToken(old.accessorID)
     }
     store(token)
   }
@@ -117,12 +117,14 @@ extension StateTransaction {
     if token.accessorID.isEmpty { token.accessorID = token.substituteAccessor }
     if let policy = token.replaceOwnRules() { store(policy) }
     if token.hash.bytes.isEmpty { token.hash = token.contentHash }
-    tables.aclTokens.put(Row(token), owner: owner)
-    accessChanged(IndexName.aclTokens)
+    let old = tables.aclTokens.put(Row(token), owner: owner)
+    accessChanged(IndexName.aclTokens, .aclToken(token.secretID))
+    if let old { notifyWatchers(of: .aclToken(old.value.secretID)) }
   }
 
   private mutating func deleteToken(_ accessor: String) {
-    if tables.aclTokens.remove(.of(accessor), owner: owner) != nil { accessChanged(IndexName.aclTokens) }
+    guard let old = tables.aclTokens.remove(.of(accessor), owner: owner) else { return }
+    accessChanged(IndexName.aclTokens, .aclToken(old.value.secretID))
   }
 
   // MARK: Policies and roles
@@ -169,11 +171,11 @@ extension StateTransaction {
     policy.translateRules()
     if policy.hash.bytes.isEmpty { policy.hash = policy.contentHash }
     tables.aclPolicies.put(Row(policy), owner: owner)
-    accessChanged(IndexName.aclPolicies)
+    accessChanged(IndexName.aclPolicies, .aclPolicy(policy.id))
   }
 
   private mutating func deletePolicy(_ id: String) {
-    if tables.aclPolicies.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclPolicies) }
+    if tables.aclPolicies.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclPolicies, .aclPolicy(id)) }
   }
 
   private mutating func setRole(_ role: ACLRole, allowsMissingLinks: Bool) throws(StateError) {
@@ -190,11 +192,11 @@ extension StateTransaction {
     var role = role
     if role.hash.bytes.isEmpty { role.hash = role.contentHash }
     tables.aclRoles.put(Row(role), owner: owner)
-    accessChanged(IndexName.aclRoles)
+    accessChanged(IndexName.aclRoles, .aclRole(role.id))
   }
 
   private mutating func deleteRole(_ id: String) {
-    if tables.aclRoles.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclRoles) }
+    if tables.aclRoles.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclRoles, .aclRole(id)) }
   }
 
   // MARK: Auth methods and their rules
@@ -242,8 +244,9 @@ extension StateTransaction {
     }
   }
 
-  private mutating func accessChanged(_ table: String) {
+  private mutating func accessChanged(_ table: String, _ row: WatchPoint) {
     tables.accessChanges &+= 1
     bumpIndex(table)
+    notifyWatchers(of: row)
   }
 }

@@ -1,0 +1,39 @@
+import Model
+import ProconsulStore
+
+extension StateSnapshot {
+  /// A token with more links watches all policies and roles, since each of its blocking queries holds the points.
+  private static let linkLimit = 8
+
+  /// Watches what can change the permissions of one token, so that logins and other tokens do not wake its queries.
+  ///
+  /// - Parameter token: the secret in a request; "" for the anonymous token.
+  package func accessWatch(of token: String) -> [WatchPoint] {
+    let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
+    // It may be a token of the primary datacenter that links to replicated policies and roles.
+    guard let row = aclTokenRow(secret: secret) else { return Self.accessWatch }
+    let roles = row.value.roles
+    let policies = row.value.policies + roles.flatMap { tables.aclRoles[.of($0.id)]?.value.policies ?? [] }
+    if roles.count + policies.count > Self.linkLimit {
+      return [.aclToken(secret), .index(IndexName.aclPolicies), .index(IndexName.aclRoles)]
+    }
+    return [.aclToken(secret)] + roles.map { .aclRole($0.id) } + policies.map { .aclPolicy($0.id) }
+  }
+}
+
+extension WatchPoint {
+  /// The token that a secret resolves to.
+  static func aclToken(_ secret: Secret) -> Self { .part(tokenTopic, name: secret.revealed) }
+  static func aclPolicy(_ id: String) -> Self { .part(policyTopic, name: id.folded) }
+  static func aclRole(_ id: String) -> Self { .part(roleTopic, name: id.folded) }
+
+  private static let tokenTopic = WatchTopic { old, new, secret, _ in
+    let key = Schemas.secretKey(Secret(secret))
+    let index = Schemas.ACLTokenIndex.secret
+    return old.aclTokens.index(index).value(key) !== new.aclTokens.index(index).value(key)
+  }
+  private static let policyTopic = WatchTopic { old, new, id, _ in
+    old.aclPolicies[.of(id)] !== new.aclPolicies[.of(id)]
+  }
+  private static let roleTopic = WatchTopic { old, new, id, _ in old.aclRoles[.of(id)] !== new.aclRoles[.of(id)] }
+}
