@@ -106,7 +106,7 @@ struct ResourceDelivery: Sendable {
 
   /// Whether Envoy has subscribed to listeners and to all routes that they refer to.
   private var hasSubscribed: Bool {
-    listeners.isSubscribed && routes.wanted.keys.allSatisfy { routes.names.contains($0) }
+    listeners.isSubscribed && routes.unsubscribed.isEmpty
   }
 
   /// Whether a response is in flight.
@@ -135,9 +135,7 @@ struct ResourceDelivery: Sendable {
   private var hasClusters: Bool {
     guard clusters.isSettled, !endpoints.isWaiting else { return false }
     return hasStoppedWaiting
-      || endpoints.wanted.keys.allSatisfy { cluster in
-        endpoints.names.contains(cluster) || clusters.known[cluster] == nil || clusters.refused[cluster] != nil
-      }
+      || endpoints.unsubscribed.allSatisfy { clusters.known[$0] == nil || clusters.refused[$0] != nil }
   }
 
   /// Whether listeners and routes no longer refer to obsolete clusters. If Envoy rejected an update, its old version is

@@ -23,7 +23,7 @@ struct TypeProgress: Sendable {
   private var isWildcard = false
   /// Whether Envoy has received a response. It waits for the first one, even an empty one.
   private var hasResponded = false
-  private(set) var names: Set<String> = []
+  private var names: Set<String> = []
   private(set) var wanted: ResourceVersions = [:]
   /// The versions that Envoy has, including those in flight.
   private(set) var known: ResourceVersions = [:]
@@ -32,6 +32,8 @@ struct TypeProgress: Sendable {
   /// The resources of a rejected response. Each is resent alone to find the culprit.
   private var suspects: Set<String> = []
   private(set) var flight: Flight?
+  /// The names for which something may be left to do. Each event looks only at these, since there can be thousands of others.
+  private(set) var open: Set<String> = []
 
   init(isWithdrawn: Bool = false) { self.isWithdrawn = isWithdrawn }
 
@@ -43,38 +45,67 @@ struct TypeProgress: Sendable {
   /// Whether Envoy lacks something that it asked for.
   var isWaiting: Bool {
     if let flight, flight.before.values.contains(nil) { return true }
-    return wanted.contains { known[$0.key] == nil && isChanged($0.key, $0.value) }
+    return open.contains { known[$0] == nil && isChanged($0) }
   }
 
-  var hasChanges: Bool { wanted.contains { isChanged($0.key, $0.value) } }
+  var hasChanges: Bool { open.contains(where: isChanged) }
 
-  private func isChanged(_ name: String, _ version: String) -> Bool {
-    known[name] != version && refused[name] != version && covers(name)
+  /// The desired resources that Envoy has not subscribed to.
+  var unsubscribed: [String] { open.filter { wanted[$0] != nil && !covers($0) } }
+
+  private func isChanged(_ name: String) -> Bool {
+    guard let version = wanted[name] else { return false }
+    return known[name] != version && refused[name] != version && covers(name)
+  }
+
+  /// Updates `open`. Must follow every change of what is wanted, known or subscribed under a name.
+  private mutating func review(_ name: String) {
+    let isDone =
+      if let version = wanted[name] {
+        known[name] == version && covers(name)
+      } else {
+        known[name] == (names.contains(name) ? Self.absent : nil)
+      }
+    if !isDone {
+      open.insert(name)
+    } else if open.remove(name) != nil, open.isEmpty {
+      // Returns the memory.
+      open = []
+    }
   }
 
   /// What is to be sent next, sorted.
   private var changes: [String] {
-    let changed = wanted.filter { isChanged($0.key, $0.value) }.map(\.key).sorted()
+    let changed = open.filter(isChanged).sorted()
     return changed.first { suspects.contains($0) }.map { [$0] } ?? changed
   }
 
   /// The resources that Envoy has but should not. It drops those subscribed by name on its own.
   var leftovers: [String] {
     guard isWildcard || isWithdrawn else { return [] }
-    return known.filter { $0.value != Self.absent && wanted[$0.key] == nil }.map(\.key).sorted()
+    return open.filter { known[$0, default: Self.absent] != Self.absent && wanted[$0] == nil }.sorted()
   }
 
   /// The subscribed resources that do not exist.
-  private var missing: [String] { names.filter { known[$0] == nil && wanted[$0] == nil }.sorted() }
+  private var missing: [String] { open.filter { names.contains($0) && known[$0] == nil && wanted[$0] == nil }.sorted() }
 
   // MARK: Changes
 
   mutating func want(_ versions: ResourceVersions) {
-    for (name, version) in wanted where versions[name] != version {
+    for name in wanted.keys.filter({ versions[$0] == nil }) { want(nil, of: name) }
+    for (name, version) in versions { want(version, of: name) }
+  }
+
+  /// - Parameter version: nil if the resource is no longer desired.
+  mutating func want(_ version: String?, of name: String) {
+    let former = wanted[name]
+    if former == version { return }
+    if former != nil {
       refused[name] = nil
       suspects.remove(name)
     }
-    wanted = versions
+    wanted[name] = version
+    review(name)
   }
 
   /// Applies the subscription changes of a request.
@@ -82,6 +113,7 @@ struct TypeProgress: Sendable {
   /// - Parameter listsAll: whether a first request without names is a wildcard subscription, as for clusters and
   ///   listeners.
   mutating func subscribe(_ request: DeltaDiscoveryRequest, listsAll: Bool) {
+    let wasWildcard = isWildcard
     if !isSubscribed, request.subscribe.isEmpty, listsAll { isWildcard = true }
     isSubscribed = true
     for name in request.unsubscribe {
@@ -106,6 +138,9 @@ struct TypeProgress: Sendable {
       known[entry.key] = entry.value
       hasResponded = true
     }
+    var named = request.subscribe + request.unsubscribe + request.initialVersions.map(\.key)
+    if isWildcard != wasWildcard || named.contains("*") { named += open.union(wanted.keys) }
+    for name in named { review(name) }
   }
 
   /// Handles the ACK or NACK of the response in flight.
@@ -120,6 +155,7 @@ struct TypeProgress: Sendable {
       } else {
         known[name] = before == nil && !isWildcard ? nil : Self.uncertain
       }
+      review(name)
       guard wanted[name] == version else { continue }
       if flight.before.count == 1 {
         refused[name] = version
@@ -137,7 +173,10 @@ struct TypeProgress: Sendable {
   }
 
   /// Envoy has forgotten a resource.
-  mutating func forget(_ name: String) { known[name] = nil }
+  mutating func forget(_ name: String) {
+    known[name] = nil
+    review(name)
+  }
 
   /// The next response; nil if there is nothing to send or one is in flight.
   mutating func next(nonce: String, removesLeftovers: Bool) -> (resources: [String], removed: [String])? {
@@ -152,6 +191,7 @@ struct TypeProgress: Sendable {
       known[name] = wanted[name]
     }
     for name in removed { known[name] = names.contains(name) ? Self.absent : nil }
+    for name in resources + removed { review(name) }
     self.flight = flight
     return (resources, removed)
   }

@@ -123,7 +123,9 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
       case .success(let answer):
         let isLater = answer.index != state.answer?.index
         // An early return with the same index is a change too: the token's permissions are different.
-        let isNew = isLater || !waits || loop.now < state.dueAt
+        let mayBeNew = isLater || !waits || loop.now < state.dueAt
+        // Many results share an index, so a later one need not mean another value.
+        let isNew = mayBeNew && state.answer.map { Self.isSame($0.value, answer.value) } != true
         state.answer = answer
         state.isAnswered = true
         state.failures = 0
@@ -143,6 +145,13 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
     }
     for dependent in dependents { dependent.inputChanged() }
     scheduleFetch(in: pause)
+  }
+
+  /// False for results that cannot be compared.
+  private static func isSame(_ old: Reply, _ new: Reply) -> Bool {
+    func equals<Value: Equatable>(_ type: Value.Type) -> Bool { old as? Value == new as? Value }
+    guard let type = Reply.self as? any Equatable.Type else { return false }
+    return equals(type)
   }
 
   /// Always scheduled on the event loop, since cached results would otherwise recurse.

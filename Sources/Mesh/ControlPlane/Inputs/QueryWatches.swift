@@ -28,15 +28,37 @@ final class QueryWatches: Sendable {
   fileprivate func watch<Query: CacheableQuery>(
     _ query: Query, in datacenter: String, token: String, for dependent: any Dependent
   ) -> WatchedResult<Query.Reply> {
-    read(CacheKey(query: query, datacenter: datacenter, token: token), for: dependent) { [cache, loop] in
-      QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { minIndex, loop, completion in
-        var options = QueryOptions()
-        options.datacenter = datacenter
-        options.token = token
-        options.consistency = .stale
-        options.minIndex = minIndex
-        options.maxTime = BlockingTime.maximumWait
-        return cache.follow(query, options, on: loop) { completion($0.map(\.answer)) }
+    read(CacheKey(query: query, datacenter: datacenter, token: token), for: dependent) {
+      makeWatch(query, in: datacenter, token: token) { $0 }
+    }
+  }
+
+  /// The outline of a service's instances in the local datacenter.
+  fileprivate func outline(
+    of query: HealthServiceNodes, token: String, for dependent: any Dependent
+  ) -> WatchedResult<InstanceOutline> {
+    read(CacheKey(query: OutlineQuery(instances: query), datacenter: "", token: token), for: dependent) {
+      makeWatch(query, in: "", token: token) { InstanceOutline($0) }
+    }
+  }
+
+  private struct OutlineQuery: Hashable, Sendable {
+    var instances: HealthServiceNodes
+  }
+
+  /// - Parameter reduce: the part of a result that dependents get, and whose changes they learn of.
+  private func makeWatch<Query: CacheableQuery, Value>(
+    _ query: Query, in datacenter: String, token: String, _ reduce: @escaping @Sendable (Query.Reply) -> Value
+  ) -> QueryWatch<Value> {
+    QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { [cache] minIndex, loop, completion in
+      var options = QueryOptions()
+      options.datacenter = datacenter
+      options.token = token
+      options.consistency = .stale
+      options.minIndex = minIndex
+      options.maxTime = BlockingTime.maximumWait
+      return cache.follow(query, options, on: loop) { result in
+        completion(result.map { Answer(value: reduce($0.answer.value), index: $0.answer.index) })
       }
     }
   }
@@ -80,7 +102,7 @@ final class QueryWatches: Sendable {
     for watch in watches { watch.release(dependent) }
     let unused = watches.filter { !$0.isNeeded }.map { (watch: $0, reads: $0.reads) }
     guard !unused.isEmpty, table.withLock({ $0 != nil }) else { return }
-    // A built-in proxy releases everything between two requests, so only watches that were not read since are dropped.
+    // A watch that was read in the meantime gets its own grace period when it is released again.
     loop.scheduleTask(in: Self.grace) { [weak self] in
       self?.drop(unused.filter { $0.watch.reads == $0.reads }.map(\.watch))
     }
@@ -140,6 +162,10 @@ struct WatchedInputs: ProxyInputs {
     _ query: Query, in datacenter: String, isRequired: Bool
   ) -> Query.Reply? {
     take(watches.watch(query, in: datacenter, token: token, for: dependent), isRequired: isRequired)
+  }
+
+  mutating func outline(of query: HealthServiceNodes) -> InstanceOutline? {
+    take(watches.outline(of: query, token: token, for: dependent), isRequired: true)
   }
 
   mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {

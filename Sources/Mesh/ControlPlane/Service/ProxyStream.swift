@@ -207,26 +207,20 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     call.onLoop { [self] in
       guard call.isOpen, endpoints[key.cluster]?.key == key else { return }
       endpoints[key.cluster]?.encoded = changed
-      want()
+      guard next == nil else { return want() }
+      delivery[.endpoints].want(changed.version, of: key.cluster)
+      deliver()
     }
   }
 
   /// Waits for the endpoints of all clusters, since Envoy would otherwise stall while warming them.
   private func want() {
-    var known = ResourceVersions(minimumCapacity: endpoints.count)
-    for (cluster, endpoints) in endpoints {
-      guard let encoded = endpoints.encoded else { return }
-      known[cluster] = encoded.version
-    }
-    if let next {
-      resources = next.resources
-      var versions = next.resources.mapValues { $0.mapValues(\.version) }
-      versions[.endpoints] = known
-      delivery.want(versions, keepsOthers: next.isIncomplete)
-      self.next = nil
-    } else {
-      delivery[.endpoints].want(known)
-    }
+    guard let next, endpoints.values.allSatisfy({ $0.encoded != nil }) else { return }
+    resources = next.resources
+    var versions = next.resources.mapValues { $0.mapValues(\.version) }
+    versions[.endpoints] = endpoints.compactMapValues { $0.encoded?.version }
+    delivery.want(versions, keepsOthers: next.isIncomplete)
+    self.next = nil
     deliver()
   }
 

@@ -18,12 +18,15 @@ struct RoutedHosts {
   }
 
   private(set) var all: [Host] = []
+  /// Positions in `all`, by host.
+  private var places: [String: Int] = [:]
 
   /// - Parameter name: the gateway and listener. The first one to add a host names it.
   mutating func add(_ routes: [ProxyRoute], to host: String, name: String) {
-    if let place = all.firstIndex(where: { $0.host == host }) {
+    if let place = places[host] {
       all[place].routes += routes
     } else {
+      places[host] = all.count
       all.append(Host(name: name, host: host, routes: routes))
     }
   }

@@ -109,15 +109,15 @@ extension [String: ServiceAddress] {
 
 extension Gateway {
   /// The clusters of a service and its subsets, named by their SNIs.
+  ///
+  /// - Parameter all: the outline of the instances that they lead to.
   func clusters(
-    of service: String, _ resolver: ServiceResolver?, isOutsideMesh: Bool, from inputs: inout some ProxyInputs
+    of service: String, _ resolver: ServiceResolver?, _ all: InstanceOutline?, isOutsideMesh: Bool,
+    from inputs: inout some ProxyInputs
   ) -> [ProxyCluster] {
     var source = EndpointSource()
     source.service = service
     source.isOutsideMesh = isOutsideMesh
-    let all = source.endpoints(from: &inputs) ?? []
-    // Most services in a datacenter are not in the mesh.
-    if all.isEmpty, !isOutsideMesh { return [] }
     let subsets = (resolver?.subsets ?? [:]).sorted { bytewiseLess($0.key, $1.key) }
     return ([("", ServiceResolverSubset())] + subsets.map { ($0.key, $0.value) }).map { name, subset in
       source.filter = subset.filter
@@ -125,7 +125,7 @@ extension Gateway {
       let address = TargetAddress(service: service, subset: name, datacenter: scope.datacenter)
       var cluster = cluster(
         address.serverName(trustDomain: scope.trustDomain), source,
-        all.contains(where: \.isNamed) ? source.endpoints(from: &inputs) ?? [] : [])
+        all?.hasHostNames == true ? source.endpoints(from: &inputs) ?? [] : [])
       if let timeout = resolver?.connectTimeout, timeout > .zero { cluster.connectTimeout = timeout }
       cluster.loadBalancer = resolver?.loadBalancer
       return cluster

@@ -9,11 +9,11 @@ extension ProxySnapshot {
     let links = (inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []).filter { $0.gatewayKind == kind }
     guard let entry = inputs.entry(IngressGateway.self, gateway.name) else { return }
     for listener in entry.listeners {
+      let byName = Dictionary(listener.services.map { ($0.name.folded, $0) }) { first, _ in first }
       let services = links.filter { $0.port == listener.port }.compactMap { link -> IngressServiceParts? in
         let name = link.service.name
-        let named = listener.services.first { $0.name.isSameName(as: name) }
         // The wildcard can have settings too.
-        guard let settings = named ?? listener.services.first(where: { $0.name == "*" }) else { return nil }
+        guard let settings = byName[name.folded] ?? byName["*"] else { return nil }
         let config = settings.upstreamConfig(defaults: entry.defaults)
         return add(name, config, of: gateway, from: &inputs).map {
           IngressServiceParts(name: name, settings: settings, parts: $0)

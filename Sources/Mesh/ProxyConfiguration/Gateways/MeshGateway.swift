@@ -13,8 +13,13 @@ extension ProxySnapshot {
     }
     let byName = Dictionary(resolvers.map { ($0.name.folded, $0) }) { first, _ in first }
     for service in services {
-      clusters += gateway.clusters(of: service.name, byName[service.name.folded], isOutsideMesh: false, from: &inputs)
-      clusters += gateway.portClusters(of: service.name, from: &inputs)
+      // Most services in a datacenter are not in the mesh.
+      guard let all = inputs.outline(of: HealthServiceNodes(service: service.name, connect: true)), !all.isEmpty else {
+        continue
+      }
+      clusters += gateway.clusters(
+        of: service.name, byName[service.name.folded], all, isOutsideMesh: false, from: &inputs)
+      clusters += gateway.portClusters(of: service.name, all, from: &inputs)
     }
     let gateways = inputs.answer(FederationGateways(), in: "", isRequired: false) ?? [:]
     var chains: [ListenerChain] = []
@@ -36,14 +41,15 @@ extension ProxySnapshot {
 
 extension Gateway {
   /// The clusters of a service's named ports, named by their SNIs.
-  fileprivate func portClusters(of service: String, from inputs: inout some ProxyInputs) -> [ProxyCluster] {
+  fileprivate func portClusters(of service: String, _ all: InstanceOutline, from inputs: inout some ProxyInputs)
+    -> [ProxyCluster]
+  {
     var source = EndpointSource()
     source.service = service
-    let ports = (source.instances(from: &inputs) ?? []).flatMap(\.service.value.meshPorts)
-    return Set(ports.map(\.name.folded)).sorted().map { port in
+    return all.portNames.map { port in
       source.portName = port
       let name = scope.name(ofPort: port, of: service, in: scope.datacenter)
-      return cluster(name, source, source.endpoints(from: &inputs) ?? [])
+      return cluster(name, source, all.hasHostNames ? source.endpoints(from: &inputs) ?? [] : [])
     }
   }
 }

@@ -14,7 +14,8 @@ extension ProxySnapshot {
       let defaults = inputs.entry(ServiceDefaults.self, name)
       let resolver = inputs.entry(ServiceResolver.self, name)
       let callers = CallerPolicy(of: name, gateway.registration, from: &inputs)
-      var clusters = gateway.clusters(of: name, resolver, isOutsideMesh: true, from: &inputs)
+      let instances = inputs.outline(of: HealthServiceNodes(service: name, connect: false))
+      var clusters = gateway.clusters(of: name, resolver, instances, isOutsideMesh: true, from: &inputs)
       if link.serviceKind == "destination", let destination = defaults?.destination {
         clusters = gateway.clusters(of: name, at: destination)
       }

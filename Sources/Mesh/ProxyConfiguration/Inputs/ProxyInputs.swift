@@ -1,6 +1,7 @@
 import Model
 import ProconsulKernel
 import ProconsulProxySpec
+import ProconsulSubjects
 
 /// The query results from which a snapshot is built.
 ///
@@ -16,6 +17,9 @@ package protocol ProxyInputs {
     _ query: Query, in datacenter: String, isRequired: Bool
   ) -> Query.Reply?
 
+  /// Like `answer` in the local datacenter, but the builder runs again only when the outline of the result changes.
+  mutating func outline(of query: HealthServiceNodes) -> InstanceOutline?
+
   /// The leaf certificate for a service or gateway name.
   ///
   /// - Parameter hosts: additional DNS names, which clients outside the mesh use.
@@ -25,6 +29,10 @@ package protocol ProxyInputs {
 extension ProxyInputs {
   package mutating func answer<Query: CacheableQuery>(_ query: Query) -> Query.Reply? {
     answer(query, in: "", isRequired: true)
+  }
+
+  package mutating func outline(of query: HealthServiceNodes) -> InstanceOutline? {
+    answer(query).map(InstanceOutline.init)
   }
 
   package mutating func certificate(of service: String) -> IssuedCertificate? { certificate(of: service, hosts: []) }

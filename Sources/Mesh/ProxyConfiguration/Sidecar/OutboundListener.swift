@@ -45,7 +45,9 @@ struct OutboundListener {
     listener.isRedirected = true
     listener.readsServerName = readsServerName
     // The order must be stable, since a change would drain connections.
-    listener.chains = (chains + repeated).sorted { $0.match.order < $1.match.order }
+    let all = chains + repeated
+    let order = all.map(\.match.order)
+    listener.chains = all.indices.sorted { order[$0] < order[$1] }.map { all[$0] }
     listener.defaultChain = rest
     return listener.chains.isEmpty && rest == nil ? nil : listener
   }

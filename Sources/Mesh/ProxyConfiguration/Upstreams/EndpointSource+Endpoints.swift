@@ -37,7 +37,7 @@ extension EndpointSource {
     return endpoint
   }
 
-  func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
+  private func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
     var health = HealthServiceNodes(service: service, connect: !isOutsideMesh)
     health.peer = peer
     var found = inputs.answer(health, in: datacenter, isRequired: datacenter.isEmpty)

@@ -1,7 +1,7 @@
 import Model
 
 /// A service instance with its node and, for health queries, the checks of both.
-package struct ServiceInstance: Sendable {
+package struct ServiceInstance: Sendable, Equatable {
   package var node: Row<Node>
   package var service: Row<NodeService>
   /// The node's checks, then the service's, each sorted by id.

@@ -80,6 +80,23 @@ import Testing
     watch.end()
   }
 
+  @Test func aLaterIndexWithTheSameValueIsNoNews() {
+    let (loop, server, listener) = (EmbeddedEventLoop(), Server(), Listener())
+    let watch = QueryWatch<String>("test", on: loop, waits: true) { minIndex, _, completion in
+      server.ask(minIndex, completion)
+      return nil
+    }
+    _ = watch.read(for: listener)
+    watch.begin()
+    for (value, index, changes) in [("a", 5, 1), ("a", 6, 1), ("b", 7, 2)] as [(String, UInt64, Int)] {
+      loop.run()
+      server.answer(.success(Answer(value: value, index: index)))
+      #expect(listener.changes == changes)
+    }
+    #expect(server.indexes == [0, 5, 6])
+    watch.end()
+  }
+
   @Test(arguments: [(1000, 3, 400), (1000, 5, 223), (0, 3, 16), (1000, 1, Int.max), (1000, 0, Int.max)])
   func serversCarryTheirPartOfTheProxiesAndSomeMore(proxies: Int, servers: Int, limit: Int) {
     #expect(ServerShare.limit(proxies: proxies, servers: servers) == limit)
