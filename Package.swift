@@ -515,7 +515,7 @@ let unitTests: [Target] = [
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [
       "Basics", "ConsulClient", "Model", "ProconsulAgent", "ProconsulAuthentication", "ProconsulCLI",
-      "ProconsulCertificates", "ProconsulSnapshotArchive", "ProconsulTestSupport",
+      "ProconsulCertificates", "ProconsulProxySpec", "ProconsulSnapshotArchive", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",

@@ -52,13 +52,10 @@ package protocol AgentControl: ACLServers, DatacenterDirectory {
 
   /// Records a built-in proxy's status report.
   func note(_ proxy: ConnectedProxy)
-  /// A local proxy's configuration, as soon as its hash differs from `hash` or `wait` has elapsed; nil if none is
-  /// available by then. `completion` runs on `loop`.
-  ///
-  /// - Parameter unregistered: the service definition of a proxy that is not registered.
+  /// A local proxy's configuration, as soon as its hash differs from the request's or `wait` has elapsed; nil if none
+  /// is available by then. `completion` runs on `loop`.
   func snapshot(
-    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
-    on loop: any EventLoop,
+    _ request: ProxySnapshotRequest, wait: TimeAmount, on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)?
 

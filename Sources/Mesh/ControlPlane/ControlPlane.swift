@@ -61,6 +61,7 @@ package final class ControlPlane: Sendable {
   let registrations: any LocalRegistrations
   let watches: QueryWatches
   let endpoints: SharedEndpoints
+  let feeds = SnapshotFeeds()
   let pace: UpdatePace
   let logger: Logger
   private let loop: any EventLoop
@@ -103,6 +104,7 @@ package final class ControlPlane: Sendable {
       guard let self else { return }
       for stream in openStreams { stream.check() }
       reports.withLock { $0.expire(now: .now()) }
+      feeds.expire(now: .now())
       countClosed()
       balance()
     }
@@ -121,6 +123,7 @@ package final class ControlPlane: Sendable {
   package func stop() {
     timer.withLock { $0 }?.cancel()
     for stream in openStreams { stream.end(GRPCStatus(.unavailable, "the agent is shutting down")) }
+    feeds.stop()
     watches.stop()
   }
 

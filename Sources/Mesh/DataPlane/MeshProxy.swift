@@ -98,6 +98,13 @@ package final class MeshProxy: Sendable {
     commit(configuration, problems: problems, closed: closed)
   }
 
+  /// Puts new endpoints for some clusters of the snapshot in effect, and touches nothing else. Calls must not overlap with
+  /// each other or with `apply`.
+  package func updateEndpoints(of clusters: [ProxyCluster]) async throws {
+    let updated = state.withLock { $0.configuration?.setEndpoints(of: clusters) ?? [] }
+    for worker in workers { try await worker.run { $0.updateEndpoints(of: updated) }.get() }
+  }
+
   /// Returns when a successor has taken over the listeners, or the task is cancelled.
   package func waitUntilReplaced() async {
     for await _ in replacement.stream {}

@@ -21,13 +21,6 @@ extension ProxySnapshot {
     return snapshot
   }
 
-  /// Fills in the endpoints of all clusters, for a proxy that receives its configuration in one piece.
-  package mutating func addEndpoints(from inputs: inout some ProxyInputs) {
-    for index in clusters.indices where clusters[index].discovery == .followed {
-      clusters[index].endpoints = clusters[index].source?.endpoints(from: &inputs) ?? []
-    }
-  }
-
   /// Records a service that is omitted because its config entries are invalid.
   mutating func omit(_ service: String, _ reason: ServerError) {
     let problem = "\(service): \(reason)"

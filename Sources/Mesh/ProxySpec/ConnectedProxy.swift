@@ -79,14 +79,35 @@ package struct ProxyReport: Record {
   }
 }
 
+/// A built-in proxy's request for its snapshot.
+package struct ProxySnapshotRequest: Sendable {
+  /// The proxy's service id.
+  package var id: String
+  package var token: String
+  /// The registration to assume for a proxy that has none.
+  package var unregistered: NodeService?
+  /// The hash of the snapshot that the proxy has.
+  package var hash = ""
+  /// Whether the proxy understands `SnapshotChanges`.
+  package var acceptsChanges = false
+
+  package init(id: String, token: String) {
+    self.id = id
+    self.token = token
+  }
+}
+
 /// A snapshot as JSON, with a hash that changes whenever it does.
 package struct HashedSnapshot: Sendable {
   package var json: [UInt8]
   package var hash: String
+  /// Whether the JSON has the `SnapshotChanges` since the hash of the request instead.
+  package var isChanges: Bool
 
-  package init(json: [UInt8], hash: String) {
+  package init(json: [UInt8], hash: String, isChanges: Bool = false) {
     self.json = json
     self.hash = hash
+    self.isChanges = isChanges
   }
 }
 

@@ -7,7 +7,7 @@ package struct ProxyCluster: Record {
   package var discovery = ClusterDiscovery.followed
   /// For `.followed`: where the endpoints come from.
   package var source: EndpointSource?
-  /// For `.fixed` and `.dns`; for `.followed` after `ProxySnapshot.addEndpoints`.
+  /// For `.fixed` and `.dns`; for `.followed` in the snapshot of a built-in proxy.
   package var endpoints: [ProxyEndpoint] = []
   /// For `.dns`: whether each resolved address is a separate endpoint (Envoy's `STRICT_DNS`), rather than one at a
   /// time.

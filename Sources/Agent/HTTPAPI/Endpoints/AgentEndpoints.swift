@@ -54,12 +54,12 @@ extension Endpoints {
         .get, .handler, Agent.proxySnapshot,
         doc: .init(
           "Returns a built-in proxy's configuration, including its private key.", suffix: ":id/snapshot",
-          needs: "service:write", parameters: ["hash", "report"], isAddition: true)),
+          needs: "service:write", parameters: ["hash", "changes", "report"], isAddition: true)),
       Route(
         .post, .handler, Agent.proxySnapshot,
         doc: .init(
           "Returns the configuration for an unregistered proxy that the body describes.", suffix: ":id/snapshot",
-          needs: "service:write", parameters: ["hash", "report"], isAddition: true))),
+          needs: "service:write", parameters: ["hash", "changes", "report"], isAddition: true))),
     Endpoint(
       "/v1/agent/monitor", [],
       Route(
@@ -153,14 +153,18 @@ enum Agent {
       guard let report = try? ProxyReport(json: text.utf8) else { throw .badRequest("the report cannot be read") }
       api.control.note(ConnectedProxy(id: id, of: service, report))
     }
-    let call = api.control.snapshot(
-      ofProxy: id, unregistered: unregistered, hash: request.query["hash"] ?? "", token: exchange.token,
-      wait: BlockingTime.timeout(request.options.maxTime), on: exchange.loop
-    ) { found in
+    let hash = request.query["hash"] ?? ""
+    var wanted = ProxySnapshotRequest(id: id, token: exchange.token)
+    wanted.unregistered = unregistered
+    wanted.hash = hash
+    wanted.acceptsChanges = request.query["changes"] != nil
+    let call = api.control.snapshot(wanted, wait: BlockingTime.timeout(request.options.maxTime), on: exchange.loop) {
+      found in
       do throws(HTTPError) { try exchange.permissions.require(permission) } catch { return exchange.fail(error) }
       guard let found else { return exchange.fail(.server("the configuration of \(id) is not known yet")) }
       var head = ResponseHead()
       head.headers = [("X-Consul-Contenthash", found.hash)]
+      if found.isChanges { head.headers.append((SnapshotChanges.header, hash)) }
       found.json.withUnsafeBytes { exchange.bytes(head, $0) }
     }
     exchange.needs(permission)

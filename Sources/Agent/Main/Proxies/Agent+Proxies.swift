@@ -46,16 +46,14 @@ extension Agent {
   }
 
   package func snapshot(
-    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
-    on loop: any EventLoop,
+    _ request: ProxySnapshotRequest, wait: TimeAmount, on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)? {
     guard let plane = state.withLock({ $0.proxies })?.plane else {
       completion(nil)
       return nil
     }
-    return plane.snapshot(
-      of: id, unregistered: unregistered, hash: hash, token: token, wait: wait, on: loop, completion)
+    return plane.snapshot(request, wait: wait, on: loop, completion)
   }
 
   package var proxies: [ConnectedProxy] { state.withLock { $0.proxies }?.plane.proxies ?? [] }

@@ -52,6 +52,21 @@ struct Configuration: Sendable {
     isUnchanged = snapshot == previous.snapshot && tlsContexts.keys == previous.tlsContexts.keys
   }
 
+  /// Takes over the endpoints of clusters, except for those that are closed.
+  ///
+  /// - Returns: the clusters that have taken them.
+  mutating func setEndpoints(of changed: [ProxyCluster]) -> [ProxyCluster] {
+    var endpoints = Dictionary(changed.map { ($0.name, $0.endpoints) }) { $1 }
+    var updated: [ProxyCluster] = []
+    for place in snapshot.clusters.indices where !endpoints.isEmpty && clusters[place].discovery == .followed {
+      guard let new = endpoints.removeValue(forKey: clusters[place].name) else { continue }
+      snapshot.clusters[place].endpoints = new
+      clusters[place].endpoints = new
+      updated.append(clusters[place])
+    }
+    return updated
+  }
+
   /// Reduces the snapshot to what the built-in proxy can enforce, and indexes it.
   private mutating func adopt(_ received: ProxySnapshot, after previous: ProxySnapshot) {
     snapshot = received

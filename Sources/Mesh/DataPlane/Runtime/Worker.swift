@@ -2,6 +2,7 @@ import Basics
 import Logging
 import Model
 import NIOCore
+import ProconsulProxySpec
 
 /// The proxy's state on one event loop. A request stays on the loop that accepted its connection and uses that loop's own
 /// clusters and pools. Other threads go through a `WorkerHandle`.
@@ -82,6 +83,12 @@ final class Worker {
     spanExporter = SpanExporter(new.snapshot, worker: self)
     for downstream in downstreams.values { downstream.configurationChanged() }
     return problems
+  }
+
+  /// Switches to new endpoints for some clusters. Those in `configuration` stay as they were.
+  func updateEndpoints(of changed: [ProxyCluster]) {
+    assertInEventLoop()
+    for settings in changed { clusters[settings.name]?.update(settings, in: configuration) }
   }
 
   private func updateClusters() {

@@ -12,6 +12,9 @@ struct SnapshotSource: Sendable {
   let endsWithRegistration: Bool
   var described: DescribedProxy?
 
+  /// How often the whole snapshot is applied again, which rereads certificate files and retries ports that were taken.
+  private static let refreshInterval = Duration.seconds(10)
+
   var logger: Logger {
     var logger = LogOutput.logger("proxy")
     logger[metadataKey: "proxy"] = "\(id)"
@@ -22,18 +25,27 @@ struct SnapshotSource: Sendable {
   ///
   /// - Throws: an error that prevents the first start, unless it may be transient.
   func feed(_ proxy: MeshProxy) async throws {
-    var hash = ""
+    var known = KnownSnapshot()
+    var refreshAt = ContinuousClock.now + Self.refreshInterval
     var isRunning = false
     var lastError: String?
     var report = ProxyReport()
     while true {
       do {
-        let response = try await client.perform(request(after: hash, isRunning ? report : nil))
-        var snapshot = try ProxySnapshot(json: response.body)
-        if described?.listens == false { snapshot.listeners.removeAll { $0.direction == .inbound } }
-        hash = response.header("X-Consul-Contenthash") ?? ""
+        let wait = lastError == nil ? max(refreshAt - .now, .seconds(1)) : Self.refreshInterval
+        let response = try await client.perform(request(after: known.hash, wait: wait, isRunning ? report : nil))
+        let changed = try known.take(
+          response.body, hash: response.header("X-Consul-Contenthash") ?? "",
+          since: response.header(SnapshotChanges.header))
         do {
-          try await proxy.apply(snapshot)
+          if let changed, lastError == nil, refreshAt > .now {
+            try await proxy.updateEndpoints(of: changed)
+          } else {
+            refreshAt = .now + Self.refreshInterval
+            var snapshot = known.snapshot
+            if described?.listens == false { snapshot.listeners.removeAll { $0.direction == .inbound } }
+            try await proxy.apply(snapshot)
+          }
           report = proxy.report
         } catch {
           report = proxy.report
@@ -71,12 +83,13 @@ struct SnapshotSource: Sendable {
     }
   }
 
-  /// Blocks for at most ten seconds. Each response makes the proxy reread its certificate files and renew its heartbeat.
-  private func request(after hash: String, _ report: ProxyReport?) -> APIRequest {
+  /// Each response makes the proxy renew its heartbeat. An agent that does not know `changes` sends whole snapshots.
+  private func request(after hash: String, wait: Duration, _ report: ProxyReport?) -> APIRequest {
     let body = described.map { Array($0.service.json.utf8) }
     var request = APIRequest(body == nil ? "GET" : "POST", "/v1/agent/connect/proxy/\(id)/snapshot", body: body)
     request.add("hash", hash)
-    request.add("wait", "10s")
+    request.add("changes", "true")
+    request.add("wait", "\(Int(wait / .milliseconds(1)) + 1)ms")
     if let report { request.add("report", report.abridged.json) }
     request.timeout = .seconds(20)
     return request

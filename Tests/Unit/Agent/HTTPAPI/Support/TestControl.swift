@@ -29,11 +29,10 @@ final class TestControl: AgentControl, Sendable {
   func note(_ proxy: ConnectedProxy) {}
 
   func snapshot(
-    ofProxy id: String, unregistered: NodeService?, hash: String, token: String, wait: TimeAmount,
-    on loop: any EventLoop,
+    _ request: ProxySnapshotRequest, wait: TimeAmount, on loop: any EventLoop,
     _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
   ) -> (any PendingQuery)? {
-    completion(HashedSnapshot(json: Array(#"{"ID":"\#(id)"}"#.utf8), hash: "1"))
+    completion(HashedSnapshot(json: Array(#"{"ID":"\#(request.id)"}"#.utf8), hash: "1"))
     return nil
   }
   let isServer = true

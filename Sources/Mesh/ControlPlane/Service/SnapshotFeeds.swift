@@ -1,0 +1,65 @@
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulProxySpec
+import Synchronization
+
+extension ControlPlane {
+  /// A blocking query for the snapshot of a local proxy other than Envoy. Completes when the snapshot's hash differs
+  /// from that of the request, or after `wait`. The caller has verified that the reader may act for the proxy.
+  ///
+  /// - Parameter completion: runs on `loop`, with nil if no snapshot was available in time.
+  package func snapshot(
+    _ request: ProxySnapshotRequest, wait: TimeAmount, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (HashedSnapshot?) -> Void
+  ) -> any PendingQuery {
+    let (feed, isNew) = feeds.feed(for: request) { SnapshotFeed(watches, token: request.token, pace: pace, on: loop) }
+    if isNew {
+      let registration = request.unregistered.map { settings.registration(of: $0, on: Node()) }
+      feed.begin { changed in
+        guard let registration else { return registrations.observe(request.id, changed) }
+        changed(registration)
+        return nil
+      }
+    }
+    return feed.read(request, wait: wait, on: loop, completion)
+  }
+}
+
+/// The feeds of the built-in proxies. Each outlasts the pause between two requests of its proxy.
+final class SnapshotFeeds: Sendable {
+  private struct Key: Hashable {
+    let id: String
+    let token: String
+    let definition: [UInt8]?
+  }
+
+  private static let grace = TimeAmount.seconds(5)
+
+  private let table = Mutex<[Key: (feed: SnapshotFeed, usedAt: NIODeadline)]>([:])
+
+  func feed(for request: ProxySnapshotRequest, _ make: () -> SnapshotFeed) -> (feed: SnapshotFeed, isNew: Bool) {
+    let key = Key(id: request.id, token: request.token, definition: request.unregistered?.messagePack)
+    return table.withLock { table in
+      let known = table[key]?.feed
+      let feed = known ?? make()
+      table[key] = (feed, .now())
+      return (feed, known == nil)
+    }
+  }
+
+  /// Stops the feeds that have had no request for a while. Called every few seconds.
+  func expire(now: NIODeadline) {
+    let unused = table.withLock { table in
+      for (key, entry) in table where entry.feed.hasReaders { table[key]?.usedAt = now }
+      let keys = table.filter { now - $0.value.usedAt > Self.grace }.keys
+      return keys.compactMap { table.removeValue(forKey: $0)?.feed }
+    }
+    for feed in unused { feed.stop() }
+  }
+
+  func stop() {
+    let all = table.withLock { exchange(&$0, with: [:]) }
+    for entry in all.values { entry.feed.stop() }
+  }
+}
