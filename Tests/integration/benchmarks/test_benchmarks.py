@@ -14,11 +14,12 @@ def benchmark(binary, *arguments):
                           env=os.environ | {"PYTHONPATH": "Tests/integration"}, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.duration(8)
+@pytest.mark.duration(10)
 def test_cheap_measures_yield_figures(binary, tmp_path):
     program("wrk", "Debian: wrk")
     program("gcc", "Debian: gcc")
-    expected = {"startup": "idle_mb", "kv_put_one": "per_s", "fanout": "p99_ms", "snapshot": "restore_s", "large_folders": "ms"}
+    expected = {"startup": "idle_mb", "kv_put_one": "per_s", "fanout": "p99_ms", "snapshot": "restore_s", "large_folders": "ms",
+                "growth_mesh_gateway": "instance_cpu_ms_beside_100"}
     result = benchmark(binary, "--json", tmp_path / "figures.json", *expected)
     assert result.returncode == 0, result.stdout + result.stderr
     figures = json.loads((tmp_path / "figures.json").read_text())
