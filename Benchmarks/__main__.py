@@ -38,8 +38,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--binary", required=True, type=executable, help="a release build")
     parser.add_argument("--peer", action="append", default=[], type=peer, metavar="NAME=BINARY",
                         help="another build, or Consul, to take turns with")
-    parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2)")
-    parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, depending on the measure)")
+    parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and churn once)")
+    parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, and 180 for churn)")
     parser.add_argument("--scale", type=float, help="multiplies the numbers of keys, instances, watchers and proxies")
     parser.add_argument("--quick", action="store_true", help="only shows that the measures work: small, short and once")
     parser.add_argument("--json", type=Path, metavar="FILE", help="writes the values of all rounds to a file")
@@ -102,7 +102,7 @@ def main() -> None:
             if options.names and not {group, measure.name} & set(options.names):
                 continue
             print(f"\n{measure.name}: {measure.title}", flush=True)
-            results, failures = take(measure, runs, options.rounds or 2)
+            results, failures = take(measure, runs, options.rounds or measure.rounds)
             print("\n".join(results.lines() + [f"  FAILED {failure}" for failure in failures]), flush=True)
             all_failures += failures
             values[measure.name] = results.values

@@ -3,6 +3,7 @@ from functools import partial
 
 from . import (
     acl,
+    churn,
     discovery,
     growth,
     kv,
@@ -77,6 +78,7 @@ GROUPS = {
     ],
     "cluster": [
         Measure("agent_watchers", "2,000 watchers of a service on a client agent", watchers.at_a_client_agent),
+        Measure("churn", "memory, file descriptors and data directories under constant churn", churn.datacenter, rounds=1),
         Measure("forwarded", "writes through a follower, 64 connections", replication.forwarded_writes),
         Measure("production", "three servers and a client agent with TLS, gossip encryption and ACLs",
                 production.datacenter),

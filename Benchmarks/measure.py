@@ -48,6 +48,8 @@ class Measure(NamedTuple):
     title: str
     take: Callable[[Run], Figures]
     yardstick: Yardstick | None = None
+    # How often it is taken, unless the command line says otherwise.
+    rounds: int = 2
 
 
 def is_higher_better(figure: str) -> bool:

@@ -22,6 +22,12 @@ ENDPOINTS = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
 LISTENERS = "type.googleapis.com/envoy.config.listener.v3.Listener"
 
 
+def envoy_node(identifier: str) -> dict[str, object]:
+    """How an Envoy introduces itself."""
+    return {"id": identifier, "cluster": "web", "user_agent_name": "envoy",
+            "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}
+
+
 class _Proxy:
     """A stream that knows when it last got endpoints, and how many responses it got."""
 
@@ -35,9 +41,7 @@ class _Proxy:
     async def follow(self) -> None:
         call = self.channel.stream_stream(METHOD, request_serializer=DeltaDiscoveryRequest.SerializeToString,
                                           response_deserializer=DeltaDiscoveryResponse.FromString)()
-        node = {"id": self.identifier, "cluster": "web", "user_agent_name": "envoy",
-                "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}
-        await call.write(DeltaDiscoveryRequest(type_url=CLUSTERS, node=node))
+        await call.write(DeltaDiscoveryRequest(type_url=CLUSTERS, node=envoy_node(self.identifier)))
         async for response in call:
             self.responses += 1
             await call.write(DeltaDiscoveryRequest(type_url=response.type_url, response_nonce=response.nonce))
