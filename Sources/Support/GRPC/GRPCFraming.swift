@@ -17,8 +17,8 @@ package struct GRPCMessageDecoder: Sendable {
     if buffer.readableBytes == 0 {
       buffer = bytes
     } else {
-      var bytes = bytes
-      buffer.writeBuffer(&bytes)
+      buffer.discardReadBytes()
+      buffer.writeImmutableBuffer(bytes)
     }
   }
 
@@ -36,7 +36,7 @@ package struct GRPCMessageDecoder: Sendable {
     }
     guard buffer.readableBytes >= 5 + Int(length) else { return nil }
     buffer.moveReaderIndex(forwardBy: 5)
-    // An idle stream would pin the buffer that its connection has read into.
+    // A stream may be silent for hours, and must not retain the connection's read buffer meanwhile.
     defer { if buffer.readableBytes == 0 { buffer = ByteBuffer() } }
     return buffer.readSlice(length: Int(length))
   }

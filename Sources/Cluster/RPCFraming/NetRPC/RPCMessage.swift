@@ -114,7 +114,7 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
       if let header {
         self.header = nil
         scanner = MessagePackScanner(bytesMax: headerBytesMax)
-        return Message(header: header, body: value)
+        return Message(header: header, body: Self.detached(value))
       }
       do throws(MessagePackError) {
         header = try Header(decoding: value)
@@ -123,6 +123,11 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
       }
       scanner = MessagePackScanner(bytesMax: bodyBytesMax)
     }
+  }
+
+  /// Copies a body that is a small part of its storage. TLS reads into 32 KiB, all of which a blocking query would retain.
+  private static func detached(_ body: ByteBuffer) -> ByteBuffer {
+    body.readableBytes < body.storageCapacity / 4 ? ByteBuffer(bytes: body.readableBytesView) : body
   }
 
   private mutating func nextValue() throws(MessageFramingError) -> ByteBuffer? {

@@ -26,6 +26,17 @@ import Testing
     #expect(Array(buffer.readableBytesView) == expected)
   }
 
+  @Test func aWaitingCallDoesNotRetainTheReadBuffer() throws {
+    var read = ByteBufferAllocator().buffer(capacity: 32 << 10)
+    read.writeRPCMessage(RPCRequestHeader(sequence: 7, method: "KVS.Get"), body: RPCBody.empty)
+    var decoder = RPCMessageDecoder<RPCRequestHeader>(bodyBytesMax: 1000)
+    decoder.append(read)
+    let message = try decoder.next()
+    let isReleased = withExtendedLifetime((decoder, message)) { read.modifyIfUniquelyOwned { _ in true } }
+    #expect(isReleased == true)
+    #expect(message?.body == ByteBuffer(bytes: RPCBody.empty))
+  }
+
   @Test(arguments: [1, 2, 3, 7, 1000]) func messagesAreFoundInAnySegmentation(size: Int) throws {
     var stream = ByteBuffer()
     let bodies: [[UInt8]] = [

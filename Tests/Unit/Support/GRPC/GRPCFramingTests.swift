@@ -19,6 +19,32 @@ import Testing
     #expect(!decoder.isWithinMessage)
   }
 
+  @Test("a silent stream does not retain the read buffer")
+  func readBufferIsReleased() throws {
+    var read = ByteBuffer(grpcMessage: [1, 2, 3])
+    var decoder = GRPCMessageDecoder(bytesMax: 256)
+    decoder.append(read)
+    let length = try decoder.next()?.readableBytes
+    let isReleased = withExtendedLifetime(decoder) { read.modifyIfUniquelyOwned { _ in true } }
+    #expect(length == 3)
+    #expect(isReleased == true)
+  }
+
+  @Test("a stream whose reads never end with a message does not keep what was decoded")
+  func decodedBytesAreDiscarded() throws {
+    var stream = ByteBuffer()
+    for _ in 0..<1000 { stream.writeGRPCMessage([UInt8](repeating: 7, count: 95)) }
+    var decoder = GRPCMessageDecoder(bytesMax: 256)
+    var largest = 0
+    var length = 50
+    while let piece = stream.readBytes(length: length) {
+      decoder.append(ByteBuffer(bytes: piece))
+      while let message = try decoder.next() { largest = max(largest, message.storageCapacity) }
+      length = 100
+    }
+    #expect((95...256).contains(largest))
+  }
+
   @Test(
     "what is no message ends the call with a status that says why",
     arguments: [
