@@ -7,7 +7,7 @@ package protocol Authorizer: Sendable {
   /// Whether everything is allowed, so that results need no filtering.
   var isUnlimited: Bool { get }
   /// Equal for authorizers with the same rules; nil if unknown.
-  var identity: ObjectIdentifier? { get }
+  var identity: RulesIdentity? { get }
   func allows(_ permission: Permission) -> Bool
   /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
   func allowsReadingKeys(under prefix: String) -> Bool?
@@ -16,7 +16,7 @@ package protocol Authorizer: Sendable {
 extension Authorizer {
   package var accessorID: String { "" }
   package var isUnlimited: Bool { false }
-  package var identity: ObjectIdentifier? { nil }
+  package var identity: RulesIdentity? { nil }
   package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
 }
 

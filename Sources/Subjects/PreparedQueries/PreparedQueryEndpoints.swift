@@ -209,9 +209,9 @@ enum PreparedQueries {
     let source: QuerySource
     let datacenter: String
     /// The caller's authorizer. It is part of the key because these entries are not refreshed when ACLs change.
-    let authorizer: ObjectIdentifier?
+    let authorizer: RulesIdentity?
 
-    init(_ query: PreparedQueryExecute, _ authorizer: ObjectIdentifier?) {
+    init(_ query: PreparedQueryExecute, _ authorizer: RulesIdentity?) {
       self.authorizer = authorizer
       idOrName = query.idOrName
       limit = query.limit

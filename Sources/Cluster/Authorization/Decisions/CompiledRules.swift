@@ -11,6 +11,7 @@ package final class CompiledRules: Sendable {
     case fallback
   }
 
+  package let identity = RulesIdentity()
   package let fallback: Fallback
   /// Whether every permission is granted.
   package let isUnlimited: Bool
@@ -186,7 +187,7 @@ package final class PolicyAuthorizer: Authorizer {
   }
 
   package var isUnlimited: Bool { rules.isUnlimited }
-  package var identity: ObjectIdentifier? { ObjectIdentifier(rules) }
+  package var identity: RulesIdentity? { rules.identity }
   package func allows(_ permission: Permission) -> Bool { rules.allows(permission) }
   package func allowsReadingKeys(under prefix: String) -> Bool? { rules.allowsReadingKeys(under: prefix) }
 }

@@ -79,7 +79,7 @@ package final class DryRunResolver: AuthorizerResolver {
 
     var accessorID: String { inner.accessorID }
     var isUnlimited: Bool { inner.isUnlimited }
-    var identity: ObjectIdentifier? { inner.identity }
+    var identity: RulesIdentity? { inner.identity }
 
     func allows(_ permission: Permission) -> Bool {
       if inner.allows(permission) { return true }

@@ -36,7 +36,7 @@ package struct RequestAuthorization: Sendable {
 /// Detects changes to the permissions of a subscriber's token, which end its stream.
 package final class StreamAuthorization: Sendable {
   package let token: String
-  private let seen: ObjectIdentifier?
+  private let seen: RulesIdentity?
   private let resolver: any AuthorizerResolver
 
   /// - Parameter authorizer: the token's permissions when the stream started.
@@ -75,7 +75,7 @@ package struct Reader: Sendable {
   package var token: String { access.token }
   package var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
   /// Equal for readers with the same permissions; nil if that cannot be determined.
-  package var identity: ObjectIdentifier? { authorizer.identity }
+  package var identity: RulesIdentity? { authorizer.identity }
 
   package func allows(_ permission: Permission) -> Bool { isUnlimited || authorizer.allows(permission) }
 

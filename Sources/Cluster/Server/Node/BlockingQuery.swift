@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 import Synchronization
@@ -17,7 +18,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   /// The permissions of the request; nil without ACLs.
   private let access: RequestAuthorization?
   /// The identity of the permissions when the query started.
-  private var initialIdentity: ObjectIdentifier?
+  private var initialIdentity: RulesIdentity?
   private let loop: any EventLoop
   private var completion: (@Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void)?
   private var watch: Watch?
