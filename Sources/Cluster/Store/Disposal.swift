@@ -25,10 +25,37 @@ package enum Disposal {
     }
   }
 
+  /// Returns free memory from now on, whatever has freed it: connections that closed, caches that expired. Call it once.
+  package static func returnMemoryRegularly() { returnMemoryRegularly(after: TrimPace.shortest) }
+
+  private static func returnMemoryRegularly(after pause: Duration) {
+    guard let trim else { return }
+    queue.asyncAfter(deadline: .now() + pause / .seconds(1)) {
+      let start = threadTime
+      _ = trim(0)
+      returnMemoryRegularly(after: TrimPace.pause(afterTaking: threadTime - start))
+    }
+  }
+
+  /// The CPU time of the calling thread. Unlike elapsed time, it does not depend on how busy the machine is.
+  private static var threadTime: Duration {
+    var time = timespec()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+  }
+
   /// `malloc_trim(3)`, which only glibc has.
   private static let trim = dlsym(nil, "malloc_trim").map {
     unsafeBitCast($0, to: (@convention(c) (_ padding: Int) -> Int32).self)
   }
+}
+
+/// How often free memory is returned. Allocations wait meanwhile, for longer in a larger heap, so the pause grows with that time.
+enum TrimPace {
+  static let shortest = Duration.seconds(10)
+  static let longest = Duration.seconds(300)
+
+  static func pause(afterTaking duration: Duration) -> Duration { min(max(duration * 2000, shortest), longest) }
 }
 
 /// Detects when enough rows were deleted to return their memory.

@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import ProconsulAgentConfiguration
 import ProconsulFileDescriptors
+import ProconsulStore
 import ProconsulTelemetry
 import UnixSignals
 
@@ -55,6 +56,7 @@ extension Agent {
     defer { if !configuration.pidFile.isEmpty { SmallFile.remove(configuration.pidFile) } }
     let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1)
     agent.startMetrics()
+    Disposal.returnMemoryRegularly()
     let exports = [agent.exportSpans(), agent.exportMetrics()]
     defer { for export in exports { export?.cancel() } }
     do {

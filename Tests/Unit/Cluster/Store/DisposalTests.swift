@@ -14,3 +14,10 @@ import Testing
     }
   }
 }
+
+@Suite struct TrimPaceTests {
+  @Test(arguments: [(0, 10), (5, 10), (20, 40), (150, 300), (60_000, 300)])
+  func theLongerItTakesTheLongerThePause(milliseconds: Int, seconds: Int) {
+    #expect(TrimPace.pause(afterTaking: .milliseconds(milliseconds)) == .seconds(seconds))
+  }
+}
