@@ -239,7 +239,9 @@ private final class Reading: Sendable {
     bench.read(.followed)
     bench.servers.answer("a", index: 5)
     bench.loop.run()
-    bench.pass(3 * 24 * 3600 + 1)
+    bench.pass(3 * 24 * 3600)
+    #expect(bench.cache.count == 1)
+    bench.pass(30)
     bench.servers.answer("b", index: 6)
     bench.loop.run()
     #expect(bench.cache.count == 0)
@@ -250,9 +252,45 @@ private final class Reading: Sendable {
     let bench = CacheBench()
     bench.read(.followed, "old")
     bench.servers.answer("a", index: 5)
-    bench.pass(3 * 24 * 3600 + 1)
+    bench.pass(3 * 24 * 3600 + 30)
     for number in 0..<256 { bench.read(.fetched, "new \(number)") }
     #expect(bench.cache.count == 256)
+  }
+
+  @Test func onlyTheLatestIdleEntriesAreKept() {
+    let bench = CacheBench()
+    for number in 0..<1100 {
+      bench.read(.fetched, "\(number)")
+      bench.servers.answer("a", index: 5)
+    }
+    bench.pass(300)
+    #expect(bench.cache.count == 1100)
+    bench.pass(30)
+    #expect(bench.cache.count == 1024)
+    #expect(bench.read(.fetched, "76").value == "a")
+    #expect(bench.read(.fetched, "75").isOut)
+  }
+
+  @Test func theEntryOfADeletedTokenIsNotKept() {
+    let bench = CacheBench()
+    bench.read(.followed)
+    bench.servers.answer("a", index: 5)
+    bench.loop.run()
+    bench.servers.fail(.tokenNotFound)
+    bench.pass(330)
+    #expect(bench.cache.count == 0)
+  }
+
+  @Test func aFullCacheKeepsTheEntryThatAReaderWaitsFor() {
+    let bench = CacheBench()
+    let waiting = bench.read(.followed)
+    for number in 0..<AgentCache.retention.countMax {
+      bench.read(.fetched, "\(number)").pending.withLock { $0 }?.cancel()
+    }
+    #expect(bench.cache.count < AgentCache.retention.countMax)
+    bench.servers.answer("a", index: 5)
+    #expect(waiting.value == "a")
+    #expect(bench.read(.followed).value == "a")
   }
 }
 

@@ -11,16 +11,17 @@ import Synchronization
 ///
 /// It uses servers through `Backend` only, so it works the same on client and server agents.
 package final class AgentCache: Sendable {
-  /// Unused entries expire after this time: three days, in nanoseconds.
-  package static let lifetime: UInt64 = 3 * 24 * 3600 * 1_000_000_000
-  /// Maximum number of entries. Beyond it, the least recently used are evicted.
-  package static let limit = 16_384
+  /// An idle entry is there for outages of the servers, which may last a weekend. It also costs one of them a blocking query.
+  package static let retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 1024, lifetime: .hours(72))
 
   private let backend: any Backend
   /// Event streams; nil if streaming is disabled.
   package let views: (any EventStreams)?
   package let settings: CacheSettings
-  private let entries = Mutex<[CacheKey: any AnyCacheEntry]>([:])
+  private let entries = SweptTable<CacheKey>(AgentCache.retention) { count, evicted in
+    CacheMetrics.count.set(count)
+    if evicted > 0 { CacheMetrics.expired.increment(by: evicted) }
+  }
 
   /// - Parameters:
   ///   - views: event streams for service health.
@@ -146,8 +147,8 @@ package final class AgentCache: Sendable {
     completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
     let key = CacheKey(query: question, datacenter: options.datacenter, token: options.token)
-    let entry = entry(key) {
-      CacheEntry(mode, on: loop, settings: settings, keeps: keeps, fetch: fetch) { [weak self] in self?.forget(key) }
+    let entry = entries.entry(key, on: loop) {
+      CacheEntry(mode, on: loop, settings: settings, keeps: keeps, fetch: fetch)
     }
     let completion = aging(completion)
     let freshness = options.cache ?? CacheFreshness()
@@ -165,52 +166,11 @@ package final class AgentCache: Sendable {
 
   // MARK: entries
 
-  package var count: Int { entries.withLock { $0.count } }
-
-  private func entry<Reply>(_ key: CacheKey, _ make: () -> CacheEntry<Reply>) -> CacheEntry<Reply> {
-    let (entry, evicted) = entries.withLock { entries in
-      if let found = entries[key] as? CacheEntry<Reply> { return (found, [any AnyCacheEntry]()) }
-      let evicted = evict(&entries)
-      let new = make()
-      entries[key] = new
-      CacheMetrics.count.set(entries.count)
-      return (new, evicted)
-    }
-    for entry in evicted { entry.end() }
-    return entry
-  }
-
-  private func forget(_ key: CacheKey) {
-    let entry = entries.withLock { entries in
-      defer { CacheMetrics.count.set(entries.count) }
-      return entries.removeValue(forKey: key)
-    }
-    guard let entry else { return }
-    CacheMetrics.expired.increment()
-    entry.end()
-  }
-
-  /// Evicts expired entries, and the least recently used if the cache is full.
-  private func evict(_ entries: inout [CacheKey: any AnyCacheEntry]) -> [any AnyCacheEntry] {
-    // Not for every new entry: scanning all of them takes time.
-    guard entries.count >= Self.limit || entries.count.isMultiple(of: 256) else { return [] }
-    let now = settings.now()
-    var expired = entries.filter { now > $0.value.usedAt &+ Self.lifetime }.map(\.key)
-    if entries.count - expired.count >= Self.limit {
-      let oldest = entries.sorted { $0.value.usedAt < $1.value.usedAt }.prefix(Self.limit / 16).map(\.key)
-      expired = Array(Set(expired).union(oldest))
-    }
-    CacheMetrics.expired.increment(by: expired.count)
-    return expired.compactMap { entries.removeValue(forKey: $0) }
-  }
+  package var count: Int { entries.count }
 
   /// Removes all entries and stops their refreshes.
   package func shutdown() {
-    let all = entries.withLock { entries in
-      defer { entries = [:] }
-      return entries.values
-    }
-    for entry in all { entry.end() }
+    entries.endAll()
     views?.shutdown()
   }
 }

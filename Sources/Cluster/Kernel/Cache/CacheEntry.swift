@@ -9,18 +9,10 @@ typealias CacheFetch<Reply: Sendable> =
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)?
 
-/// A type-erased cache entry.
-protocol AnyCacheEntry: AnyObject, Sendable {
-  /// Time of the last use.
-  var usedAt: UInt64 { get }
-  /// Stops the refreshes of an evicted entry.
-  func end()
-}
-
 /// One cached response: fetches it, keeps it current and notifies waiting requests.
-final class CacheEntry<Reply: Sendable>: AnyCacheEntry {
+final class CacheEntry<Reply: Sendable>: SweptEntry {
   private struct State {
-    var core: CacheEntryState<Reply>
+    var core = CacheEntryState<Reply>()
     var allowance: FetchAllowance
     var waiters: [ObjectIdentifier: CacheWaiter<Reply>] = [:]
     /// The current fetch, or the delay before the next one.
@@ -35,37 +27,34 @@ final class CacheEntry<Reply: Sendable>: AnyCacheEntry {
   private let fetch: CacheFetch<Reply>
   private let keeps: @Sendable (Reply) -> Bool
   private let settings: CacheSettings
-  /// Called when the entry has not been used for its lifetime.
-  private let expired: @Sendable () -> Void
   private let state: Mutex<State>
 
   /// - Parameter keeps: whether an answer should be cached.
   init(
     _ mode: CacheMode, on loop: any EventLoop, settings: CacheSettings, keeps: @escaping @Sendable (Reply) -> Bool,
-    fetch: @escaping CacheFetch<Reply>, expired: @escaping @Sendable () -> Void
+    fetch: @escaping CacheFetch<Reply>
   ) {
     self.mode = mode
     self.loop = loop
     self.settings = settings
     self.keeps = keeps
     self.fetch = fetch
-    self.expired = expired
-    let now = settings.now()
-    state = Mutex(
-      State(core: CacheEntryState(now: now), allowance: FetchAllowance(burst: settings.rate.burst, now: now)))
+    state = Mutex(State(allowance: FetchAllowance(burst: settings.rate.burst, now: settings.now())))
   }
 
-  var usedAt: UInt64 { state.withLock { $0.core.usedAt } }
+  var standing: EntryStanding {
+    state.withLock { state in
+      guard state.waiters.isEmpty else { return .inDemand }
+      return state.core.answer == nil ? .empty : .ordinary
+    }
+  }
 
   // MARK: readers
 
   /// The cached response, if it satisfies the request.
   func found(minIndex: UInt64, _ freshness: CacheFreshness) -> CachedAnswer<Reply>? {
     let now = settings.now()
-    return state.withLock { state in
-      state.core.usedAt = now
-      return state.core.found(mode, minIndex: minIndex, freshness, now: now)
-    }
+    return state.withLock { $0.core.found(mode, minIndex: minIndex, freshness, now: now) }
   }
 
   /// Registers a waiting request and starts a fetch unless one is scheduled.
@@ -157,7 +146,6 @@ final class CacheEntry<Reply: Sendable>: AnyCacheEntry {
   private func scheduleRefresh(after nanoseconds: UInt64) {
     let task = loop.scheduleTask(in: .nanoseconds(Int64(clamping: nanoseconds))) { [weak self] in
       guard let self else { return }
-      if settings.now() > usedAt &+ AgentCache.lifetime { return expired() }
       let isFree = state.withLock { state in
         defer { state.core.isFetching = true }
         return !state.core.isFetching

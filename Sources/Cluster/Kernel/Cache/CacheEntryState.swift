@@ -10,14 +10,10 @@ struct CacheEntryState<Reply: Sendable>: Sendable {
   private var lostContactAt: UInt64?
   private(set) var failures = 0
   var isFetching = false
-  /// Time of the last use.
-  var usedAt: UInt64
 
   private static var second: UInt64 { 1_000_000_000 }
   /// The maximum delay between retries.
   private static var longestPause: UInt64 { 60 * second }
-
-  init(now: UInt64) { usedAt = now }
 
   mutating func succeeded(_ answer: Answer<Reply>, now: UInt64) {
     self.answer = answer

@@ -34,17 +34,19 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     /// Ids and modify indexes of the policies: unchanged policies are not compiled again.
     let policies: [String]
     var fetchedAt: NIODeadline
+
+    var standing: EntryStanding { authorizer == nil ? .empty : .ordinary }
   }
 
   private struct Cache {
-    var known: [Secret: CachedToken] = [:]
+    var known = ExpiringTable<Secret, CachedToken>(RemoteTokenResolver.retention)
     /// Requests that wait for a token being fetched.
     var waiting: [Secret: [@Sendable () -> Void]] = [:]
     var recovery: (secret: Secret, authorizer: any Authorizer)?
   }
 
-  /// Maximum number of cached tokens; the cache is cleared when full.
-  private static let limit = 16_384
+  /// Idle tokens are kept for the down policy. None becomes idle during a blocking query, which needs it again to answer.
+  static let retention = Retention(countMax: 16_384, idleTime: .minutes(11), idleMax: 512)
 
   private let settings: Settings
   private let lifetime: TimeAmount
@@ -95,7 +97,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
     let secret = Self.secret(token)
-    let (known, recovery) = cache.withLock { ($0.known[secret], $0.recovery) }
+    let (known, recovery) = cache.withLock { ($0.known.use(secret), $0.recovery) }
     if let recovery, recovery.secret == secret { return recovery.authorizer }
     guard let known else { return downAuthorizer }
     TokenMetrics.cacheHit.increment()
@@ -115,7 +117,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   package func knows(_ token: String) -> Bool {
     let secret = Self.secret(token)
-    let (known, recovery) = cache.withLock { ($0.known[secret], $0.recovery) }
+    let (known, recovery) = cache.withLock { ($0.known.use(secret), $0.recovery) }
     if recovery?.secret == secret { return true }
     guard let known else { return false }
     if known.fetchedAt + lifetime > clock() { return true }
@@ -187,8 +189,9 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     let known = CachedToken(
       authorizer: authorizer, expiration: found?.token.expirationTime, policies: policies, fetchedAt: clock())
     finish(secret) { cache in
-      if cache.known.count >= Self.limit { cache.known.removeAll() }
-      cache.known[secret] = known
+      cache.known.insert(known, for: secret, standing: \.standing)
+      // Only here does the table grow, and no token is lost while the servers are unreachable.
+      if cache.known.isSweepDue(now: known.fetchedAt) { cache.known.sweep(now: known.fetchedAt, standing: \.standing) }
     }
   }
 
@@ -196,9 +199,12 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   private func failed(_ secret: Secret) {
     finish(secret) { cache in
       switch settings.downPolicy {
-      // Restart the TTL, so that not every request waits for the timeout.
-      case .extendCache, .asyncCache: cache.known[secret]?.fetchedAt = clock()
-      case .allow, .deny: cache.known[secret] = nil
+      case .extendCache, .asyncCache:
+        guard var known = cache.known[secret] else { return }
+        // Restart the TTL, so that not every request waits for the timeout.
+        known.fetchedAt = clock()
+        cache.known.insert(known, for: secret, standing: \.standing)
+      case .allow, .deny: cache.known.remove(secret)
       }
     }
   }

@@ -1,6 +1,8 @@
 import Basics
 import Model
+import NIOCore
 import ProconsulAuthorization
+import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 import Synchronization
@@ -19,26 +21,37 @@ package final class TokenResolver: AuthorizerResolver {
     var version: AccessVersion?
     var tokens: [Secret: CachedToken] = [:]
     /// By the versions of the policies, in order.
-    var rules: [[String]: CompiledRules] = [:]
+    var rules = ExpiringTable<[String], CompiledRules>(TokenResolver.retention)
+
+    /// Drops the tokens of an earlier version. Rules are swept only here, when those of every cached token count as used: streams
+    /// and blocking queries would take rules that are compiled again for a change of their permissions.
+    mutating func advance(to new: AccessVersion, now: NIODeadline) {
+      if rules.isSweepDue(now: now) { rules.sweep(now: now) { _ in .ordinary } }
+      version = new
+      tokens = [:]
+    }
   }
 
-  /// Maximum size of either cache; it is cleared when full.
-  private static let limit = 16_384
+  /// Of compiled rules. The cache of tokens has the same maximum, and is cleared when full.
+  static let retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 256)
 
   package let settings: AccessControlSettings
   private let datacenter: String
   private let state: @Sendable () -> StateSnapshot
   private let now: @Sendable () -> Timestamp
+  private let clock: @Sendable () -> NIODeadline
   private let cache = Mutex(Cache())
   private let recovery = Mutex<(secret: Secret, authorizer: any Authorizer)?>(nil)
 
+  /// - Parameter clock: determines the age of compiled rules.
   package init(
-    _ settings: AccessControlSettings, datacenter: String,
+    _ settings: AccessControlSettings, datacenter: String, clock: @escaping @Sendable () -> NIODeadline = { .now() },
     now: @escaping @Sendable () -> Timestamp = { WallClock.now() },
     state: @escaping @Sendable () -> StateSnapshot
   ) {
     self.settings = settings
     self.datacenter = datacenter
+    self.clock = clock
     self.now = now
     self.state = state
   }
@@ -62,10 +75,7 @@ package final class TokenResolver: AuthorizerResolver {
     let snapshot = state()
     let version = snapshot.accessVersion
     let known = cache.withLock { cache in
-      if cache.version != version {
-        cache.version = version
-        cache.tokens.removeAll(keepingCapacity: true)
-      }
+      if cache.version != version { cache.advance(to: version, now: clock()) }
       return cache.tokens[secret]
     }
     (known == nil ? TokenMetrics.cacheMiss : TokenMetrics.cacheHit).increment()
@@ -78,7 +88,7 @@ package final class TokenResolver: AuthorizerResolver {
     let found = try resolve(secret, isAnonymous: token.isEmpty, in: snapshot)
     cache.withLock { cache in
       guard cache.version == version else { return }
-      if cache.tokens.count >= Self.limit { cache.tokens.removeAll() }
+      if cache.tokens.count >= Self.retention.countMax { cache.tokens.removeAll() }
       cache.tokens[secret] = found
     }
     return found.authorizer
@@ -113,12 +123,11 @@ package final class TokenResolver: AuthorizerResolver {
 
   private func rules(of policies: [ACLPolicy]) -> CompiledRules {
     let key = policies.map(\.version)
-    if let known = cache.withLock({ $0.rules[key] }) { return known }
+    if let known = cache.withLock({ $0.rules.use(key) }) { return known }
     let compiled = CompiledRules.compile(policies, fallback: settings.fallback)
     return cache.withLock { cache in
       if let known = cache.rules[key] { return known }
-      if cache.rules.count >= Self.limit { cache.rules.removeAll() }
-      cache.rules[key] = compiled
+      cache.rules.insert(compiled, for: key) { _ in .ordinary }
       return compiled
     }
   }

@@ -21,10 +21,8 @@ package final class LeafCertificates: Sendable {
     package var patience = TimeAmount.seconds(5)
     /// Delay after a failed renewal.
     package var retryDelay = TimeAmount.seconds(10)
-    /// How long an unused certificate is kept.
-    package var lifetime = TimeAmount.hours(72)
-    /// Maximum number of certificates; beyond it the least recently used is evicted.
-    package var countMax = 4096
+    /// Idle certificates are renewed like all others, so few are kept.
+    package var retention = Retention(countMax: 4096, idleTime: .minutes(5), idleMax: 256, lifetime: .hours(72))
 
     package init() {}
   }
@@ -38,7 +36,6 @@ package final class LeafCertificates: Sendable {
   }
 
   private struct State {
-    var entries: [Key: LeafEntry] = [:]
     var roots: CARoots?
     var rootsIndex: UInt64 = 0
     var following: (any PendingQuery)?
@@ -50,6 +47,7 @@ package final class LeafCertificates: Sendable {
   private let settings: Settings
   private let loop: any EventLoop
   private let logger: Logger
+  private let table: SweptTable<Key>
   private let state = Mutex(State())
 
   package init(
@@ -60,6 +58,7 @@ package final class LeafCertificates: Sendable {
     self.loop = loop
     self.logger = logger
     self.settings = settings
+    table = SweptTable(settings.retention)
   }
 
   /// Returns a service's certificate and key, once its index is greater than `minIndex` or `maxTime` has passed. `completion`
@@ -73,20 +72,9 @@ package final class LeafCertificates: Sendable {
     _ completion: @escaping Completion
   ) -> (any PendingQuery)? {
     let key = Key(service: service, hosts: hosts, token: token)
-    let (entry, evicted) = state.withLock { state -> (LeafEntry?, LeafEntry?) in
-      if state.isStopped { return (nil, nil) }
-      if let known = state.entries[key] { return (known, nil) }
-      var evicted: LeafEntry?
-      if state.entries.count >= settings.countMax,
-        let oldest = state.entries.min(by: { $0.value.usedAt < $1.value.usedAt })
-      {
-        evicted = state.entries.removeValue(forKey: oldest.key)
-      }
-      let new = LeafEntry(key, owner: self)
-      state.entries[key] = new
-      return (new, evicted)
+    let entry = state.withLock { state in
+      state.isStopped ? nil : table.entry(key, on: self.loop) { LeafEntry(key, owner: self) }
     }
-    evicted?.stop()
     guard let entry else {
       completion(.failure(.shuttingDown))
       return nil
@@ -103,19 +91,17 @@ package final class LeafCertificates: Sendable {
 
   /// Stops all renewals.
   package func shutdown() {
-    let (entries, following) = state.withLock { state in
+    let following = state.withLock { state in
       state.isStopped = true
-      defer {
-        state.entries = [:]
-        state.following = nil
-      }
-      return (Array(state.entries.values), state.following)
+      return state.following.take()
     }
     following?.cancel()
-    for entry in entries { entry.stop() }
+    table.endAll()
   }
 
-  package var count: Int { state.withLock { $0.entries.count } }
+  package var count: Int { table.count }
+
+  private var entries: [LeafEntry] { table.entries.compactMap { $0 as? LeafEntry } }
 
   package struct Condition: Sendable, Equatable {
     /// Seconds since 1970.
@@ -126,7 +112,6 @@ package final class LeafCertificates: Sendable {
 
   /// By service. Of the certificates for several tokens or host names, the worst counts.
   package var conditions: [String: Condition] {
-    let entries = state.withLock { Array($0.entries.values) }
     let known = entries.compactMap { entry in entry.condition.withLock { $0 }.map { (entry.key.service, $0) } }
     return Dictionary(known) {
       Condition(expiry: min($0.expiry, $1.expiry), renewalFails: $0.renewalFails || $1.renewalFails)
@@ -141,11 +126,7 @@ package final class LeafCertificates: Sendable {
     .nanoseconds(.random(in: 0...max(settings.rootChangeSpread.nanoseconds, 1)))
   }
 
-  fileprivate func forget(_ entry: LeafEntry) {
-    state.withLock { state in
-      if state.entries[entry.key] === entry { state.entries[entry.key] = nil }
-    }
-  }
+  fileprivate func forget(_ entry: LeafEntry) { table.remove(entry, for: entry.key) }
 
   /// The root that signs; nil before the first certificate.
   fileprivate var activeRootID: String? { state.withLock { $0.roots?.activeID } }
@@ -209,14 +190,14 @@ package final class LeafCertificates: Sendable {
   }
 
   private func take(_ response: Answer<CARoots>) {
-    let (entries, begins) = state.withLock { state in
+    let (isNew, begins) = state.withLock { state in
       let isNew = state.roots.map { $0.activeID != response.value.activeID } ?? false
       state.roots = response.value
       state.rootsIndex = response.index
       defer { state.isFollowing = true }
-      return (isNew ? Array(state.entries.values) : [], !state.isFollowing && !state.isStopped)
+      return (isNew, !state.isFollowing && !state.isStopped)
     }
-    for entry in entries { entry.rootChanged() }
+    for entry in isNew ? entries : [] { entry.rootChanged() }
     if begins { follow() }
   }
 
@@ -243,17 +224,16 @@ extension IssuedCertificate {
 }
 
 /// One certificate and the requests that wait for it. Runs on the owner's loop.
-private final class LeafEntry: @unchecked Sendable {
-  // Sendable: mutable state is used on the owner's loop only, except `lastUse` and `condition`.
+private final class LeafEntry: SweptEntry, @unchecked Sendable {
+  // Sendable: mutable state is used on the owner's loop only, except `waiters` and `condition`.
 
   let key: LeafCertificates.Key
   let condition = Mutex<LeafCertificates.Condition?>(nil)
   private weak let owner: LeafCertificates?
-  private let lastUse = Atomic<UInt64>(NIODeadline.now().uptimeNanoseconds)
   private var issued: IssuedCertificate?
   private var rootID = ""
   private var isIssuing = false
-  private var waiters: [LeafWaiter] = []
+  private let waiters = Mutex<[LeafWaiter]>([])
   private var renewal: Scheduled<Void>?
 
   init(_ key: LeafCertificates.Key, owner: LeafCertificates) {
@@ -261,27 +241,28 @@ private final class LeafEntry: @unchecked Sendable {
     self.owner = owner
   }
 
-  /// Monotonic nanoseconds.
-  var usedAt: UInt64 { lastUse.load(ordering: .relaxed) }
+  var standing: EntryStanding { waiters.withLock { $0.allSatisfy(\.isOver) } ? .ordinary : .inDemand }
 
   private var isValid: Bool { issued.map { $0.validBefore > WallClock.now() } ?? false }
   /// Whether the root that signed the certificate has been rotated out.
   private var isOutdated: Bool { issued != nil && owner?.activeRootID != rootID }
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
-    lastUse.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed)
     guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
     let needsAnother = !isValid || (waiter.minIndex == 0 && isOutdated)
     if let issued, !needsAnother, issued.modifyIndex > waiter.minIndex { return waiter.finish(issued) }
-    waiters.removeAll { $0.isOver }
-    waiters.append(waiter)
+    waiters.withLock { waiters in
+      waiters.removeAll(where: \.isOver)
+      waiters.append(waiter)
+    }
     if isValid {
-      owner.timers.scheduleTask(in: needsAnother ? min(wait, owner.limits.patience) : wait) {
+      let deadline = owner.timers.scheduleTask(in: needsAnother ? min(wait, owner.limits.patience) : wait) {
         [weak self, weak waiter] in
         guard let self, let waiter else { return }
-        waiters.removeAll { $0 === waiter }
+        waiters.withLock { $0.removeAll { $0 === waiter } }
         if let issued { waiter.finish(issued) }
       }
+      waiter.set(deadline: deadline)
     }
     if needsAnother { issue() }
   }
@@ -303,34 +284,26 @@ private final class LeafEntry: @unchecked Sendable {
       rootID = root
       // The root may have changed in the meantime.
       schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal)
-      let waiting = waiters
-      waiters = []
-      for waiter in waiting { waiter.finish(certificate) }
+      for waiter in takeWaiters() { waiter.finish(certificate) }
     case .failure(let error):
       if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
       condition.withLock { $0?.renewalFails = true }
       // If the token has lost its permission, the existing certificate is dropped, too.
       if let issued, isValid, !error.isRefusal {
-        for waiter in waiters where issued.modifyIndex > waiter.minIndex { waiter.finish(issued) }
+        for waiter in waiters.withLock({ $0 }) where issued.modifyIndex > waiter.minIndex { waiter.finish(issued) }
         return schedule(in: owner.limits.retryDelay)
       }
-      let waiting = waiters
-      waiters = []
-      for waiter in waiting { waiter.finish(.failure(error)) }
+      for waiter in takeWaiters() { waiter.finish(.failure(error)) }
+      renewal?.cancel()
       owner.forget(self)
     }
   }
 
+  private func takeWaiters() -> [LeafWaiter] { waiters.withLock { exchange(&$0, with: []) } }
+
   private func schedule(in delay: TimeAmount) {
     renewal?.cancel()
-    renewal = owner?.timers.scheduleTask(in: delay) { [weak self] in self?.renew() }
-  }
-
-  private func renew() {
-    guard let owner else { return }
-    let idle = NIODeadline.now().uptimeNanoseconds &- usedAt
-    if idle > UInt64(owner.limits.lifetime.nanoseconds), waiters.allSatisfy(\.isOver) { return owner.forget(self) }
-    issue()
+    renewal = owner?.timers.scheduleTask(in: delay) { [weak self] in self?.issue() }
   }
 
   func rootChanged() {
@@ -340,40 +313,57 @@ private final class LeafEntry: @unchecked Sendable {
     }
   }
 
-  func stop() {
+  func end() {
     owner?.timers.execute { [self] in
       renewal?.cancel()
-      let waiting = waiters
-      waiters = []
-      for waiter in waiting { waiter.finish(.failure(.shuttingDown)) }
+      for waiter in takeWaiters() { waiter.finish(.failure(.shuttingDown)) }
     }
   }
 }
 
 /// A request that waits for a certificate.
 private final class LeafWaiter: PendingQuery {
+  private struct State {
+    var completion: LeafCertificates.Completion?
+    var deadline: Scheduled<Void>?
+  }
+
   let minIndex: UInt64
   private let loop: any EventLoop
-  private let completion: Mutex<LeafCertificates.Completion?>
+  private let state: Mutex<State>
 
   init(minIndex: UInt64, on loop: any EventLoop, _ completion: @escaping LeafCertificates.Completion) {
     self.minIndex = minIndex
     self.loop = loop
-    self.completion = Mutex(completion)
+    state = Mutex(State(completion: completion))
   }
 
-  var isOver: Bool { completion.withLock { $0 == nil } }
+  var isOver: Bool { state.withLock { $0.completion == nil } }
+
+  /// Takes the timer of the wait, to cancel it when the request ends earlier.
+  func set(deadline: Scheduled<Void>) {
+    let isOver = state.withLock { state in
+      if state.completion != nil { state.deadline = deadline }
+      return state.completion == nil
+    }
+    if isOver { deadline.cancel() }
+  }
 
   func finish(_ issued: IssuedCertificate) { finish(.success(Answer(value: issued, index: issued.modifyIndex))) }
 
   func finish(_ result: Result<Answer<IssuedCertificate>, ServerError>) {
-    let completion = completion.withLock { completion in
-      defer { completion = nil }
-      return completion
-    }
-    guard let completion else { return }
+    guard let completion = take() else { return }
     if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
   }
 
-  func cancel() { completion.withLock { $0 = nil } }
+  func cancel() { _ = take() }
+
+  private func take() -> LeafCertificates.Completion? {
+    let taken = state.withLock { state in
+      defer { state = State() }
+      return state
+    }
+    taken.deadline?.cancel()
+    return taken.completion
+  }
 }

@@ -137,6 +137,51 @@ private final class TokenServers: Backend {
     #expect(calls == 2)
   }
 
+  @Test func onlyTheLatestIdleTokensAreKept() {
+    let resolver = resolver()
+    answer(.success(found("")))
+    for number in 0..<600 { _ = allows(resolver, "job-\(number)", .nodeRead("n")) }
+    answer(.success(nil))
+    _ = allows(resolver, "unknown", .nodeRead("n"))
+    answer(.success(found("")))
+    func kept(after seconds: Int64) -> [Int] {
+      time.advance(seconds)
+      _ = allows(resolver, "t", .nodeRead("n"))
+      return (0..<600).filter { resolver.isCached("job-\($0)") }
+    }
+    _ = kept(after: 30)
+    // The longest blocking query, with its jitter.
+    #expect(kept(after: 638).count == 600)
+    #expect(kept(after: 30) == Array(88..<600))
+    #expect(!resolver.isCached("unknown"))
+  }
+
+  @Test func unknownSecretsDoNotDisplaceATokenThatAnOutageNeeds() {
+    let resolver = resolver()
+    answer(.success(found(#"node_prefix "" { policy = "read" }"#)))
+    #expect(allows(resolver, "t", .nodeRead("n")) == true)
+    answer(.success(nil))
+    for number in 0...RemoteTokenResolver.retention.countMax { _ = allows(resolver, "\(number)", .nodeRead("n")) }
+    #expect(!resolver.isCached("0"))
+    answer(.failure(.noServers))
+    time.advance(31)
+    #expect(allows(resolver, "t", .nodeRead("n")) == true)
+  }
+
+  @Test func laterRulesNeverHaveTheIdentityOfEarlierOnes() throws {
+    let resolver = resolver()
+    var identities: Set<RulesIdentity?> = []
+    for index: UInt64 in 1...50 {
+      var changed = found("")
+      changed.policies[0].modifyIndex = index
+      answer(.success(changed))
+      time.advance(31)
+      _ = allows(resolver, "t", .nodeRead("n"))
+      identities.insert(try resolver.authorizer(for: "t").identity)
+    }
+    #expect(identities.count == 50)
+  }
+
   /// Older servers leave it to the agents to ask what a token comes to.
   @Test func whatServersOnlyNameIsAskedForWithTheSameToken() {
     func policy(_ id: String, _ rules: String) -> ACLPolicy {

@@ -1,4 +1,5 @@
 import Model
+import NIOCore
 import ProconsulAuthorization
 import ProconsulSubjectTestSupport
 import Synchronization
@@ -14,6 +15,7 @@ import Testing
   private final class Clock: Sendable {
     let time = Mutex(Timestamp(unixSeconds: 1_000_000))
     var now: Timestamp { time.withLock { $0 } }
+    var uptime: NIODeadline { .uptimeNanoseconds(0) + .seconds(now.seconds) }
     func advance(_ seconds: Int64) { time.withLock { $0.seconds += seconds } }
   }
 
@@ -24,7 +26,9 @@ import Testing
 
   init() {
     let (store, clock) = (store, clock)
-    resolver = TokenResolver(AccessControlSettings(nodeName: "s1"), datacenter: "dc1", now: { clock.now }) {
+    resolver = TokenResolver(
+      AccessControlSettings(nodeName: "s1"), datacenter: "dc1", clock: { clock.uptime }, now: { clock.now }
+    ) {
       store.current
     }
   }
@@ -135,6 +139,29 @@ import Testing
     #expect(allows("t", .keyRead("a")) == false)
     apply(.deleteTokens(ACLTokenBatchDeleteRequest(["accessor-t"])))
     #expect(allows("t", .keyRead("a")) == nil)
+  }
+
+  @Test func rulesThatNoTokenUsesAreDropped() throws {
+    for name in ["steady", "changing"] {
+      policy(name, "")
+      token(name) { $0.policies = [ACLLink(id: name)] }
+    }
+    let steady = try resolver.authorizer(for: "steady").identity
+    weak var first: CompiledRules?
+    first = (try resolver.authorizer(for: "changing") as? PolicyAuthorizer)?.rules
+    func change(_ number: Int) throws {
+      policy("changing", #"key "\#(number)" { policy = "read" }"#)
+      _ = try resolver.authorizer(for: "changing")
+    }
+    for number in 1...300 { try change(number) }
+    clock.advance(30)
+    try change(301)
+    #expect(first != nil)
+    _ = try resolver.authorizer(for: "steady")
+    clock.advance(3600)
+    try change(302)
+    #expect(first == nil)
+    #expect(try resolver.authorizer(for: "steady").identity == steady)
   }
 
   @Test func aTokenWhoseTimeIsOverIsUnknownBeforeItIsDeleted() {

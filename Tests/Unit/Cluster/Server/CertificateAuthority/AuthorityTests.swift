@@ -60,6 +60,24 @@ import TransportSecurity
     await server.stop()
   }
 
+  @Test(.timeLimit(.minutes(1))) func idleCertificatesAreDroppedButNotOneThatIsWaitedFor() async throws {
+    let server = try await Self.server("127.85.40.33")
+    var settings = LeafCertificates.Settings()
+    settings.retention.idleTime = .seconds(1)
+    settings.retention.idleMax = 0
+    settings.retention.sweepInterval = .milliseconds(10)
+    let leaves = LeafCertificates(backend: server.backend, on: server.loop, settings: settings)
+    let watched = try await leaves.certificate(for: "watched", on: server.loop)
+    let watch = leaves.certificate(for: "watched", token: "", minIndex: .max, on: server.loop) { _ in }
+    _ = try await leaves.certificate(for: "gone", on: server.loop)
+    while leaves.count > 1 { try await Task.sleep(for: .milliseconds(10)) }
+    #expect(try await leaves.certificate(for: "watched", on: server.loop).value == watched.value)
+    watch?.cancel()
+    while leaves.count > 0 { try await Task.sleep(for: .milliseconds(10)) }
+    leaves.shutdown()
+    await server.stop()
+  }
+
   @Test func leavesComeFromTheRestoredAuthorityAtOnce() async throws {
     let saved = try await Self.server("127.85.40.31")
     let fresh = try await Self.server("127.85.40.32")
