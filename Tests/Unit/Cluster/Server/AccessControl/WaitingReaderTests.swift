@@ -92,6 +92,30 @@ import Testing
     waiting.cancel()
   }
 
+  @Test func aChangeOfAnotherTokenDoesNotEndTheWaitForAMissingKey() throws {
+    let query = KVList(prefix: "a/missing")
+    let index = query.evaluate(store.current).index
+    let waiting = BlockingQuery(
+      query, store: store, minIndex: index, access: RequestAuthorization("t", resolver), on: loop
+    ) {
+      [self] result in outcome.withLock { $0 = result }
+    }
+    waiting.start(timeout: .minutes(5))
+    write("b")
+    try #require(query.evaluate(store.current).index > index)
+    var other = ACLToken()
+    (other.accessorID, other.secretID) = ("other", Secret("o"))
+    var request = ACLTokenBatchSetRequest()
+    request.tokens = [other]
+    apply(.accessControl(.setTokens(request)))
+    loop.run()
+    #expect(outcome.withLock { $0 } == nil)
+    rules("key_prefix \"b\" { policy = \"read\" }")
+    loop.run()
+    #expect(outcome.withLock { $0 } != nil)
+    #expect(store.watchCount == 0)
+  }
+
   @Test func aTokenThatLosesARightGetsAnAnswerWithLess() throws {
     let waiting = wait()
     rules("key_prefix \"b\" { policy = \"read\" }")
