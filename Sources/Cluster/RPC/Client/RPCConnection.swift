@@ -285,6 +285,8 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     }
   }
 
+  func yamuxReadComplete(_ handler: YamuxHandler) { sendWaiting() }
+
   func yamuxClosed(_ handler: YamuxHandler, _ reason: String) { end(.connecting("session shutdown")) }
 
   private func receive(_ bytes: ByteBuffer, on id: UInt32) {

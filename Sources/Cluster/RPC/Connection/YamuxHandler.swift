@@ -7,6 +7,12 @@ protocol YamuxDelegate: AnyObject {
   func yamux(_ handler: YamuxHandler, _ event: YamuxSession.Event)
   /// The connection is closed; no further call follows.
   func yamuxClosed(_ handler: YamuxHandler, _ reason: String)
+  /// Input was processed. The peer may have accepted streams, which is no event but makes room to open others.
+  func yamuxReadComplete(_ handler: YamuxHandler)
+}
+
+extension YamuxDelegate {
+  func yamuxReadComplete(_ handler: YamuxHandler) {}
 }
 
 /// Runs a yamux session on a connection: input, output, timers, and the timeout for a peer that does not read.
@@ -104,6 +110,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler, @unche
   }
 
   func channelReadComplete(context: ChannelHandlerContext) {
+    delegate?.yamuxReadComplete(self)
     isReading = false
     flush()
     context.fireChannelReadComplete()

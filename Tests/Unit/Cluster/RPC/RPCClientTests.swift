@@ -99,6 +99,25 @@ import Testing
     await server.stop()
   }
 
+  /// No response arrives on the connection, only the server's acceptance of each stream.
+  @Test func aCallBehindManyBlockingQueriesIsSent() async throws {
+    let server = try await TestServer(1, of: ["127.84.4.2"])
+    try await server.put("a", "1")
+    let client = RPCClient(group: group)
+    var request = ReadArguments<KVGet>()
+    request.query.key = "a"
+    request.options.minIndex = 1 << 40
+    let waiting = (0..<2 * YamuxSettings().unacceptedStreamsMax).map { _ in
+      client.call("KVS.Get", RPCArgument(request, in: "dc1"), to: server.address, on: server.loop) { _ in }
+    }
+    request.options.minIndex = 0
+    let answer = try await client.call("KVS.Get", request.messagePack, to: server.address, on: server.loop)
+    #expect(try IndexedEntries(messagePack: answer).value.count == 1)
+    for call in waiting { call?.cancel() }
+    client.shutdown()
+    await server.stop()
+  }
+
   @Test func aCancelledCallIsNotAnsweredAndDisturbsNoOther() async throws {
     let host = "127.84.5.1"
     let server = try await TestServer(1, of: [host])
