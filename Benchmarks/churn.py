@@ -12,7 +12,8 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from harness import Agent, Cluster, wait_until
+import grpc  # type: ignore[import-untyped]
+from harness import Agent, Cluster, NoAnswer, wait_until
 from harness.secured import ROOT_TOKEN, client_files, secured_cluster
 
 from .agents import COMMON, PREFIX
@@ -27,6 +28,7 @@ class Schedule:
 
     def __init__(self, programs: Programs, kinds: Sequence[Kind], scale: float) -> None:
         self.cycles = 0
+        self.failures = 0
         self._programs = programs
         self._steps = 0
         # A heap by time. The number of the step keeps equal times in order.
@@ -40,13 +42,23 @@ class Schedule:
             time.sleep(max(0, due - time.monotonic()))
             began = time.monotonic()
             # Pauses count from now: after a stall the rate resumes, without a burst that would raise the memory.
-            if (pause := next(cycle, None)) is not None:
+            if (pause := self._step(cycle)) is not None:
                 self._add(began + pause, cycle)
         time.sleep(max(0, end - time.monotonic()))
 
     def close(self) -> None:
         for _, _, cycle in self._due:
             cycle.close()
+
+    def _step(self, cycle: Cycle) -> float | None:
+        """The pause before the next step, or None after the last. A rare failure must not cost the figures of a whole hour."""
+        try:
+            return next(cycle, None)
+        except (AssertionError, NoAnswer, OSError, grpc.RpcError):
+            self.failures += 1
+            if self.failures > 1 + self.cycles // 100:
+                raise
+            return None
 
     def _add(self, due: float, cycle: Cycle) -> None:
         self._steps += 1
@@ -121,4 +133,5 @@ def datacenter(run: Run) -> Figures:
                 schedule.run_until(began + seconds * number / SAMPLES)
                 samples.append(sample(cluster))
         elapsed = time.monotonic() - began
-        return levels(samples) | {"cycles_per_s": schedule.cycles / elapsed, "cpu_percent": (cpu_seconds() - cpu_before) * 100 / elapsed}
+        return levels(samples) | {"cycles_per_s": schedule.cycles / elapsed, "failed_cycles": schedule.failures,
+                                  "cpu_percent": (cpu_seconds() - cpu_before) * 100 / elapsed}

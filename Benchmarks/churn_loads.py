@@ -235,14 +235,14 @@ class Kind(NamedTuple):
 
 
 KINDS = [
-    Kind(services, 1.5),
-    Kind(discovery, 1.5),
-    Kind(watches, 2),
-    Kind(cached, 2),
-    Kind(sessions, 1.5),
-    Kind(keys, 3),
-    Kind(tokens, 1),
-    Kind(proxies, 0.5),
-    Kind(config_entries, 0.5),
-    Kind(events, 0.5),
+    Kind(services, 1),
+    Kind(discovery, 1),
+    Kind(watches, 1.5),
+    Kind(cached, 1.5),
+    Kind(sessions, 1),
+    Kind(keys, 2),
+    Kind(tokens, 0.5),
+    Kind(proxies, 0.3),
+    Kind(config_entries, 0.3),
+    Kind(events, 0.3),
 ]

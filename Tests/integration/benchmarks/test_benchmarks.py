@@ -31,6 +31,16 @@ def test_cheap_measures_yield_figures(binary, tmp_path):
     assert printed == pytest.approx(writes["ours"][0] / writes["fdatasync"][0], abs=0.01)
 
 
+@pytest.mark.duration(20)
+def test_churn_runs_every_kind_of_cycle_to_its_end(binary, tmp_path):
+    result = benchmark(binary, "--json", tmp_path / "figures.json", "--seconds", "8", "--scale", "1", "churn")
+    assert result.returncode == 0, result.stdout + result.stderr
+    figures = {name: values["ours"][0] for name, values in json.loads((tmp_path / "figures.json").read_text())["churn"].items()}
+    for gauge in "memory_mb", "descriptors", "data_mb":
+        assert figures[f"client_{gauge}_first"] > 0
+        assert figures[f"server_{gauge}_growth"] == figures[f"server_{gauge}_last"] - figures[f"server_{gauge}_second"]
+
+
 def test_a_peer_that_fails_is_named_and_costs_no_other_figure(binary):
     result = benchmark(binary, "--peer", f"broken={program('false', 'Debian: coreutils')}", "startup")
     assert result.returncode == 1
