@@ -15,7 +15,7 @@ import Testing
   private final class Clock: Sendable {
     let time = Mutex(Timestamp(unixSeconds: 1_000_000))
     var now: Timestamp { time.withLock { $0 } }
-    var uptime: NIODeadline { .uptimeNanoseconds(0) + .seconds(now.seconds) }
+    var uptime: NIODeadline { .uptimeNanoseconds(0) + .seconds(now.unixSeconds) }
     func advance(_ seconds: Int64) { time.withLock { $0.seconds += seconds } }
   }
 
