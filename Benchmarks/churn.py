@@ -100,7 +100,7 @@ def sample(cluster: Cluster) -> Figures:
 
 def levels(samples: Sequence[Figures]) -> Figures:
     """The peak in each third of the run, and what the last third added. Peaks, because the Raft log grows and shrinks in turns."""
-    figures = {}
+    figures: Figures = {}
     third = len(samples) // 3
     for name in samples[0]:
         peaks = [max(taken[name] for taken in samples[part * third:(part + 1) * third]) for part in range(3)]
