@@ -1,4 +1,5 @@
 import Basics
+import Glibc
 import Model
 
 /// The settings of one node in one pool. The defaults are Consul's for a LAN.
@@ -97,6 +98,13 @@ package struct GossipSettings: Sendable {
   package var usesCoordinates = true
   /// Whether a node rejoins its previous peers when it restarts after a leave.
   package var rejoinsAfterLeave = false
+
+  /// The time between a node's push/pulls. Larger clusters use longer intervals (wire/gossip.md, section 7).
+  package func pushPullPause(nodeCount: Int) -> GoDuration {
+    let threshold = 32.0
+    guard nodeCount > Int(threshold) else { return pushPullInterval }
+    return pushPullInterval * (Int((log2(Double(nodeCount)) - log2(threshold)).rounded(.up)) + 1)
+  }
 
   /// For a LAN, with round-trip times of milliseconds.
   package static func lan(name: String, advertised: NodeAddress) -> GossipSettings {

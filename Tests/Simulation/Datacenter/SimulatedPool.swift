@@ -261,13 +261,18 @@ final class SimulatedPool: @unchecked Sendable {
       carriage.later(anyDelay) { [self] in
         accept(bytes, at: to, life: to.life, from: host, life: life, stream: stream)
       }
-    case .answer(let stream, let message):
-      guard let waiter = host.waiting.removeValue(forKey: stream) else { return }
-      guard carriage.reaches(from: host.name, to: waiter.host.name),
-        let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
-      else { return fail(waiter.stream, waiter.host, life: waiter.life) }
-      carriage.later(anyDelay) { [self] in
-        answer(bytes, to: waiter.host, life: waiter.life, stream: waiter.stream)
+    case .answer(let streams, let message):
+      for stream in streams {
+        guard let waiter = host.waiting.removeValue(forKey: stream) else { continue }
+        guard carriage.reaches(from: host.name, to: waiter.host.name),
+          let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
+        else {
+          fail(waiter.stream, waiter.host, life: waiter.life)
+          continue
+        }
+        carriage.later(anyDelay) { [self] in
+          answer(bytes, to: waiter.host, life: waiter.life, stream: waiter.stream)
+        }
       }
     case .close(let stream): host.waiting[stream] = nil
     }

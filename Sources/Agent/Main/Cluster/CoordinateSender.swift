@@ -22,7 +22,7 @@ struct CoordinateSender: Sendable {
   func run(on loop: any EventLoop) async {
     let logger = LogOutput.logger("agent.coordinates")
     while !Task.isCancelled {
-      let scaled = Double(pool.members.count) / settings.rateTarget * 1_000_000_000
+      let scaled = Double(pool.memberCount) / settings.rateTarget * 1_000_000_000
       let pause = min(
         max(Double(settings.intervalMinimum.nanoseconds), scaled), Double(Self.pauseMaximum.nanoseconds))
       // Up to 50 % jitter, so that agents started together do not send together.

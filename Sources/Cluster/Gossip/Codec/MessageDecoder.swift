@@ -3,16 +3,16 @@ import Model
 /// Decodes the messages of a packet without label, encryption and checksum.
 ///
 /// An invalid part does not affect the others: its error is reported along with them.
-struct MessageDecoder {
+package struct MessageDecoder {
   /// Limit for nested compound and compressed messages.
   private static let depthLimit = 4
   /// Maximum decompressed size of a packet.
   private static let inflatedLimit = 1 << 20
 
-  private(set) var messages: [SwimMessage] = []
+  package private(set) var messages: [SwimMessage] = []
   private(set) var problems: [GossipError] = []
 
-  init(_ bytes: [UInt8]) {
+  package init(_ bytes: [UInt8]) {
     bytes.withUnsafeBytes { bytes in
       do throws(GossipError) {
         try message(bytes, depth: 0)
@@ -85,10 +85,10 @@ struct MessageDecoder {
 }
 
 /// Joins messages into one.
-enum CompoundMessage {
+package enum CompoundMessage {
   static let partsMaximum = 255
   /// Bytes added per compound message, and per part.
-  static let overhead = 2
+  package static let overhead = 2
 
   /// - Precondition: at most 255 parts below 64 KiB each; longer ones do not fit into a datagram anyway.
   static func encode(_ parts: [[UInt8]]) -> [UInt8] {
@@ -103,7 +103,7 @@ enum CompoundMessage {
   }
 
   /// A single message unchanged, several in compound messages of at most 255 parts.
-  static func packets(_ messages: [[UInt8]]) -> [[UInt8]] {
+  package static func packets(_ messages: [[UInt8]]) -> [[UInt8]] {
     if messages.count == 1 { return messages }
     return stride(from: 0, to: messages.count, by: partsMaximum).map {
       encode(Array(messages[$0..<min($0 + partsMaximum, messages.count)]))

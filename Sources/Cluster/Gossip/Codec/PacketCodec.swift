@@ -2,7 +2,7 @@ import Basics
 import Model
 
 /// Encodes and decodes packets and streams: label, encryption, checksum, compression (wire/gossip.md, sections 1 and 3).
-struct PacketCodec: Sendable {
+package struct PacketCodec: Sendable {
   /// Empty: none.
   var label = ""
   var keyring = GossipKeyring()
@@ -21,7 +21,7 @@ struct PacketCodec: Sendable {
   private var encrypts: Bool { !keyring.isEmpty && verifiesOutgoing }
 
   /// Bytes that a packet adds to its message.
-  var overhead: Int {
+  package var overhead: Int {
     (label.isEmpty ? 0 : 2 + label.utf8.count)
       + (encrypts ? Encryption.overhead(version: encryptionVersion) : 0)
   }
@@ -29,7 +29,7 @@ struct PacketCodec: Sendable {
   // MARK: Datagrams
 
   /// - Parameter checksum: whether the receiver supports checksums.
-  func seal(
+  package func seal(
     _ message: [UInt8], checksum: Bool, using random: inout some RandomNumberGenerator
   ) throws(GossipError) -> [UInt8] {
     var content = message
@@ -49,7 +49,7 @@ struct PacketCodec: Sendable {
   }
 
   /// The message of a packet, possibly still compressed.
-  func open(_ packet: [UInt8]) throws(GossipError) -> [UInt8] {
+  package func open(_ packet: [UInt8]) throws(GossipError) -> [UInt8] {
     try packet.withBytes { (packet) throws(GossipError) in
       let (found, rest) = try Label.split(packet)
       guard found.elementsEqual(label.utf8) else { throw .foreignLabel }
@@ -88,7 +88,7 @@ struct PacketCodec: Sendable {
   /// One direction of a stream.
   ///
   /// - Parameter opens: whether this side opened the connection; only it writes the label.
-  func sealStream(
+  package func sealStream(
     _ message: [UInt8], opens: Bool, using random: inout some RandomNumberGenerator
   ) throws(GossipError) -> [UInt8] {
     var content = compresses ? Self.compressed(message) : message
@@ -107,7 +107,7 @@ struct PacketCodec: Sendable {
   /// Decodes one direction of a stream from the bytes received so far; nil: more are needed.
   ///
   /// - Parameter fromOpener: whether the other side opened the connection and therefore wrote the label.
-  func openStream(_ bytes: [UInt8], fromOpener: Bool) throws(GossipError) -> StreamMessage? {
+  package func openStream(_ bytes: [UInt8], fromOpener: Bool) throws(GossipError) -> StreamMessage? {
     do throws(GossipError) {
       return try bytes.withBytes { (bytes) throws(GossipError) in
         guard !bytes.isEmpty else { return nil }
@@ -176,6 +176,16 @@ struct PacketCodec: Sendable {
       throw .remote("truncated \(message)")
     }
     throw .remote("truncated message")
+  }
+}
+
+extension PacketCodec {
+  /// The codec of a node with these settings.
+  package init(_ settings: GossipSettings) {
+    self.init(
+      label: settings.label, keyring: settings.keyring, verifiesIncoming: settings.verifiesIncoming,
+      verifiesOutgoing: settings.verifiesOutgoing, compresses: settings.compresses,
+      protocolVersion: settings.versions.current)
   }
 }
 

@@ -1,7 +1,7 @@
 import Model
 
 /// The first byte of Serf messages, which are sent in user messages and push/pulls (wire/gossip.md, section 9).
-enum SerfMessageType: UInt8, Sendable {
+package enum SerfMessageType: UInt8, Sendable {
   case leave = 0
   case join = 1
   case pushPull = 2
@@ -27,24 +27,40 @@ struct LeaveIntent: Record {
   }
 }
 
-struct JoinIntent: Record {
-  var time: UInt64 = 0
-  var node = ""
+package struct JoinIntent: Record {
+  package var time: UInt64 = 0
+  package var node = ""
 
-  static let schema = Schema<JoinIntent>("messageJoin") {
+  package init() {}
+
+  package init(time: UInt64, node: String = "") {
+    self.time = time
+    self.node = node
+  }
+
+  package static let schema = Schema<JoinIntent>("messageJoin") {
     $0.field("LTime", \.time)
     $0.field("Node", \.node)
   }
 }
 
-struct UserEventMessage: Record {
-  var time: UInt64 = 0
-  var name = ""
-  var payload = Bytes()
+package struct UserEventMessage: Record {
+  package var time: UInt64 = 0
+  package var name = ""
+  package var payload = Bytes()
   /// Whether receivers may merge it with others of the same name.
-  var coalesces = false
+  package var coalesces = false
 
-  static let schema = Schema<UserEventMessage>("messageUserEvent") {
+  package init() {}
+
+  package init(time: UInt64, name: String = "", payload: Bytes = Bytes(), coalesces: Bool = false) {
+    self.time = time
+    self.name = name
+    self.payload = payload
+    self.coalesces = coalesces
+  }
+
+  package static let schema = Schema<UserEventMessage>("messageUserEvent") {
     $0.field("LTime", \.time)
     $0.field("Name", \.name)
     $0.field("Payload", \.payload)
@@ -75,15 +91,29 @@ struct EventSlot: Record {
 }
 
 /// Serf's part of a push/pull.
-struct SerfState: Record {
-  var time: UInt64 = 0
-  var statusTimes: [String: UInt64] = [:]
+package struct SerfState: Record {
+  package var time: UInt64 = 0
+  package var statusTimes: [String: UInt64] = [:]
   var leftMembers: [String] = []
   var eventTime: UInt64 = 0
   var events: [EventSlot?] = []
   var queryTime: UInt64 = 0
 
-  static let schema = Schema<SerfState>("messagePushPull") {
+  package init() {}
+
+  init(
+    time: UInt64, statusTimes: [String: UInt64] = [:], leftMembers: [String] = [], eventTime: UInt64 = 0,
+    events: [EventSlot?] = [], queryTime: UInt64 = 0
+  ) {
+    self.time = time
+    self.statusTimes = statusTimes
+    self.leftMembers = leftMembers
+    self.eventTime = eventTime
+    self.events = events
+    self.queryTime = queryTime
+  }
+
+  package static let schema = Schema<SerfState>("messagePushPull") {
     $0.field("LTime", \.time)
     $0.field("StatusLTimes", \.statusTimes)
     $0.field("LeftMembers", \.leftMembers)
@@ -93,7 +123,7 @@ struct SerfState: Record {
   }
 
   /// Unlike in other records, empty lists are encoded as empty and not as nil.
-  var encoded: [UInt8] {
+  package var encoded: [UInt8] {
     var writer = MessagePackWriter()
     writer.mapHeader(6)
     writer.string("EventLTime")
@@ -258,7 +288,7 @@ struct RelayHeader: Record {
 
 extension Record {
   /// This record as a message of Serf.
-  func message(_ type: SerfMessageType) -> [UInt8] {
+  package func message(_ type: SerfMessageType) -> [UInt8] {
     var writer = MessagePackWriter()
     encode(&writer)
     return [type.rawValue] + writer.bytes

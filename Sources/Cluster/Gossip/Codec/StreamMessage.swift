@@ -1,7 +1,7 @@
 import Model
 
 /// The message that one side of a stream sends.
-enum StreamMessage: Sendable, Equatable {
+package enum StreamMessage: Sendable, Equatable {
   case pushPull(PushPull)
   case user([UInt8])
   case ping(Ping)
@@ -35,7 +35,7 @@ enum StreamMessage: Sendable, Equatable {
     }
   }
 
-  var encoded: [UInt8] {
+  package var encoded: [UInt8] {
     switch self {
     case .pushPull(let state): state.encoded
     case .user(let bytes): UserMessageHeader(count: bytes.count).message(.user) + bytes
@@ -47,17 +47,17 @@ enum StreamMessage: Sendable, Equatable {
 }
 
 /// The full state that two nodes exchange.
-struct PushPull: Sendable, Equatable {
-  var isJoin: Bool
-  var nodes: [RemoteNode]
+package struct PushPull: Sendable, Equatable {
+  package var isJoin: Bool
+  package var nodes: [RemoteNode]
   /// The state of the Serf layer.
-  var userState: [UInt8]
+  package var userState: [UInt8]
 
   /// Maximum number of nodes; far more than gossip supports.
   private static let nodesMaximum = 1 << 20
   private static let userStateMaximum = 20 << 20
 
-  init(isJoin: Bool, nodes: [RemoteNode], userState: [UInt8]) {
+  package init(isJoin: Bool, nodes: [RemoteNode], userState: [UInt8]) {
     self.isJoin = isJoin
     self.nodes = nodes
     self.userState = userState

@@ -20,15 +20,27 @@ enum MessageType: UInt8, Sendable {
 }
 
 /// A probe.
-struct Ping: Record {
-  var sequence: UInt32 = 0
+package struct Ping: Record {
+  package var sequence: UInt32 = 0
   /// The node to be probed; empty: any.
-  var node = ""
-  var sourceAddress = Bytes()
-  var sourcePort: UInt16 = 0
-  var sourceNode = ""
+  package var node = ""
+  package var sourceAddress = Bytes()
+  package var sourcePort: UInt16 = 0
+  package var sourceNode = ""
 
-  static let schema = Schema<Ping>("ping") {
+  package init() {}
+
+  package init(
+    sequence: UInt32, node: String = "", sourceAddress: Bytes = Bytes(), sourcePort: UInt16 = 0, sourceNode: String = ""
+  ) {
+    self.sequence = sequence
+    self.node = node
+    self.sourceAddress = sourceAddress
+    self.sourcePort = sourcePort
+    self.sourceNode = sourceNode
+  }
+
+  package static let schema = Schema<Ping>("ping") {
     $0.field("SeqNo", \.sequence)
     $0.field("Node", \.node)
     $0.field("SourceAddr", \.sourceAddress, .omitEmptyOnWire)
@@ -38,18 +50,34 @@ struct Ping: Record {
 }
 
 /// A request to probe a node on behalf of the sender.
-struct IndirectPing: Record {
-  var sequence: UInt32 = 0
-  var target = Bytes()
-  var port: UInt16 = 0
-  var node = ""
+package struct IndirectPing: Record {
+  package var sequence: UInt32 = 0
+  package var target = Bytes()
+  package var port: UInt16 = 0
+  package var node = ""
   /// Whether the sender wants a nack if there is no ack.
-  var wantsNack = false
-  var sourceAddress = Bytes()
-  var sourcePort: UInt16 = 0
-  var sourceNode = ""
+  package var wantsNack = false
+  package var sourceAddress = Bytes()
+  package var sourcePort: UInt16 = 0
+  package var sourceNode = ""
 
-  static let schema = Schema<IndirectPing>("indirectPing") {
+  package init() {}
+
+  package init(
+    sequence: UInt32, target: Bytes = Bytes(), port: UInt16 = 0, node: String = "", wantsNack: Bool = false,
+    sourceAddress: Bytes = Bytes(), sourcePort: UInt16 = 0, sourceNode: String = ""
+  ) {
+    self.sequence = sequence
+    self.target = target
+    self.port = port
+    self.node = node
+    self.wantsNack = wantsNack
+    self.sourceAddress = sourceAddress
+    self.sourcePort = sourcePort
+    self.sourceNode = sourceNode
+  }
+
+  package static let schema = Schema<IndirectPing>("indirectPing") {
     $0.field("SeqNo", \.sequence)
     $0.field("Target", \.target)
     $0.field("Port", \.port)
@@ -61,48 +89,83 @@ struct IndirectPing: Record {
   }
 }
 
-struct Ack: Record {
-  var sequence: UInt32 = 0
+package struct Ack: Record {
+  package var sequence: UInt32 = 0
   /// The responder's network coordinate.
-  var payload = Bytes()
+  package var payload = Bytes()
 
-  static let schema = Schema<Ack>("ack") {
+  package init() {}
+
+  package init(sequence: UInt32, payload: Bytes = Bytes()) {
+    self.sequence = sequence
+    self.payload = payload
+  }
+
+  package static let schema = Schema<Ack>("ack") {
     $0.field("SeqNo", \.sequence)
     $0.field("Payload", \.payload)
   }
 }
 
-struct Nack: Record {
-  var sequence: UInt32 = 0
+package struct Nack: Record {
+  package var sequence: UInt32 = 0
 
-  static let schema = Schema<Nack>("nack") { $0.field("SeqNo", \.sequence) }
+  package init() {}
+
+  package init(sequence: UInt32) {
+    self.sequence = sequence
+  }
+
+  package static let schema = Schema<Nack>("nack") { $0.field("SeqNo", \.sequence) }
 }
 
 /// The content of suspect and dead messages.
-struct Accusation: Record {
-  var incarnation: UInt32 = 0
-  var node = ""
+package struct Accusation: Record {
+  package var incarnation: UInt32 = 0
+  package var node = ""
   /// The accusing node. A node that declares itself dead has left.
-  var from = ""
+  package var from = ""
 
-  static let schema = Schema<Accusation>("suspect") {
+  package init() {}
+
+  package init(incarnation: UInt32, node: String = "", from: String = "") {
+    self.incarnation = incarnation
+    self.node = node
+    self.from = from
+  }
+
+  package static let schema = Schema<Accusation>("suspect") {
     $0.field("Incarnation", \.incarnation)
     $0.field("Node", \.node)
     $0.field("From", \.from)
   }
 }
 
-struct Alive: Record {
-  var incarnation: UInt32 = 0
-  var node = ""
-  var address = Bytes()
-  var port: UInt16 = 0
+package struct Alive: Record {
+  package var incarnation: UInt32 = 0
+  package var node = ""
+  package var address = Bytes()
+  package var port: UInt16 = 0
   /// Tags, see `Tags`.
-  var meta = Bytes()
+  package var meta = Bytes()
   /// See `ProtocolVersions`.
-  var versions = Bytes()
+  package var versions = Bytes()
 
-  static let schema = Schema<Alive>("alive") {
+  package init() {}
+
+  package init(
+    incarnation: UInt32, node: String = "", address: Bytes = Bytes(), port: UInt16 = 0, meta: Bytes = Bytes(),
+    versions: Bytes = Bytes()
+  ) {
+    self.incarnation = incarnation
+    self.node = node
+    self.address = address
+    self.port = port
+    self.meta = meta
+    self.versions = versions
+  }
+
+  package static let schema = Schema<Alive>("alive") {
     $0.field("Incarnation", \.incarnation)
     $0.field("Node", \.node)
     $0.field("Addr", \.address)
@@ -139,17 +202,32 @@ struct PushPullHeader: Record {
 }
 
 /// The state of a node in a push/pull.
-struct RemoteNode: Record {
-  var name = ""
-  var address = Bytes()
-  var port: UInt16 = 0
-  var meta = Bytes()
-  var incarnation: UInt32 = 0
+package struct RemoteNode: Record {
+  package var name = ""
+  package var address = Bytes()
+  package var port: UInt16 = 0
+  package var meta = Bytes()
+  package var incarnation: UInt32 = 0
   /// See `NodeState`.
-  var state = 0
-  var versions = Bytes()
+  package var state = 0
+  package var versions = Bytes()
 
-  static let schema = Schema<RemoteNode>("pushNodeState") {
+  package init() {}
+
+  package init(
+    name: String, address: Bytes = Bytes(), port: UInt16 = 0, meta: Bytes = Bytes(), incarnation: UInt32 = 0,
+    state: Int = 0, versions: Bytes = Bytes()
+  ) {
+    self.name = name
+    self.address = address
+    self.port = port
+    self.meta = meta
+    self.incarnation = incarnation
+    self.state = state
+    self.versions = versions
+  }
+
+  package static let schema = Schema<RemoteNode>("pushNodeState") {
     $0.field("Name", \.name)
     $0.field("Addr", \.address)
     $0.field("Port", \.port)
@@ -183,7 +261,7 @@ extension Record {
 }
 
 /// A message in a packet.
-enum SwimMessage: Sendable, Equatable {
+package enum SwimMessage: Sendable, Equatable {
   case ping(Ping)
   case indirectPing(IndirectPing)
   case ack(Ack)
@@ -194,7 +272,7 @@ enum SwimMessage: Sendable, Equatable {
   /// A message of the Serf layer.
   case user([UInt8])
 
-  var encoded: [UInt8] {
+  package var encoded: [UInt8] {
     switch self {
     case .ping(let ping): ping.message(.ping)
     case .indirectPing(let ping): ping.message(.indirectPing)
@@ -209,13 +287,13 @@ enum SwimMessage: Sendable, Equatable {
 }
 
 /// The state of a node as seen by its peers.
-enum NodeState: Int, Sendable {
+package enum NodeState: Int, Sendable {
   case alive = 0
   case suspect = 1
   case dead = 2
   case left = 3
 
-  var isGone: Bool { self == .dead || self == .left }
+  package var isGone: Bool { self == .dead || self == .left }
 }
 
 /// The supported and current versions of the membership protocol and of Serf (the delegate).
@@ -258,5 +336,5 @@ package struct ProtocolVersions: Sendable, Hashable {
       delegateCurrent: all[5])
   }
 
-  var bytes: [UInt8] { [minimum, maximum, current, delegateMinimum, delegateMaximum, delegateCurrent] }
+  package var bytes: [UInt8] { [minimum, maximum, current, delegateMinimum, delegateMaximum, delegateCurrent] }
 }

@@ -5,7 +5,7 @@ package enum Tags {
   package static let countMaximum = 512
   private static let marker: UInt8 = 0xFF
 
-  static func encode(_ tags: [String: String]) -> [UInt8] {
+  package static func encode(_ tags: [String: String]) -> [UInt8] {
     var writer = MessagePackWriter()
     writer.mapHeader(tags.count)
     for (key, value) in tags.sorted(by: { bytewiseLess($0.key, $1.key) }) {
@@ -16,7 +16,7 @@ package enum Tags {
   }
 
   /// Never fails: anything but a map is the value of the tag `role`, as in the first protocol versions.
-  static func decode(_ meta: [UInt8]) -> [String: String] {
+  package static func decode(_ meta: [UInt8]) -> [String: String] {
     guard meta.first == marker else {
       return meta.isEmpty ? [:] : ["role": String(decoding: meta, as: UTF8.self)]
     }

@@ -5,7 +5,7 @@ import Model
 /// Estimates this node's network coordinate from round-trip times (Dabek, Cox, Kaashoek, Morris: "Vivaldi: A Decentralized
 /// Network Coordinate System", 2004), with the adjustment term and the height of later work (Ledlie, Gardner, Seltzer 2007;
 /// Chen et al. 2011).
-struct CoordinateEstimator: Sendable {
+package struct CoordinateEstimator: Sendable {
   static let dimensions = 8
   private static let errorMaximum = 1.5
   /// Weights of a sample for the error and the position.
@@ -21,7 +21,7 @@ struct CoordinateEstimator: Sendable {
   private static let zeroThreshold = 1e-6
   private static let roundTripMaximum = GoDuration.seconds(10)
 
-  private(set) var coordinate = Self.start
+  package private(set) var coordinate = Self.start
   /// How often an invalid position was reset.
   private(set) var resets = 0
   private var adjustments = [Double](repeating: 0, count: adjustmentWindow)
@@ -37,8 +37,10 @@ struct CoordinateEstimator: Sendable {
     return coordinate
   }()
 
+  package init() {}
+
   /// The payload of an ack.
-  var payload: [UInt8] {
+  package var payload: [UInt8] {
     var writer = MessagePackWriter()
     coordinate.encode(&writer)
     return [1] + writer.bytes

@@ -29,7 +29,8 @@ package final class GossipPool: Sendable {
   }
 
   private struct Published {
-    var members: [Member] = []
+    /// As the core has them. Readers are rare and do the sorting, which would take the loop too long in a large pool.
+    var members: [String: SerfCore.Entry] = [:]
     var statistics = GossipStatistics()
     var coordinate: Coordinate?
     var keyring = GossipKeyring()
@@ -97,7 +98,7 @@ package final class GossipPool: Sendable {
       let reactor = GossipReactor(
         core, network: options.network, loop: loop, logger: logger, files: files,
         publish: { core, membersChanged in
-          let members = membersChanged ? core.memberList : nil
+          let members = membersChanged ? core.members : nil
           let statistics = core.statistics
           let coordinate = core.ownCoordinate
           let keyring = core.swim.codec.keyring
@@ -135,6 +136,7 @@ package final class GossipPool: Sendable {
         reason: (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)")
     }
     let server = ServerBootstrap(group: loop, childGroup: loop)
+      .serverChannelOption(.backlog, value: Int32(GossipReactor.servedStreamsMaximum))
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .agents))
       .childChannelInitializer { channel in
@@ -180,7 +182,11 @@ package final class GossipPool: Sendable {
   // MARK: Reading
 
   /// All known members, including failed and left ones, sorted by name.
-  package var members: [Member] { published.value.withLock { $0.members } }
+  package var members: [Member] {
+    published.value.withLock { $0.members }.values.map(\.member).sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  package var memberCount: Int { published.value.withLock { $0.members.count } }
 
   package var statistics: GossipStatistics { published.value.withLock { $0.statistics } }
 
@@ -204,7 +210,7 @@ package final class GossipPool: Sendable {
   /// The statistics in `consul info`.
   package var statisticsTable: [(name: String, value: String)] {
     let (members, statistics) = published.value.withLock { ($0.members, $0.statistics) }
-    func count(_ status: MemberStatus) -> String { String(members.count { $0.status == status }) }
+    func count(_ status: MemberStatus) -> String { String(members.values.count { $0.member.status == status }) }
     return [
       ("coordinate_resets", String(statistics.coordinateResets)), ("encrypted", String(statistics.isEncrypted)),
       ("event_queue", String(statistics.eventQueue)), ("event_time", String(statistics.eventTime)),

@@ -7,8 +7,11 @@ import ProconsulTelemetry
 
 /// Connects one core to sockets and timers. Runs on one event loop.
 final class GossipReactor {
-  /// Maximum number of incoming streams.
-  private static let servedStreamsMaximum = 128
+  /// Maximum number of incoming streams. Many members may join at once, each with a small request.
+  static let servedStreamsMaximum = 1024
+  /// Maximum number of those with more than `smallRequestMaximum` bytes of a request in memory.
+  private static let largeStreamsMaximum = 128
+  private static let smallRequestMaximum = 8192
   /// With more members than this, the published list may lag slightly.
   private static let immediateMembersMaximum = 256
   private static let publishPause = TimeAmount.milliseconds(20)
@@ -25,6 +28,11 @@ final class GossipReactor {
   private var isVersion6 = false
   private var asked: [StreamID: any Channel] = [:]
   private var served: [StreamID: any Channel] = [:]
+  private var largeStreams: Set<StreamID> = []
+  private var pushPulls = PushPullQueue()
+  private var pushPullTimer: Scheduled<Void>?
+  /// When the core began the step whose effects are being carried out.
+  private var stepStart = GossipInstant(nanoseconds: 0)
   private var lastServed: StreamID = 0
   private var timer: (at: GossipInstant, task: Scheduled<Void>)?
   private var publishedVersion: UInt64 = 0
@@ -71,6 +79,7 @@ final class GossipReactor {
   func stop() -> EventLoopFuture<Void> {
     isStopped = true
     timer?.task.cancel()
+    pushPullTimer?.cancel()
     for channel in asked.values { channel.close(promise: nil) }
     for channel in served.values { channel.close(promise: nil) }
     for promise in joins.values { promise.fail(GossipError.notRunning) }
@@ -93,7 +102,8 @@ final class GossipReactor {
   private func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
     guard !isStopped else { return }
     let start = MetricClock.now
-    body(&core, now)
+    stepStart = now
+    body(&core, stepStart)
     carryOut()
     metrics.stepEnded(core, since: start)
   }
@@ -203,7 +213,7 @@ final class GossipReactor {
     switch effect {
     case .send(let message, let address, let checksum): send(message, address, checksum: checksum)
     case .open(let stream, let address, let message, let timeout): open(stream, address, message, timeout)
-    case .answer(let stream, let message): answer(stream, message)
+    case .answer(let streams, let message): answer(streams, message)
     case .close(let stream):
       asked.removeValue(forKey: stream)?.close(promise: nil)
       served.removeValue(forKey: stream)?.close(promise: nil)
@@ -277,7 +287,9 @@ final class GossipReactor {
   func closed(_ stream: StreamID, _ role: GossipStreamHandler.Role) {
     switch role {
     case .asking: asked[stream] = nil
-    case .serving: served[stream] = nil
+    case .serving:
+      served[stream] = nil
+      largeStreams.remove(stream)
     }
   }
 
@@ -297,23 +309,52 @@ final class GossipReactor {
         self, lastServed, .serving, timeout: .nanoseconds(core.settings.streamTimeout.nanoseconds * 2)))
   }
 
+  /// Whether an incoming stream may hold so many bytes of its request.
+  func admits(_ byteCount: Int, on stream: StreamID) -> Bool {
+    if byteCount <= Self.smallRequestMaximum || largeStreams.contains(stream) { return true }
+    guard largeStreams.count < Self.largeStreamsMaximum else {
+      note("too many gossip streams with large requests", ["limit": "\(Self.largeStreamsMaximum)"])
+      return false
+    }
+    largeStreams.insert(stream)
+    return true
+  }
+
   func requested(_ stream: StreamID, _ message: StreamMessage, from sender: NodeAddress?) {
     guard let sender else { return }
-    step { core, now in core.requested(stream, message, from: sender, now) }
+    guard case .pushPull(let state) = message else {
+      return step { core, now in core.requested(stream, message, from: sender, now) }
+    }
+    switch pushPulls.add(PushPullRequest(stream: stream, state: state, sender: sender), now) {
+    case .answerNow: answerPushPulls()
+    case .answer(let time):
+      let deadline = NIODeadline.uptimeNanoseconds(UInt64(clamping: time.nanoseconds))
+      pushPullTimer = loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in answerPushPulls() }
+    case .wait: break
+    }
+  }
+
+  private func answerPushPulls() {
+    pushPullTimer.take()?.cancel()
+    let requests = pushPulls.take()
+    step { core, now in core.requested(requests, now) }
   }
 
   /// Reports an invalid message to the peer.
   func refuse(_ stream: StreamID, _ error: GossipError) {
     note("gossip stream rejected", ["error": "\(error)"])
-    answer(stream, .error("\(error)"))
+    answer([stream], .error("\(error)"))
   }
 
-  private func answer(_ stream: StreamID, _ message: StreamMessage) {
-    guard let channel = served[stream],
-      let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
-    else { return }
-    metrics.streamBytesSent.increment(by: bytes.count)
-    channel.writeAndFlush(channel.allocator.buffer(bytes: bytes)).whenComplete { _ in channel.close(promise: nil) }
+  private func answer(_ streams: [StreamID], _ message: StreamMessage) {
+    let channels = streams.compactMap { served[$0] }
+    guard !channels.isEmpty, let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random) else {
+      return
+    }
+    if case .pushPull = message { pushPulls.encoded(from: stepStart, to: now) }
+    metrics.streamBytesSent.increment(by: bytes.count * channels.count)
+    let buffer = ByteBuffer(bytes: bytes)
+    for channel in channels { channel.writeAndFlush(buffer).whenComplete { _ in channel.close(promise: nil) } }
   }
 
   // MARK: Requests

@@ -3,7 +3,7 @@ import NIOCore
 
 extension NodeAddress {
   /// Nil if it is not an IP address.
-  init?(_ address: SocketAddress?) {
+  package init?(_ address: SocketAddress?) {
     switch address {
     case .v4(let four):
       let bytes = withUnsafeBytes(of: four.address.sin_addr) { Array($0) }
@@ -18,7 +18,7 @@ extension NodeAddress {
   }
 
   /// - Parameter asVersion6: for IPv6 sockets, which use mapped IPv4 addresses.
-  func socketAddress(asVersion6: Bool = false) -> SocketAddress? {
+  package func socketAddress(asVersion6: Bool = false) -> SocketAddress? {
     if asVersion6, ip.isIPv4 {
       return try? SocketAddress(ipAddress: "::ffff:\(ip)", port: Int(port))
     }

@@ -40,6 +40,9 @@ final class GossipStreamHandler: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard !isDone else { return }
     bytes += unwrapInboundIn(data).readableBytesView
+    guard role == .serving, !reactor.admits(bytes.count, on: id) else { return }
+    fail(.connection("too many large requests"))
+    context.close(promise: nil)
   }
 
   func channelReadComplete(context: ChannelHandlerContext) {

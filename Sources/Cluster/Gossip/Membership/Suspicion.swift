@@ -3,7 +3,7 @@ import Model
 
 /// The timer of a suspected node: the more members confirm the suspicion, the shorter the timeout (Lifeguard, section "Dynamic
 /// Suspicion Timeouts").
-struct Suspicion: Sendable {
+package struct Suspicion: Sendable {
   let startedAt: GossipInstant
   /// Distinguishes the timers of this suspicion from earlier ones.
   let generation: UInt64
@@ -14,9 +14,9 @@ struct Suspicion: Sendable {
   /// The members that suspect the node.
   private var accusers: Set<String>
   private var confirmations = 0
-  private(set) var deadline: GossipInstant
+  package private(set) var deadline: GossipInstant
 
-  init(
+  package init(
     from accuser: String, confirmationsWanted: Int, minimum: GoDuration, maximum: GoDuration, now: GossipInstant,
     generation: UInt64
   ) {
@@ -32,7 +32,7 @@ struct Suspicion: Sendable {
   var lacksConfirmations: Bool { confirmations < confirmationsWanted }
 
   /// Returns whether `accuser` is a new accuser. If so, `deadline` may have changed.
-  mutating func confirm(by accuser: String) -> Bool {
+  package mutating func confirm(by accuser: String) -> Bool {
     guard lacksConfirmations, accusers.insert(accuser).inserted else { return false }
     confirmations += 1
     deadline = startedAt + timeout
@@ -46,7 +46,7 @@ struct Suspicion: Sendable {
   }
 
   /// The minimum suspicion timeout in a cluster of `nodeCount` nodes.
-  static func minimumTimeout(multiplier: Int, nodeCount: Int, probeInterval: GoDuration) -> GoDuration {
+  package static func minimumTimeout(multiplier: Int, nodeCount: Int, probeInterval: GoDuration) -> GoDuration {
     let scale = max(1, log10(Double(max(1, nodeCount))))
     let product = probeInterval * multiplier * Int(scale * 1000)
     return GoDuration(nanoseconds: product.nanoseconds / 1000)

@@ -1,4 +1,3 @@
-import Glibc
 import Model
 
 /// The purpose of an outgoing stream.
@@ -31,12 +30,7 @@ extension SwimCore {
 
   // MARK: Own push/pulls
 
-  /// Larger clusters use longer intervals (wire/gossip.md, section 7).
-  var pushPullPause: GoDuration {
-    let threshold = 32.0
-    guard nodeCount > Int(threshold) else { return settings.pushPullInterval }
-    return settings.pushPullInterval * (Int((log2(Double(nodeCount)) - log2(threshold)).rounded(.up)) + 1)
-  }
+  var pushPullPause: GoDuration { settings.pushPullPause(nodeCount: nodeCount) }
 
   mutating func pushPullDue() {
     guard !hasLeft else { return }
@@ -101,13 +95,7 @@ extension SwimCore {
   ) {
     switch message {
     case .pushPull(let state):
-      let answer = PushPull(isJoin: state.isJoin, nodes: localNodes, userState: userState)
-      effects.append(.answer(stream, .pushPull(answer)))
-      do throws(GossipError) {
-        try merge(state, isJoin: state.isJoin, ticket: nil, now)
-      } catch {
-        log(.error, "push/pull merge failed: \(error) from=\(sender)")
-      }
+      requested([PushPullRequest(stream: stream, state: state, sender: sender)], userState: userState, now)
     case .user(let bytes):
       effects.append(.close(stream))
       notices.append(.user(bytes, from: sender))
@@ -116,8 +104,25 @@ extension SwimCore {
         log(.warning, "got ping for unexpected node \"\(ping.node)\" from=\(sender)")
         return effects.append(.close(stream))
       }
-      effects.append(.answer(stream, .ack(Ack(sequence: ping.sequence))))
+      effects.append(.answer([stream], .ack(Ack(sequence: ping.sequence))))
     case .ack, .error: effects.append(.close(stream))
+    }
+  }
+
+  /// Answers push/pulls together, with the state from before all of them.
+  mutating func requested(_ requests: [PushPullRequest], userState: [UInt8], _ now: GossipInstant) {
+    let nodes = localNodes
+    for isJoin in [true, false] {
+      let streams = requests.filter { $0.state.isJoin == isJoin }.map(\.stream)
+      guard !streams.isEmpty else { continue }
+      effects.append(.answer(streams, .pushPull(PushPull(isJoin: isJoin, nodes: nodes, userState: userState))))
+    }
+    for request in requests {
+      do throws(GossipError) {
+        try merge(request.state, isJoin: request.state.isJoin, ticket: nil, now)
+      } catch {
+        log(.error, "push/pull merge failed: \(error) from=\(request.sender)")
+      }
     }
   }
 
@@ -156,23 +161,25 @@ extension SwimCore {
     let living =
       remote.filter { $0.state == NodeState.alive.rawValue && $0.versions.count > 0 }.map {
         ProtocolVersions(bytes: $0.versions.bytes)
-      } + nodes.values.filter { $0.state == .alive }.map(\.versions)
+      } + nodes.versions(ofLivingOnly: true)
     let low = living.map(\.minimum).max() ?? 0
     let high = living.map(\.maximum).min() ?? .max
     let delegateLow = living.map(\.delegateMinimum).max() ?? 0
     let delegateHigh = living.map(\.delegateMaximum).min() ?? .max
-    let all =
-      remote.map { ($0.name, ProtocolVersions(bytes: $0.versions.bytes)) } + nodes.values.map { ($0.name, $0.versions) }
-    for (name, versions) in all {
+    func verify(_ versions: ProtocolVersions, of name: @autoclosure () -> String) throws(GossipError) {
       guard low <= versions.current, versions.current <= high else {
         throw .incompatibleVersions(
-          "Node '\(name)' protocol version (\(versions.current)) is incompatible: [\(low), \(high)]")
+          "Node '\(name())' protocol version (\(versions.current)) is incompatible: [\(low), \(high)]")
       }
       guard delegateLow <= versions.delegateCurrent, versions.delegateCurrent <= delegateHigh else {
         throw .incompatibleVersions(
-          "Node '\(name)' delegate protocol version (\(versions.delegateCurrent)) is incompatible: "
+          "Node '\(name())' delegate protocol version (\(versions.delegateCurrent)) is incompatible: "
             + "[\(delegateLow), \(delegateHigh)]")
       }
+    }
+    for node in remote { try verify(ProtocolVersions(bytes: node.versions.bytes), of: node.name) }
+    for versions in nodes.versions(ofLivingOnly: false) {
+      try verify(versions, of: nodes.values.first { $0.versions == versions }?.name ?? "")
     }
   }
 }

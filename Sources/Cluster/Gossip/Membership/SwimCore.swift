@@ -75,10 +75,7 @@ struct SwimCore: Sendable {
     self.settings = settings
     self.refusal = refusal
     random = SeededRandom(seed: seed)
-    codec = PacketCodec(
-      label: settings.label, keyring: settings.keyring, verifiesIncoming: settings.verifiesIncoming,
-      verifiesOutgoing: settings.verifiesOutgoing, compresses: settings.compresses,
-      protocolVersion: settings.versions.current)
+    codec = PacketCodec(settings)
   }
 
   var own: Node? { nodes[settings.name] }

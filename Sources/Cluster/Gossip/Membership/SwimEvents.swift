@@ -14,8 +14,8 @@ enum NetworkEffect: Sendable {
   case send([UInt8], to: NodeAddress, checksum: Bool)
   /// Connect, send, and report the response with `answered` or `streamFailed`.
   case open(StreamID, to: NodeAddress, StreamMessage, timeout: GoDuration)
-  /// Respond on an incoming stream and close it.
-  case answer(StreamID, StreamMessage)
+  /// Send the same response on each of these incoming streams, and close them.
+  case answer([StreamID], StreamMessage)
   case close(StreamID)
 }
 
@@ -36,6 +36,13 @@ enum SwimNotice: Sendable {
   case exchangeDue(NodeAddress)
   case joinFinished(JoinTicket, NodeAddress, GossipError?)
   case log(GossipLogLevel, String)
+}
+
+/// A push/pull that another node has opened.
+struct PushPullRequest: Sendable {
+  var stream: StreamID
+  var state: PushPull
+  var sender: NodeAddress
 }
 
 /// One join attempt through one address.

@@ -1,7 +1,7 @@
 import Glibc
 
 /// Broadcasts that are retransmitted a number of times, the least transmitted first (SWIM, section 4.1).
-struct TransmitQueue: Sendable {
+package struct TransmitQueue: Sendable {
   private struct Item: Sendable {
     let message: [UInt8]
     /// Grows with each message.
@@ -31,6 +31,8 @@ struct TransmitQueue: Sendable {
   /// Tokens of messages that are no longer sent.
   private(set) var finished: [UInt64] = []
 
+  package init() {}
+
   var isEmpty: Bool { count == 0 }
 
   mutating func takeFinished() -> [UInt64] {
@@ -38,14 +40,14 @@ struct TransmitQueue: Sendable {
     return finished
   }
 
-  mutating func add(_ message: [UInt8], name: String? = nil, token: UInt64? = nil) {
+  package mutating func add(_ message: [UInt8], name: String? = nil, token: UInt64? = nil) {
     if let name, let place = places.removeValue(forKey: name) { remove(place) }
     lastID &+= 1
     insert(Item(message: message, id: lastID, name: name, token: token), transmits: 0)
   }
 
   /// How often a message is sent in a cluster of `nodeCount` nodes.
-  static func transmitLimit(multiplier: Int, nodeCount: Int) -> Int {
+  package static func transmitLimit(multiplier: Int, nodeCount: Int) -> Int {
     multiplier * Int(log10(Double(nodeCount + 1)).rounded(.up))
   }
 
@@ -54,7 +56,7 @@ struct TransmitQueue: Sendable {
   /// - Parameters:
   ///   - overhead: extra bytes per message.
   ///   - limit: total bytes of messages and overhead.
-  mutating func take(overhead: Int, limit: Int, transmitLimit: Int) -> [[UInt8]] {
+  package mutating func take(overhead: Int, limit: Int, transmitLimit: Int) -> [[UInt8]] {
     guard count > 0 else { return [] }
     var taken: [(item: Item, transmits: Int)] = []
     var used = 0

@@ -209,6 +209,13 @@ struct SerfCore: Sendable {
     settle(now)
   }
 
+  /// Push/pulls on incoming streams. The state is encoded once for all of them.
+  mutating func requested(_ requests: [PushPullRequest], _ now: GossipInstant) {
+    let userState = state.encoded
+    swim.requested(requests, userState: userState, now)
+    settle(now)
+  }
+
   /// A response on an outgoing stream.
   mutating func answered(_ stream: StreamID, _ message: StreamMessage, _ now: GossipInstant) {
     swim.answered(stream, message, now)
@@ -305,9 +312,6 @@ struct SerfCore: Sendable {
   func coordinate(of name: String) -> Coordinate? { name == settings.name ? ownCoordinate : coordinates[name] }
 
   // MARK: Reading
-
-  /// Sorted by name.
-  var memberList: [Member] { members.values.map(\.member).sorted { bytewiseLess($0.name, $1.name) } }
 
   var aliveCount: Int { swim.nodes.values.count { !$0.state.isGone } }
 

@@ -279,11 +279,13 @@ final class GossipSimulation {
     case .open(let stream, let address, let message, _):
       guard let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random) else { return }
       later(.opened(to: address, from: index, stream, bytes))
-    case .answer(let stream, let message):
-      guard let waiter = waiting.removeValue(forKey: stream),
-        let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
-      else { return }
-      later(.answered(waiter.host, waiter.stream, bytes))
+    case .answer(let streams, let message):
+      for stream in streams {
+        guard let waiter = waiting.removeValue(forKey: stream),
+          let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random)
+        else { continue }
+        later(.answered(waiter.host, waiter.stream, bytes))
+      }
     case .close(let stream): waiting[stream] = nil
     }
   }
