@@ -28,6 +28,7 @@ package final class MemberTable: Sendable {
     var wanServers: [String: [ServerMember]] = [:]
     var distances: [String: Double] = [:]
     var observers: [@Sendable (MemberChange) -> Void] = []
+    var serverObservers: [@Sendable () -> Void] = []
     var forceLeave: (@Sendable (String) -> Void)?
 
     var outdatedPeers: [ServerMember] { outdatedServers.filter { !incompatible.contains($0.id) } }
@@ -49,28 +50,33 @@ package final class MemberTable: Sendable {
   package func forget(_ member: ClusterMember, in pool: Pool = .lan) { change(pool, .forgotten(member)) }
 
   private func change(_ pool: Pool, _ change: MemberChange) {
-    let observers = state.withLock { state in
+    let (observers, serverObservers) = state.withLock { state in
       switch pool {
       case .lan:
-        state.lan.apply(change)
-        state.lanServers = Self.servers(state.lan).filter { $0.datacenter == datacenter }
-        includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
-        let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
-        state.outdatedServers = state.lanServers.filter { server in
-          // A renamed server remains in gossip for a while under its old name, as failed.
-          let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
-          return !isGone && !Subjects.features.allSatisfy { $0.isKnown(to: server.software) }
-        }
-        updateOutdatedFlag(state)
-        return state.observers
+        let concernsServer = state.lan.apply(change)
+        if concernsServer { updateServers(&state) }
+        return (state.observers, concernsServer ? state.serverObservers : [])
       case .wan:
-        state.wan.apply(change)
-        let staying = Self.servers(state.wan).filter { $0.status != .left }
-        state.wanServers = Dictionary(grouping: staying, by: \.datacenter)
-        return []
+        if state.wan.apply(change) {
+          state.wanServers = Dictionary(grouping: state.wan.servers.filter { $0.status != .left }, by: \.datacenter)
+        }
+        return ([], [])
       }
     }
     for observer in observers { observer(change) }
+    for observer in serverObservers { observer() }
+  }
+
+  private func updateServers(_ state: inout State) {
+    state.lanServers = state.lan.servers.filter { $0.datacenter == datacenter }
+    includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
+    let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
+    state.outdatedServers = state.lanServers.filter { server in
+      // A renamed server remains in gossip for a while under its old name, as failed.
+      let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
+      return !isGone && !Subjects.features.allSatisfy { $0.isKnown(to: server.software) }
+    }
+    updateOutdatedFlag(state)
   }
 
   /// Sets the servers that cannot join the Raft cluster, so that no command waits for them.
@@ -93,13 +99,14 @@ package final class MemberTable: Sendable {
     mayHaveOutdatedPeers.store(!state.outdatedPeers.isEmpty, ordering: .relaxed)
   }
 
-  private static func servers(_ roster: Roster) -> [ServerMember] {
-    roster.members.compactMap { ServerMember($0) }.sorted { bytewiseLess($0.name, $1.name) }
-  }
-
   /// Calls `observer` after every change in the LAN pool, on the thread that made it.
   package func observe(_ observer: @escaping @Sendable (MemberChange) -> Void) {
     state.withLock { $0.observers.append(observer) }
+  }
+
+  /// Calls `observer` after every change of a server in the LAN pool, on the thread that made it.
+  package func observeServers(_ observer: @escaping @Sendable () -> Void) {
+    state.withLock { $0.serverObservers.append(observer) }
   }
 
   /// Sets the action that forces a failed member to leave.
@@ -111,6 +118,9 @@ package final class MemberTable: Sendable {
   func forceLeave(_ name: String) { state.withLock { $0.forceLeave }?(name) }
 
   // MARK: reading
+
+  /// The number of members in the LAN pool, including those that have failed or left.
+  package var count: Int { state.withLock { $0.lan.count } }
 
   /// All members of a pool, sorted by name.
   package func members(of pool: Pool = .lan) -> [ClusterMember] {
@@ -131,10 +141,8 @@ package final class MemberTable: Sendable {
 
   /// The LAN member with this node id. If an agent was renamed, the live member.
   package func member(ofNode id: String) -> ClusterMember? {
-    state.withLock { state in
-      let members = state.lan.members.filter { $0.nodeID == id }
-      return members.first { $0.status == .alive } ?? members.first
-    }
+    let members = state.withLock { $0.lan.members(withNodeID: id) }
+    return members.first { $0.status == .alive } ?? members.first
   }
 
   /// The name of the LAN member with this node id.
@@ -194,31 +202,4 @@ package final class MemberTable: Sendable {
   package var distances: [String: Double] { state.withLock { $0.distances } }
 
   package func setDistances(_ distances: [String: Double]) { state.withLock { $0.distances = distances } }
-}
-
-/// Members by name, ignoring case. Only gossip distinguishes names by case.
-private struct Roster: Sendable {
-  private var claimants: [String: [ClusterMember]] = [:]
-
-  var members: [ClusterMember] { claimants.values.flatMap { $0 } }
-
-  func claimants(of name: String) -> [ClusterMember] { claimants[name.folded] ?? [] }
-
-  mutating func apply(_ change: MemberChange) {
-    switch change {
-    case .changed(let member):
-      var others = claimants(of: member.name)
-      let place = others.firstIndex { $0.name == member.name }
-      if let place, others[place].status == member.status {
-        others[place] = member
-      } else {
-        if let place { others.remove(at: place) }
-        others.append(member)
-      }
-      claimants[member.name.folded] = others
-    case .forgotten(let member):
-      let others = claimants(of: member.name).filter { $0.name != member.name }
-      claimants[member.name.folded] = others.isEmpty ? nil : others
-    }
-  }
 }

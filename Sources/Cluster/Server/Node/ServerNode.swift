@@ -147,7 +147,7 @@ package final class ServerNode: Sendable {
     proposals.start(
       { [raft, members] in raft.propose($0, among: members, completion: $1) },
       resume: { [weak leaderTasks] in leaderTasks?.resume() })
-    members.observe { [weak proposals] _ in proposals?.membersChanged() }
+    members.observeServers { [weak proposals] in proposals?.membersChanged() }
     members.observeIncompatible { [weak proposals] in proposals?.membersChanged() }
     raft.observeLeader { [hasHeardLeader] in if $0 != nil { hasHeardLeader.set() } }
     memberReconciler.start(raft)
