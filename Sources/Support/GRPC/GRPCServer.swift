@@ -113,8 +113,10 @@ extension GRPCSettings {
       HTTP2Setting(parameter: .initialWindowSize, value: 256 << 10),
     ]
     configuration.targetWindowSize = 1 << 20
-    // Peers measure the connection with a ping per burst of data; a flood is an order of magnitude more.
-    configuration.controlFrameRateLimit.maximumCount = 20_000
+    // Peers measure the connection with a ping per burst of data; a flood is an order of magnitude more. Every connection
+    // reserves eight bytes for each frame of this count, so the window is short.
+    configuration.controlFrameRateLimit.maximumCount = 250
+    configuration.controlFrameRateLimit.windowLength = .milliseconds(100)
     return configuration
   }
 
