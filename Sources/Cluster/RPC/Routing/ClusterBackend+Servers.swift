@@ -101,7 +101,7 @@ extension ClusterBackend {
   package func startRebalancing(on loop: any EventLoop, nodeCount: @escaping @Sendable () -> Int) {
     guard server == nil else { return }
     let clientsPerServer = nodeCount() / max(servers.addresses.count, 1)
-    monitor.setClientsPerServer(clientsPerServer)
+    monitor.follow(nodeCount: nodeCount)
     // At most 64 changes per second and server (wire/rpc.md, section 5).
     let load = Double(clientsPerServer) / 64
     let pause = max(Double.random(in: 120...180), load)

@@ -24,7 +24,8 @@ struct ServerChoice: Sendable {
     case leave(String, Condition, to: String)
   }
 
-  /// With `probeTimeout` or `LeaderSilence.limit`, calls move after 1.5 s at most.
+  /// With `probeTimeout` or `LeaderSilence.limit`, calls move after 1.5 s at most. `ServerMonitor` takes longer in large
+  /// clusters.
   static let probeInterval = Duration.milliseconds(500)
   static let probeTimeout = Duration.seconds(1)
 

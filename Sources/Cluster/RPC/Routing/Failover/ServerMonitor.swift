@@ -11,7 +11,7 @@ final class ServerMonitor: Sendable {
   private struct State {
     /// By datacenter; "" for the agent's own.
     var choices: [String: ServerChoice] = [:]
-    var interval = TimeAmount(ServerChoice.probeInterval)
+    var nodeCount: @Sendable () -> Int = { 0 }
     /// When a client's server last kept up with a leader, as far as the probes tell.
     var keptUpAt = NIODeadline.now()
     var isCurrent = true
@@ -19,8 +19,9 @@ final class ServerMonitor: Sendable {
 
   /// A new connection over a WAN takes several round trips.
   private static let remoteTimeout = TimeAmount.seconds(3)
-  /// The probes per second that a server gets from all clients together, at most.
-  private static let probeRateMax = 1000
+  /// The probes per second that a server gets from all clients together, at most. They are most of the work of an idle
+  /// server.
+  private static let probeRateMax = 250
 
   private let client: RPCClient
   private let servers: ServerList
@@ -39,14 +40,23 @@ final class ServerMonitor: Sendable {
     state.withLock { $0.isCurrent ? nil : GoDuration(nanoseconds: (NIODeadline.now() - $0.keptUpAt).nanoseconds) }
   }
 
-  func setClientsPerServer(_ count: Int) {
-    let interval = max(TimeAmount(ServerChoice.probeInterval), .milliseconds(Int64(count * 1000 / Self.probeRateMax)))
-    state.withLock { $0.interval = interval }
+  /// - Parameter nodeCount: read before every round, because a client that has just started knows only itself.
+  func follow(nodeCount: @escaping @Sendable () -> Int) { state.withLock { $0.nodeCount = nodeCount } }
+
+  var interval: TimeAmount {
+    let clientsPerServer = state.withLock { $0.nodeCount }() / max(servers.addresses.count, 1)
+    return max(
+      TimeAmount(ServerChoice.probeInterval), .milliseconds(Int64(clientsPerServer * 1000 / Self.probeRateMax)))
+  }
+
+  /// Longer in a large cluster. When its servers are merely busy, thousands of clients that connect to the others make it worse.
+  var timeout: TimeAmount {
+    min(max(TimeAmount(ServerChoice.probeTimeout), .nanoseconds(interval.nanoseconds / 2)), Self.remoteTimeout)
   }
 
   /// Probes until the monitor or the loop ends.
   func start(on loop: any EventLoop) {
-    loop.scheduleTask(in: state.withLock { $0.interval }) { [weak self] in
+    loop.scheduleTask(in: interval) { [weak self] in
       self?.beginRound(on: loop)
       self?.start(on: loop)
     }
@@ -131,7 +141,7 @@ final class ServerMonitor: Sendable {
     _ address: String, isRemote: Bool = false, on loop: any EventLoop,
     _ done: @escaping @Sendable (ServerChoice.Condition, Duration?) -> Void
   ) {
-    let timeout = isRemote ? Self.remoteTimeout : TimeAmount(ServerChoice.probeTimeout)
+    let timeout = isRemote ? Self.remoteTimeout : self.timeout
     ask("Status.RaftStats", at: address, timeout: timeout, on: loop) { result in
       switch result {
       case .success(let body):
