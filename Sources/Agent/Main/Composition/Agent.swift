@@ -171,7 +171,7 @@ package final class Agent: Sendable {
     let configuration = configuration
     try await load(configuration)
     try await cluster.start()
-    try await pools.start(on: loops.cluster)
+    try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)
     cluster.form(configuration, on: group.next())
     cluster.balance(on: group.next())

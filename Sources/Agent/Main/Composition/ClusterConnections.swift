@@ -104,6 +104,7 @@ struct ClusterConnections: Sendable {
     settings.handshakeTimeout = .nanoseconds(configuration.limits.rpcHandshakeTimeout.nanoseconds)
     settings.connectionsPerClientMax = configuration.limits.rpcMaxConnectionsPerClient
     settings.security = PortSecurity(security, datacenter: configuration.datacenter)
+    settings.peerLoops = loops.peers.map { PeerLoops($0, members: members) }
     let allows = configuration.autoEncrypt.allowTLS
     let uncertified = RPCMethods(uncertified: backend, server: server, allows ? AutoEncryptSettings(security) : nil)
     encryption = nil

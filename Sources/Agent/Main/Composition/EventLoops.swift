@@ -5,14 +5,25 @@ import NIOPosix
 struct EventLoops: Sendable {
   /// HTTP, DNS, proxies and checks.
   let clients = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
-  /// Gossip, and Raft's connections to other servers.
-  let cluster = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+  let gossip = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+  /// Raft's connections to other servers. With thousands of members, a step of gossip can take longer than a leader's lease.
+  let cluster: MultiThreadedEventLoopGroup
   /// Connections from other agents; nil on client agents.
   let serverPort: MultiThreadedEventLoopGroup?
+  /// Those among them that come from the servers of this datacenter, of which there are few.
+  let peers: MultiThreadedEventLoopGroup?
+  private let groups: [MultiThreadedEventLoopGroup]
 
-  init(isServer: Bool) { serverPort = isServer ? MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount) : nil }
-
-  private var groups: [MultiThreadedEventLoopGroup] { [serverPort, cluster, clients].compactMap(\.self) }
+  init(isServer: Bool) {
+    func group(threads: Int) -> MultiThreadedEventLoopGroup? {
+      isServer ? MultiThreadedEventLoopGroup(numberOfThreads: threads) : nil
+    }
+    let raft = group(threads: 1)
+    cluster = raft ?? gossip
+    serverPort = group(threads: System.coreCount)
+    peers = group(threads: min(System.coreCount, 4))
+    groups = [serverPort, peers, raft, gossip, clients].compactMap(\.self)
+  }
 
   /// Returns once every loop has run a task.
   func turn() async {

@@ -56,6 +56,8 @@ package final class ServerListener: Sendable {
     package var connectionsPerClientMax = 100
     /// Nil accepts plaintext only.
     package var security: PortSecurity?
+    /// Nil serves other servers on the same loops as client agents.
+    package var peerLoops: PeerLoops?
 
     package init() {}
   }
@@ -99,7 +101,11 @@ package final class ServerListener: Sendable {
       .childChannelOption(.socketOption(.so_keepalive), value: 1)
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelInitializer { [self] channel in
-        channel.eventLoop.makeCompletedFuture { try accept(channel) }
+        channel.eventLoop.makeCompletedFuture {
+          // An error closes the channel.
+          if settings.peerLoops?.adopt(channel, { try self.accept($0) }) == true { throw ChannelError.alreadyClosed }
+          try accept(channel)
+        }
       }
       .bind(host: host, port: port).get()
     track(listening)

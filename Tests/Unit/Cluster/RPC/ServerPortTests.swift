@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
+import ProconsulServer
 import Testing
 
 @testable import ProconsulKernel
@@ -43,6 +44,28 @@ import Testing
     let server = try await TestServer(1, of: [host]) { $0.handshakeTimeout = .milliseconds(50) }
     let connection = try await RawConnection.open(host)
     #expect(try await connection.readToEnd() == [])
+    await server.stop()
+  }
+
+  /// Connections to a loopback address come from 127.0.0.1.
+  @Test(arguments: [("127.0.0.1", true), ("127.85.60.9", false)])
+  func onlyConnectionsFromServersMoveToTheirOwnLoops(serverAddress: String, moves: Bool) async throws {
+    let host = moves ? "127.85.60.1" : "127.85.60.2"
+    let members = MemberTable(datacenter: "dc1")
+    let tags = ["role": "consul", "dc": "dc1", "port": "8300", "vsn": "2", "build": "1.21.4:abcdef01"]
+    members.put(ClusterMember(name: "peer", address: serverAddress, port: 8301, tags: tags))
+    let peers = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    let server = try await TestServer(1, of: [host]) { $0.peerLoops = PeerLoops(peers, members: members) }
+    let connection = try await RawConnection.open(host)
+    try await connection.write([0] + Self.request(1, "Status.Ping"))
+    let first = try await connection.read(1)
+    #expect(try Self.answers(first).map(\.header.sequence) == [1])
+
+    // This closes the connections of these loops, and no others.
+    try await peers.shutdownGracefully()
+    try? await connection.write(Self.request(2, "Status.Ping"))
+    let both = try await connection.read(first.count + 1)
+    #expect(try Self.answers(both).map(\.header.sequence) == (moves ? [1] : [1, 2]))
     await server.stop()
   }
 
