@@ -148,6 +148,9 @@ package final class LocalAgent: Sendable {
     parts.withLock { $0 = Parts() }
   }
 
+  /// Whether the catalog has accepted or denied every local change.
+  package var isSynced: Bool { pendingActions.isEmpty }
+
   package var syncCounters: SyncCounters { antiEntropy?.counters ?? SyncCounters() }
 
   /// Replaces the agent's own tokens.

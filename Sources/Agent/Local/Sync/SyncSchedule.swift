@@ -7,12 +7,14 @@ import Model
 ///
 ///     reloaded after a denial,
 ///     started, servers up, timer ──▶ full sync ──ok─────────────▶ next one after the interval
-///                                         │ failed ─────────▶ retry after the retry interval
+///                                         │ failed ─────────▶ retry after the retry interval, backing off in large clusters
 ///                                         │ node rejected ──▶ retry soon, backing off up to the retry interval
 ///     denied by ACLs ──────────────▶ full sync soon, backing off up to the interval
-///     something changed ───────────▶ sync changes only (after the first full sync)
-struct SyncSchedule: Sendable {
+///     something changed ───────────▶ sync changes only (after the first full sync); if that fails, a full sync soon
+package struct SyncSchedule: Sendable {
   static let retryInterval: UInt64 = 15_000_000_000
+  /// After a change could not be sent. Mostly its server has just died, and another one has taken over.
+  static let resendInterval: UInt64 = 1_000_000_000
   /// After the catalog first rejected the node: the servers may not have noticed yet that its predecessor is gone.
   static let refusalInterval: UInt64 = 1_000_000_000
   /// After the first denial: tokens are often created just after the agent that uses them has started.
@@ -59,6 +61,8 @@ struct SyncSchedule: Sendable {
   private(set) var isStarted = false
   private var hasCompared = false
   private var lastFailed = false
+  /// Consecutive full syncs that failed.
+  private var failedComparisons = 0
   /// Consecutive rejections of the node.
   private var refusals = 0
   /// Whether something was denied since the last full sync began.
@@ -124,10 +128,13 @@ struct SyncSchedule: Sendable {
   private mutating func finished(success: Bool, now: UInt64, scale: UInt64, random: (UInt64) -> UInt64) {
     let wasComparison = activity == .comparing
     activity = .idle
+    let isFirstFailure = !success && !lastFailed
     lastFailed = !success
     if success { refusals = 0 }
+    if wasComparison { failedComparisons = success ? 0 : failedComparisons + 1 }
     if !success {
-      let retry = Self.retryInterval &* scale
+      let backoff = Backoff(from: .nanoseconds(Self.retryInterval), upTo: .nanoseconds(Self.retryInterval &* scale))
+      let retry = isFirstFailure && !wasComparison ? Self.resendInterval : backoff.nanoseconds(after: failedComparisons)
       let again = now &+ retry &+ random(retry)
       // Not later than a full sync scheduled by a leader election in the meantime.
       due = min(due ?? again, again)
@@ -185,7 +192,7 @@ struct SyncSchedule: Sendable {
   }
 
   /// The factor for intervals: 1 for up to 128 nodes, 2 for up to 256, 3 for up to 512 …
-  static func scale(clusterSize: Int) -> UInt64 {
+  package static func scale(clusterSize: Int) -> UInt64 {
     guard clusterSize > clusterUnit else { return 1 }
     return UInt64(log2(Double(clusterSize) / Double(clusterUnit)).rounded(.up)) + 1
   }

@@ -19,18 +19,27 @@ final class GossipPools: Sendable {
     var tasks: [Task<Void, Never>] = []
   }
 
+  private static let newLeaderEvent = "consul:new-leader"
+
   private let setup: GossipSetup
   let members: MemberTable
   private let events: UserEvents
+  private let leaderElected: @Sendable () -> Void
   private let shutDown: @Sendable () -> Void
   let lanDiscovery: ServerDiscovery
   let wanDiscovery: ServerDiscovery
   private let running = Mutex<Running?>(nil)
   private let logger = LogOutput.logger("agent.gossip")
 
-  /// - Parameter shutDown: Called when the agent has to shut down, because another node owns its name, or because `retry_max`
-  ///   attempts to join failed.
-  init(_ setup: GossipSetup, members: MemberTable, events: UserEvents, shutDown: @escaping @Sendable () -> Void) {
+  /// - Parameters:
+  ///   - leaderElected: Called when a server announces that it has become the leader.
+  ///   - shutDown: Called when the agent has to shut down, because another node owns its name, or because `retry_max` attempts
+  ///     to join failed.
+  init(
+    _ setup: GossipSetup, members: MemberTable, events: UserEvents, leaderElected: @escaping @Sendable () -> Void,
+    shutDown: @escaping @Sendable () -> Void
+  ) {
+    self.leaderElected = leaderElected
     self.setup = setup
     self.members = members
     self.events = events
@@ -108,8 +117,9 @@ final class GossipPools: Sendable {
     var options = options
     options.network = pool == .lan ? "lan" : "wan"
     do throws(GossipError) {
-      return try await GossipPool.start(options, group: group, logger: logger) { [members, events, shutDown] event in
-        Self.take(event, of: pool, members, events, nameLost: shutDown)
+      return try await GossipPool.start(options, group: group, logger: logger) {
+        [members, events, leaderElected, shutDown] event in
+        Self.take(event, of: pool, members, events, leaderElected: leaderElected, nameLost: shutDown)
       }
     } catch {
       let (what, option) = pool == .lan ? ("LAN gossip", "ports.serf_lan") : ("WAN gossip", "ports.serf_wan")
@@ -124,7 +134,7 @@ final class GossipPools: Sendable {
 
   private static func take(
     _ event: GossipEvent, of pool: MemberTable.Pool, _ members: MemberTable, _ events: UserEvents,
-    nameLost: @Sendable () -> Void
+    leaderElected: @Sendable () -> Void, nameLost: @Sendable () -> Void
   ) {
     switch event {
     case .joined(let member), .left(let member), .failed(let member), .updated(let member),
@@ -132,9 +142,9 @@ final class GossipPools: Sendable {
       members.put(ClusterMember(member), in: pool)
     case .reaped(let member): members.forget(ClusterMember(member), in: pool)
     case .userEvent(let event):
-      if pool == .lan {
-        events.receive(name: event.name, payload: event.payload, lamportTime: event.lamportTime)
-      }
+      guard pool == .lan else { return }
+      if event.name == newLeaderEvent { leaderElected() }
+      events.receive(name: event.name, payload: event.payload, lamportTime: event.lamportTime)
     case .flapped, .query: break
     case .nameLost:
       LogOutput.logger("agent.gossip").critical(
@@ -197,7 +207,7 @@ final class GossipPools: Sendable {
   func announceLeader() {
     guard let lan else { return }
     do throws(GossipError) {
-      try lan.fire("consul:new-leader", payload: Array(configuration.nodeName.utf8))
+      try lan.fire(Self.newLeaderEvent, payload: Array(configuration.nodeName.utf8))
     } catch {
       logger.warning("failed to announce the new leader", metadata: ["error": "\(error)"])
     }

@@ -146,9 +146,10 @@ package final class Agent: Sendable {
       access = RemoteTokenResolver.Settings(configuration).map { RemoteTokenResolver($0, backend: servers, on: loop) }
     }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
+    var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
+    localSettings.clusterSize = { [members] in members.count }
     local = LocalAgent(
-      LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory), backend: backend, on: loop,
-      logger: LogOutput.logger("agent"),
+      localSettings, backend: backend, on: loop, logger: LogOutput.logger("agent"),
       checks: { [group, security] aliases in
         CheckEnvironment(configuration, security: security, aliases: aliases, group: group)
       })
@@ -156,7 +157,8 @@ package final class Agent: Sendable {
       GossipSetup(
         configuration: configuration, nodeID: nodeID, usesTLS: usesTLS, keyrings: keyrings, dataDirectory: dataDirectory
       ),
-      members: members, events: local.events, shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
+      members: members, events: local.events, leaderElected: { [local] in local.serversAvailable() },
+      shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
       configuration, backend: backend, cache: cache, credentials: credentials, group: group)
     api = Mutex(nil)

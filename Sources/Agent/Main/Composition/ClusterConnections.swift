@@ -81,7 +81,7 @@ struct ClusterConnections: Sendable {
         ? HealthViews(
           datacenter: configuration.datacenter, servers: servers, connections: streams, group: group,
           rows: backend.replies.rows) : nil
-      members.observe { [unowned members] _ in servers.update(Self.addresses(members)) }
+      members.observeServers { [unowned members] in servers.update(Self.addresses(members)) }
       Self.observeConsul(in: members, for: servers)
       return
     }
@@ -207,7 +207,7 @@ struct ClusterConnections: Sendable {
   /// Calls `observer` whenever requests may succeed again: there is a leader, or new servers.
   func observeServers(_ observer: @escaping @Sendable () -> Void) {
     guard let server = backend.server else {
-      members.observe { [unowned members] _ in if !Self.addresses(members).isEmpty { observer() } }
+      members.observeServers { [unowned members] in if !Self.addresses(members).isEmpty { observer() } }
       if !Self.addresses(members).isEmpty { observer() }
       return
     }
@@ -226,7 +226,7 @@ struct ClusterConnections: Sendable {
   /// Switches to another server periodically, and as soon as the current one fails.
   func balance(on loop: any EventLoop) {
     backend.startMonitoring(on: loop)
-    backend.startRebalancing(on: loop) { [members] in members.members().count }
+    backend.startRebalancing(on: loop) { [members] in members.count }
   }
 
   /// Applies a reloaded configuration.

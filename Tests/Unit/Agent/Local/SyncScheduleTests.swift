@@ -89,14 +89,30 @@ import Testing
     #expect(clock.step(.finished(success: true)) == [.wake(at: 90 * Self.second)])
   }
 
-  @Test("after a failure, a full sync runs after the retry interval")
-  func retries() {
-    var clock = Clock()
+  @Test("a change that fails is sent again soon, and then after the retry interval", arguments: [1, 5000])
+  func retries(size: Int) {
+    var clock = Clock(clusterSize: size)
     _ = clock.step(.started)
     _ = clock.step(.finished(success: true))
     _ = clock.step(.changed)
-    #expect(clock.step(.finished(success: false)) == [.wake(at: 22_500_000_000)])
+    #expect(clock.step(.finished(success: false)) == [.wake(at: 1_500_000_000)])
+    #expect(clock.step(.timer, after: 2) == [.compareAll(periodic: false)])
+    #expect(clock.step(.finished(success: false)) == [.wake(at: 24_500_000_000)])
     #expect(clock.step(.timer, after: 23) == [.compareAll(periodic: false)])
+  }
+
+  @Test(
+    "full syncs that keep failing back off further in a large cluster",
+    arguments: [(128, [15, 15, 15]), (5000, [15, 30, 60, 105, 105])])
+  func failingComparisons(size: Int, delays: [Int]) {
+    var clock = Clock(clusterSize: size)
+    _ = clock.step(.started)
+    for delay in delays {
+      let due = clock.now + UInt64(delay) * Self.second * 3 / 2
+      #expect(clock.step(.finished(success: false)) == [.wake(at: due)])
+      clock.now = due
+      #expect(clock.step(.timer) == [.compareAll(periodic: false)])
+    }
   }
 
   @Test("a rejected node retries with backoff, and syncs no changes meanwhile")
