@@ -21,10 +21,10 @@ FUZZ_SECONDS ?= 600
 SEEDS ?= 2000
 FIRST_SEED ?= 0
 
-SWIFT_FILES = Sources Tests Package.swift examples/swift/Package.swift examples/swift/Sources
+SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swift examples/swift/Sources
 
 .PHONY: build quick run test sanitize fuzzer fuzz simulation integration integration-tests $(SUITES) library library-tests \
-  library-docs example bench docs install dist dist-test test-dist package-tests package-programs format lint sources bundle \
+  library-docs example bench fleet docs install dist dist-test test-dist package-tests package-programs format lint sources bundle \
   programs python system clean
 
 # MARK: Building
@@ -67,6 +67,7 @@ example: build
 test: sources
 	.ci/swift test --product proconsulPackageTests
 	.ci/swift test --product proconsul
+	.ci/swift test --target fleet
 	.ci/unit_tests.py $(TEST_PRODUCTS)/proconsulPackageTests.xctest $(TEST_ARGUMENTS)
 
 # What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of
@@ -138,8 +139,12 @@ package-programs: programs
 	mv $@.new $@
 
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
-bench: build programs
+bench: build fleet programs
 	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) $(BENCH_ARGUMENTS)
+
+# The simulated agents of the benchmark `capacity`.
+fleet: system
+	.ci/swift release --product fleet
 
 # MARK: Style and documents
 

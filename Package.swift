@@ -528,6 +528,15 @@ let unitTests: [Target] = [
 let simulator = program(
   "simulate", at: "Tests/Simulation/Main", ["ProconsulSimulatedDatacenter", "ProconsulSimulation"])
 
+/// The load generator of the benchmark `capacity`.
+let fleet = program(
+  "fleet", at: "Benchmarks/Fleet",
+  [
+    "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulChecks", "ProconsulFiles", "ProconsulGossip",
+    "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "ProconsulSubjects",
+    "TransportSecurity",
+  ], linking: staticRuntime)
+
 let fuzzer: [Target] = [
   program(
     "fuzz", at: "Tests/Fuzz",
@@ -544,7 +553,8 @@ let fuzzer: [Target] = [
 ]
 
 let checks =
-  variant == .sanitized ? unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer : unitTests + [simulator]
+  variant == .sanitized
+  ? unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer : unitTests + [simulator, fleet]
 
 // MARK: The package
 

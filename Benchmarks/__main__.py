@@ -38,8 +38,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--binary", required=True, type=executable, help="a release build")
     parser.add_argument("--peer", action="append", default=[], type=peer, metavar="NAME=BINARY",
                         help="another build, or Consul, to take turns with")
-    parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and churn once)")
+    parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and 1 for churn and capacity)")
     parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, and 180 for churn)")
+    parser.add_argument("--fleet", type=executable, help="the simulated agents for `capacity` (default: `fleet` beside the binary)")
     parser.add_argument("--scale", type=float, help="multiplies the numbers of keys, instances, watchers and proxies")
     parser.add_argument("--quick", action="store_true", help="only shows that the measures work: small, short and once")
     parser.add_argument("--json", type=Path, metavar="FILE", help="writes the values of all rounds to a file")
@@ -91,7 +92,8 @@ def take(measure: Measure, runs: dict[str, Run], rounds: int) -> tuple[Results, 
 def main() -> None:
     options = parse_arguments()
     prepare_process()
-    ours = Run(options.binary, options.scale or 1, options.seconds, options.quick)
+    fleet = options.fleet or os.path.join(os.path.dirname(options.binary), "fleet")
+    ours = Run(options.binary, options.scale or 1, options.seconds, options.quick, fleet)
     runs = {OURS: ours} | {name: dataclasses.replace(ours, binary=binary) for name, binary in options.peer}
     if ours != Run(options.binary):
         print(f"These are not the settings of docs/reference/performance.md: sizes are {ours.scale:g} times those in the titles.")

@@ -3,6 +3,7 @@ from functools import partial
 
 from . import (
     acl,
+    capacity,
     churn,
     discovery,
     growth,
@@ -60,6 +61,10 @@ GROUPS = {
         Measure("growth_terminating", "a terminating gateway for 20 and 200 services", growth.TERMINATING_GATEWAY.take),
         Measure("growth_built_in", "a built-in proxy with 100 and 1,000 upstreams", growth.BUILT_IN_PROXY.take),
         Measure("growth_records", "200 and 2,000 policies, tokens, sessions and prepared queries", growth.OTHER_RECORDS.take),
+    ],
+    "capacity": [
+        Measure("capacity_fleet", "three servers with 5,000 simulated clients and 50,000 instances", capacity.datacenter,
+                rounds=1),
     ],
     "xds": [
         Measure("xds_streams", "1,000 simulated Envoys on one agent", xds.streams),

@@ -2,7 +2,7 @@
 import statistics
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 # Values by name. A name includes its unit: `p99_ms`, `per_s`, or `x_envoy` for a multiple of what Envoy did.
@@ -17,6 +17,8 @@ class Run:
     scale: float = 1
     load_seconds: int | None = None
     is_quick: bool = False
+    # The load generator of Benchmarks/Fleet.
+    fleet: str = field(default="", compare=False)
 
     def size(self, published: int) -> int:
         """A number of keys, instances, watchers or requests."""

@@ -1,0 +1,81 @@
+import Basics
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulRPC
+import ProconsulSubjects
+import Synchronization
+
+/// Follows the health of a service as a program on the agent's machine would, with `?stale` and `?index`.
+final class ServiceWatch: Sendable {
+  private struct State {
+    var instances: [ServiceInstance] = []
+    var pending: (any PendingQuery)?
+    var isCancelled = false
+  }
+
+  private static let backoff = Backoff(from: .milliseconds(250), upTo: .seconds(8))
+
+  let service: Int
+  private let query: HealthServiceNodes
+  private let backend: any Backend
+  private let views: HealthViews?
+  private let token: String
+  private let loop: any EventLoop
+  private let received: @Sendable ([ServiceInstance]) -> Void
+  private let state = Mutex(State())
+
+  /// - Parameter views: nil sends blocking queries to the servers.
+  init(
+    _ service: Int, named name: String, _ backend: any Backend, _ views: HealthViews?, token: String,
+    on loop: any EventLoop, received: @escaping @Sendable ([ServiceInstance]) -> Void
+  ) {
+    self.service = service
+    query = HealthServiceNodes(service: name)
+    self.backend = backend
+    self.views = views
+    self.token = token
+    self.loop = loop
+    self.received = received
+  }
+
+  /// The latest answer.
+  var instances: [ServiceInstance] { state.withLock { $0.instances } }
+
+  func start() { ask(after: 0, failures: 0) }
+
+  func cancel() {
+    let pending = state.withLock { state in
+      state.isCancelled = true
+      return state.pending.take()
+    }
+    pending?.cancel()
+  }
+
+  private func ask(after index: UInt64, failures: Int) {
+    guard !state.withLock({ $0.isCancelled }) else { return }
+    var options = QueryOptions()
+    options.token = token
+    options.consistency = .stale
+    options.minIndex = index
+    let done: @Sendable (Result<Answer<[ServiceInstance]>, ServerError>) -> Void = { [self] result in
+      guard case .success(let answer) = result else {
+        let pause = TimeAmount(Self.backoff.delay(after: failures + 1, jitter: 1...2))
+        loop.scheduleTask(in: pause) { self.ask(after: index, failures: failures + 1) }
+        return
+      }
+      state.withLock { $0.instances = answer.value }
+      received(answer.value)
+      loop.execute { self.ask(after: answer.index, failures: 0) }
+    }
+    let direct: @Sendable () -> (any PendingQuery)? = { [self, options] in backend.query(query, options, on: loop, done)
+    }
+    let pending =
+      if let views {
+        views.read(query, options, on: loop, fallback: direct) { done($0.map(\.answer)) }
+      } else {
+        direct()
+      }
+    state.withLock { $0.pending = pending }
+  }
+}

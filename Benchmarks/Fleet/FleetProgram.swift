@@ -1,0 +1,69 @@
+import Glibc
+import Model
+
+/// # Fleet
+///
+/// Thousands of simulated client agents in one process, for the benchmark `capacity`. Benchmarks/README.md says what is real in
+/// them and what is simplified.
+///
+///     fleet SETTINGS.json
+///
+///     commands ─▶ Fleet ─┬─▶ SimulatedAgent … ── TLS: yamux, gRPC ──▶ servers
+///                        └─▶ FleetGossip ─────── UDP, TCP ──────────▶ servers
+///
+/// It reads one command a line from standard input, and answers each with one line: `name=value` for each figure, or `error:`
+/// and a reason. It ends with its input.
+///
+///     start             starts all agents that do not run, with a new version of their instances
+///     kill COUNT        ends the last agents as `kill -9` would
+///     await-sync        waits until the servers have accepted everything that the running agents have registered
+///     await-watches     waits until every watch shows the current version and health of its instances
+///     begin-changes     from now on, checks change their status
+///     end-changes       waits for the outstanding changes, and reports how long each took to reach its last watcher
+///     counters          what the agents have sent and suffered so far
+@main
+enum FleetProgram {
+  static func main() {
+    signal(SIGPIPE, SIG_IGN)
+    do {
+      guard CommandLine.arguments.count == 2 else { throw FleetError("usage: fleet SETTINGS.json") }
+      let fleet = try Fleet(FleetSettings(file: CommandLine.arguments[1]))
+      while let line = readLine() {
+        let figures = try perform(line.split(separator: " "), fleet)
+        answer(figures.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " "))
+      }
+      exit(0)
+    } catch {
+      answer("error: \(error)")
+      exit(1)
+    }
+  }
+
+  private static func perform(_ words: [Substring], _ fleet: Fleet) throws -> Figures {
+    switch (words.first, words.dropFirst().first.flatMap { Int($0) }) {
+    case ("start", nil): try fleet.start()
+    case ("kill", let count?): try fleet.kill(count)
+    case ("await-sync", nil): try fleet.awaitSync()
+    case ("await-watches", nil): try fleet.awaitWatches()
+    case ("begin-changes", nil): fleet.beginChanges()
+    case ("end-changes", nil): return fleet.endChanges()
+    case ("counters", nil): return try fleet.counters()
+    default: throw FleetError("unknown command: \(words.joined(separator: " "))")
+    }
+    return [:]
+  }
+
+  private static func answer(_ line: String) {
+    print(line)
+    fflush(nil)
+  }
+}
+
+/// Values by name. A name includes its unit.
+typealias Figures = [String: Double]
+
+struct FleetError: Error, CustomStringConvertible {
+  let description: String
+
+  init(_ description: String) { self.description = description }
+}

@@ -1,0 +1,157 @@
+"""A large datacenter: three real servers and one real client agent, with 5,000 simulated clients of 10 instances each.
+
+The scenarios follow each other on the same servers. Benchmarks/README.md describes them and their figures.
+"""
+import contextlib
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import quote
+
+from harness import Cluster, wait_until
+from harness.secured import secured_cluster
+
+from .agents import COMMON, FAST_RAFT, PREFIX
+from .fleet import Fleet
+from .measure import Figures, Run
+
+INSTANCES_PER_AGENT = 10
+# The fleet's layout needs so many.
+FEWEST_AGENTS = 20
+# Seconds. Gossip takes up to 90 s to give up on a member if few others confirm the suspicion.
+PATIENCE = 180
+CRITICAL_MEMBERS = "/v1/health/state/critical?filter=" + quote('CheckID == "serfHealth"')
+
+
+class Datacenter:
+    def __init__(self, run: Run, cluster: Cluster, fleet: Fleet, agents: int) -> None:
+        self.run = run
+        self.cluster = cluster
+        self.fleet = fleet
+        self.agents = agents
+        # How many of them were killed and not started again.
+        self.failed = 0
+        self.figures: Figures = {}
+
+    # Scenarios
+
+    def start(self, name: str, version: int) -> None:
+        """All agents start at once, and register a version of their instances that the catalog does not have."""
+        with self._measuring(name) as figures:
+            began = time.monotonic()
+            self.fleet.do(f"kill {self.agents}")
+            self.fleet.do("start")
+            self.failed = 0
+            self.fleet.do("await-sync")
+            self._await_critical(0)
+            figures["catalog_s"] = time.monotonic() - began
+            self.fleet.do("await-watches")
+            figures["watches_s"] = time.monotonic() - began
+        self._check_catalog(version)
+
+    def rest(self) -> None:
+        self.run.settle(3)
+        with self._measuring("idle"):
+            time.sleep(self.run.seconds(10))
+
+    def change(self) -> None:
+        with self._measuring("steady") as figures, self._changing(figures):
+            time.sleep(self.run.seconds(20))
+
+    def lose_leader(self) -> None:
+        leader = self.cluster.wait_for_leader()
+        with self._measuring("failover") as figures, self._changing(figures):
+            self.run.settle(1)
+            began = time.monotonic()
+            leader.kill()
+            survivor = next(server for server in self.cluster.servers if server is not leader)
+            wait_until("a write succeeds", lambda: survivor.request("PUT", "/v1/kv/probe", "x").status == 200, PATIENCE)
+            figures["write_s"] = time.monotonic() - began
+            self._await_critical(self.failed + 1)
+            figures["catalog_s"] = time.monotonic() - began
+        leader.start()
+        self.cluster.wait_until_whole(PATIENCE)
+        self._await_critical(self.failed)
+
+    def lose_a_tenth(self) -> None:
+        self.failed = self.agents // 10
+        with self._measuring("failure") as figures:
+            began = time.monotonic()
+            self.fleet.do(f"kill {self.failed}")
+            with self._changing(figures):
+                self._await_critical(self.failed)
+                figures["catalog_s"] = time.monotonic() - began
+                self.fleet.do("await-watches")
+                figures["watches_s"] = time.monotonic() - began
+
+    # Measuring
+
+    @contextlib.contextmanager
+    def _measuring(self, scenario: str) -> Iterator[Figures]:
+        """Adds what the block has cost to the figures that it sets. The leader is the one at its end."""
+        figures: Figures = {}
+        before = {agent: agent.process.cpu_seconds() for agent in self.cluster.agents}
+        fleet_before = self.fleet.cpu_seconds()
+        began = time.monotonic()
+        yield figures
+        seconds = time.monotonic() - began
+        percent = {agent: (agent.process.cpu_seconds() - before[agent]) / seconds * 100
+                   for agent in self.cluster.agents if agent.is_running}
+        leader = self.cluster.wait_for_leader()
+        figures["leader_cpu_percent"] = percent[leader]
+        figures["follower_cpu_percent"] = max(percent.get(server, 0) for server in self.cluster.servers if server is not leader)
+        figures["fleet_cpu_percent"] = (self.fleet.cpu_seconds() - fleet_before) / seconds * 100
+        figures["client_cpu_percent"] = percent[self.cluster.clients[0]]
+        figures["leader_mb"] = leader.process.memory()
+        self.figures |= {f"{scenario}_{name}": value for name, value in figures.items()}
+
+    @contextlib.contextmanager
+    def _changing(self, figures: Figures) -> Iterator[None]:
+        """Checks change during the block. Sets how long they took to reach all watchers."""
+        self.fleet.do("begin-changes")
+        yield
+        found = self.fleet.do("end-changes")
+        assert not found["lost"], f"{found['lost']:g} changes had not reached all their watchers after a minute"
+        figures |= {name: value for name, value in found.items() if name.endswith("_ms")}
+
+    def _await_critical(self, count: int) -> None:
+        """Until the catalog shows so many members as failed."""
+        def is_right() -> bool:
+            leader = self.cluster.leader()
+            checks = leader.ask(CRITICAL_MEMBERS) if leader else None
+            return checks is not None and len(checks) == count
+
+        deadline = time.monotonic() + PATIENCE
+        # More often, the query would be a noticeable part of the leader's work.
+        while not is_right():
+            assert time.monotonic() < deadline, f"the catalog does not show {count} failed members after {PATIENCE} s"
+            time.sleep(0.25)
+
+    def _check_catalog(self, version: int) -> None:
+        """The fleet's word is not enough: the servers must have every member and every instance, healthy and in this version."""
+        leader = self.cluster.wait_for_leader()
+        checks = leader.get("/v1/health/state/passing")
+        members = sum(check["CheckID"] == "serfHealth" for check in checks)
+        assert members == self.agents + len(self.cluster.agents), f"the catalog has {members} healthy members"
+        versions = Counter(check["ServiceTags"][-1] for check in checks if check["ServiceID"])
+        assert versions == {f"v{version}": INSTANCES_PER_AGENT * self.agents}, f"the catalog has these instances: {versions}"
+
+
+def datacenter(run: Run) -> Figures:
+    agents = max(FEWEST_AGENTS, run.size(5000))
+    with (
+        tempfile.TemporaryDirectory(prefix="certificates-") as folder,
+        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT}, tuned=False) as cluster,
+        Fleet(run.fleet, cluster, Path(folder), agents) as fleet,
+    ):
+        measured = Datacenter(run, cluster, fleet, agents)
+        measured.start("join", version=1)
+        measured.rest()
+        measured.change()
+        measured.lose_a_tenth()
+        # A change of servers makes all agents sync, which would weigh on any other scenario that followed.
+        measured.lose_leader()
+        measured.start("restart", version=2)
+        return measured.figures | {"client_mb": cluster.clients[0].process.memory(), "fleet_mb": fleet.memory()}

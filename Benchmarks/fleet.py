@@ -1,0 +1,86 @@
+"""Runs the simulated agents of Benchmarks/Fleet."""
+import concurrent.futures
+import json
+import os
+import subprocess
+from pathlib import Path
+from typing import Self
+
+from harness import Agent, Cluster, Missing
+from harness.process import cpu_seconds, memory
+from harness.secured import client_files
+
+from .agents import PREFIX
+from .measure import Figures
+
+# How many agents may be starting at a time.
+STARTING = 250
+# Besides what the node identity of each token allows.
+RULES = """
+service_prefix "svc-" { policy = "write" }
+node_prefix "" { policy = "read" }
+"""
+
+
+class Fleet:
+    """`with` starts the process, in which no agent runs yet. FleetProgram.swift lists its commands."""
+
+    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int) -> None:
+        """`cluster` is a `secured_cluster` whose certificates are in `folder`."""
+        if not os.access(program, os.X_OK):
+            raise Missing(f"{program} is missing: build it with `make fleet`, or name it with --fleet")
+        server = cluster.servers[0]
+        files = client_files(folder)
+        settings = folder / "fleet.json"
+        settings.write_text(json.dumps({
+            "Prefix": PREFIX, "Join": [f"{each.ip}:8301" for each in cluster.servers], "GossipKey": server.config["encrypt"],
+            "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
+            "Tokens": _create_tokens(server, agents), "Streams": _has_streams(server),
+            "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
+        }))
+        self._command = [program, str(settings)]
+        self._log = folder / "fleet.log"
+
+    def __enter__(self) -> Self:
+        with self._log.open("w") as log:
+            self._process = subprocess.Popen(self._command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None = None, *_: object) -> None:
+        self._process.kill()
+        self._process.communicate()
+        if kind:
+            print(f"The end of the fleet's log:\n{self._log.read_text(errors='replace')[-3000:]}")
+
+    def do(self, command: str) -> Figures:
+        """Returns when the command is done."""
+        assert self._process.stdin and self._process.stdout
+        self._process.stdin.write(f"{command}\n".encode())
+        self._process.stdin.flush()
+        answer = self._process.stdout.readline().decode()
+        assert answer and not answer.startswith("error:"), f"fleet, {command}: {answer.strip() or 'it has ended'}"
+        return {name: float(value) for name, _, value in (word.partition("=") for word in answer.split())}
+
+    def cpu_seconds(self) -> float:
+        return cpu_seconds(self._process.pid)
+
+    def memory(self) -> float:
+        return memory(self._process.pid)
+
+
+def _create_tokens(server: Agent, count: int) -> list[str]:
+    """One for each agent, which may write its own node."""
+    policy = server.put("/v1/acl/policy", {"Name": "fleet", "Rules": RULES})["ID"]
+
+    def create(number: int) -> str:
+        identity = {"NodeName": f"node-{number}", "Datacenter": "dc1"}
+        return str(server.put("/v1/acl/token", {"Policies": [{"ID": policy}], "NodeIdentities": [identity]})["SecretID"])
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        return list(pool.map(create, range(count)))
+
+
+def _has_streams(server: Agent) -> bool:
+    """Consul's servers stream by default from 1.10 on."""
+    major, minor = server.get("/v1/agent/self")["Config"]["Version"].split(".")[:2]
+    return (int(major), int(minor)) >= (1, 10)
