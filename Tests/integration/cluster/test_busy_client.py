@@ -1,4 +1,5 @@
 """A client agent holds results and calls the leader itself. Neither may show in what its users get."""
+import concurrent.futures
 import contextlib
 import threading
 
@@ -70,6 +71,21 @@ def test_a_held_result_follows_every_write_and_every_token(cluster):
     accessor = client.call("GET", "/v1/acl/token/self", token=everything)["AccessorID"]
     client.call("DELETE", f"/v1/acl/token/{accessor}")
     assert client.request("GET", "/v1/health/service/web", token=everything).status == 403
+
+
+def test_a_watch_at_a_client_returns_when_its_token_loses_a_policy(cluster):
+    client = cluster.clients[0]
+    token = create_token(client, 'service "web" { policy = "read" }\nnode_prefix "" { policy = "read" }')
+    register(client, "a", 1)
+    policy = client.call("GET", "/v1/acl/token/self", token=token)["Policies"][0]["ID"]
+    wait_until("the stream has the instance", lambda: client.call("GET", "/v1/health/service/web?cached", token=token))
+    index = client.request("GET", "/v1/health/service/web?cached", token=token).headers["X-Consul-Index"]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        watch = pool.submit(client.call, "GET", f"/v1/health/service/web?index={index}&wait=5m", token=token)
+        with pytest.raises(TimeoutError):
+            watch.result(1)
+        client.call("DELETE", f"/v1/acl/policy/{policy}")
+        assert watch.result() == []
 
 
 @pytest.mark.parametrize("fault", ["kill", "pause"])

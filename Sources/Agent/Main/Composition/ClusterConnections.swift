@@ -81,8 +81,8 @@ struct ClusterConnections: Sendable {
         ? HealthViews(
           datacenter: configuration.datacenter, servers: servers, connections: streams, group: group,
           rows: backend.replies.rows) : nil
-      members.observeServers { [unowned members] in servers.update(Self.addresses(members)) }
       Self.observeConsul(in: members, for: servers)
+      members.observeServers { [unowned members] in servers.update(Self.addresses(members)) }
       return
     }
     let address = configuration.addresses.advertiseLAN.with(port: configuration.ports.server)
@@ -195,7 +195,8 @@ struct ClusterConnections: Sendable {
   }
 
   private static func observeConsul(in members: MemberTable, for servers: ServerList) {
-    members.observe { [unowned members] _ in servers.includesConsul = members.servers.contains(where: \.isActiveConsul)
+    members.observeServers { [unowned members] in
+      servers.includesConsul = members.servers.contains(where: \.isActiveConsul)
     }
   }
 

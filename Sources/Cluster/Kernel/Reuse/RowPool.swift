@@ -31,8 +31,11 @@ package final class RowPool: Sendable {
     /// Removes the rows that nobody else holds.
     fileprivate mutating func removeUnused() -> [AnyObject] {
       var unused: [Int] = []
-      for place in byName.indices where isKnownUniquelyReferenced(&byName.values[place]) {
-        unused.append(byName.keys[place])
+      // `indices` would hold a copy of the dictionary, and so a second reference to every row.
+      var place = byName.startIndex
+      while place != byName.endIndex {
+        if isKnownUniquelyReferenced(&byName.values[place]) { unused.append(byName.keys[place]) }
+        byName.formIndex(after: &place)
       }
       defer { if byName.isEmpty { self = Rows() } }
       return unused.compactMap { byName.removeValue(forKey: $0) }

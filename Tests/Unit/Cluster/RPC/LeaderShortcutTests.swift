@@ -3,9 +3,9 @@ import Testing
 @testable import ProconsulRPC
 
 struct LeaderShortcutTests {
-  private func round(_ shortcut: inout LeaderShortcut, calls: Int = LeaderShortcut.busyCalls) -> LeaderShortcut.Step? {
+  private func round(_ shortcut: inout LeaderShortcut, calls: Int = 40) -> LeaderShortcut.Step? {
     for _ in 0..<calls { _ = shortcut.takeCall() }
-    return shortcut.beginRound()
+    return shortcut.beginRound(after: .seconds(2))
   }
 
   private func established() -> LeaderShortcut {
@@ -20,7 +20,7 @@ struct LeaderShortcutTests {
 
   @Test func `A quiet client never looks for the leader`() {
     var shortcut = LeaderShortcut()
-    for _ in 1...5 { #expect(round(&shortcut, calls: LeaderShortcut.busyCalls - 1) == nil) }
+    for _ in 1...5 { #expect(round(&shortcut, calls: 39) == nil) }
   }
 
   @Test func `A client that falls quiet returns to its own server`() {

@@ -10,8 +10,8 @@ struct LeaderShortcut: Sendable {
     case confirm(String)
   }
 
-  /// The calls for the leader in one round of probes that make a client busy.
-  static let busyCalls = 10
+  /// The calls for the leader that make a client busy, per second.
+  static let busyRate = 20.0
 
   private(set) var leader: String?
   private var calls = 0
@@ -25,8 +25,9 @@ struct LeaderShortcut: Sendable {
     return leader
   }
 
-  mutating func beginRound() -> Step? {
-    let isBusy = calls >= Self.busyCalls
+  /// - Parameter elapsed: the length of the round that ends.
+  mutating func beginRound(after elapsed: Duration) -> Step? {
+    let isBusy = Double(calls) >= Self.busyRate * (elapsed / .seconds(1))
     calls = 0
     if !isBusy { leader = nil }
     guard isBusy, !isAsking else { return nil }

@@ -5,8 +5,8 @@ import ProconsulServer
 import ProconsulSubjects
 import Synchronization
 
-/// Runs `ServerChoice` and `LeaderShortcut`: on a client for the servers of its datacenter, on a server for those of other datacenters. The probe is
-/// `Status.RaftStats`, which Consul's servers answer, too.
+/// Runs `ServerChoice`: on a client for the servers of its datacenter, on a server for those of other datacenters. On a client it
+/// also runs `LeaderShortcut`. The probe is `Status.RaftStats`, which Consul's servers answer, too.
 final class ServerMonitor: Sendable {
   private struct State {
     /// By datacenter; "" for the agent's own.
@@ -69,7 +69,8 @@ final class ServerMonitor: Sendable {
       inUse.removeAll { $0.datacenter.isEmpty }
     } else if let first = servers.first {
       inUse.append(ServerUsers.Server(address: first))
-      perform(servers.withShortcut { shortcut, _ in shortcut.beginRound() }, asking: first, on: loop)
+      let elapsed = Duration(interval)
+      perform(servers.withShortcut { shortcut, _ in shortcut.beginRound(after: elapsed) }, asking: first, on: loop)
     } else {
       state.withLock { $0.isCurrent = false }
     }
@@ -120,10 +121,12 @@ final class ServerMonitor: Sendable {
   }
 
   private func ask(
-    _ method: String, at address: String, timeout: TimeAmount = TimeAmount(ServerChoice.probeTimeout),
+    _ method: String, at address: String, timeout: TimeAmount? = nil,
     on loop: any EventLoop, _ done: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
   ) {
-    client.call(method, RPCArgument(RPCEmpty()), to: address, timeout: timeout, isRateLimited: false, on: loop, done)
+    client.call(
+      method, RPCArgument(RPCEmpty()), to: address, timeout: timeout ?? self.timeout, isRateLimited: false, on: loop,
+      done)
   }
 
   private func noteFirstServer(_ condition: ServerChoice.Condition, _ lastContact: Duration?) {
@@ -141,8 +144,7 @@ final class ServerMonitor: Sendable {
     _ address: String, isRemote: Bool = false, on loop: any EventLoop,
     _ done: @escaping @Sendable (ServerChoice.Condition, Duration?) -> Void
   ) {
-    let timeout = isRemote ? Self.remoteTimeout : self.timeout
-    ask("Status.RaftStats", at: address, timeout: timeout, on: loop) { result in
+    ask("Status.RaftStats", at: address, timeout: isRemote ? Self.remoteTimeout : nil, on: loop) { result in
       switch result {
       case .success(let body):
         let lastContact = (try? RaftStats(decoding: body)).flatMap { GoDuration($0.lastContact)?.duration }

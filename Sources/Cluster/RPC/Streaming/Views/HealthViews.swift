@@ -20,8 +20,8 @@ package final class HealthViews: HealthStreams {
   }
 
   package struct Settings: Sendable {
-    /// How long an unused subscription is kept.
-    package var idleTime = TimeAmount.minutes(20)
+    /// Each subscription costs a server memory, too (docs/reference/limits.md).
+    package var retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 256, lifetime: .minutes(20))
     /// Timeout for the first response.
     package var answerTimeout = TimeAmount.seconds(60)
     /// How long streaming is not retried after a server without support for it.
@@ -34,7 +34,6 @@ package final class HealthViews: HealthStreams {
   }
 
   private struct State {
-    var services: [Key: ServiceSubscription] = [:]
     /// Until then streaming is not tried, because the servers do not support it.
     var refusedUntil: NIODeadline?
     var isOver = false
@@ -46,6 +45,7 @@ package final class HealthViews: HealthStreams {
   let rows: RowPool
   private let datacenter: String
   private let group: any EventLoopGroup
+  private let services: SweptTable<Key>
   private let state = Mutex(State())
 
   /// - Parameters:
@@ -61,10 +61,11 @@ package final class HealthViews: HealthStreams {
     self.connections = connections
     self.group = group
     self.settings = settings
+    services = SweptTable(settings.retention)
   }
 
   /// Number of subscriptions.
-  package var count: Int { state.withLock { $0.services.count } }
+  package var count: Int { services.count }
 
   /// Whether streaming supports a query. Distances, gateways and peers are known to servers only.
   package func answers(_ query: HealthServiceNodes) -> Bool {
@@ -90,7 +91,7 @@ package final class HealthViews: HealthStreams {
     let key = Key(
       service: query.service.folded, connect: query.connect,
       datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, token: options.token)
-    let service = followed(key)
+    let service = services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
     if let view = service.result(after: options.minIndex) {
       completion(.success(query.answer(view)))
       return nil
@@ -100,21 +101,11 @@ package final class HealthViews: HealthStreams {
     return waiter
   }
 
-  private func followed(_ key: Key) -> ServiceSubscription {
-    state.withLock { state in
-      if let known = state.services[key] { return known }
-      let new = ServiceSubscription(key, self, on: group.next())
-      state.services[key] = new
-      return new
-    }
-  }
+  /// Removes a subscription that has ended.
+  func forget(_ service: ServiceSubscription) { services.remove(service, for: service.key) }
 
-  /// Removes an unused subscription.
-  func forget(_ service: ServiceSubscription) {
-    state.withLock { state in
-      if state.services[service.key] === service { state.services[service.key] = nil }
-    }
-  }
+  /// Whether the agent is shutting down.
+  var isOver: Bool { state.withLock { $0.isOver } }
 
   /// Disables streaming for a while, because the servers do not support it.
   func refused() {
@@ -123,12 +114,8 @@ package final class HealthViews: HealthStreams {
 
   /// Closes all streams.
   package func shutdown() {
-    let all = state.withLock { state in
-      state.isOver = true
-      defer { state.services = [:] }
-      return state.services.values
-    }
-    for service in all { service.end() }
+    state.withLock { $0.isOver = true }
+    services.endAll()
     connections.shutdown()
   }
 }

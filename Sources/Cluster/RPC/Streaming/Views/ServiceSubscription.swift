@@ -7,11 +7,10 @@ import Synchronization
 
 /// The subscription to one service: keeps its view current, notifies waiting queries, and resubscribes when the stream ends, at
 /// another server if one failed.
-final class ServiceSubscription: ServerUser, Sendable {
+final class ServiceSubscription: ServerUser, SweptEntry {
   private struct State {
     var view = HealthView()
     var waiters: [ObjectIdentifier: ViewWaiter] = [:]
-    var usedAt = NIODeadline.now()
     /// When the stream was lost; nil while it is open.
     var disconnectedAt: NIODeadline? = .now()
     var phase = Phase.resting
@@ -47,7 +46,7 @@ final class ServiceSubscription: ServerUser, Sendable {
 
   let key: HealthViews.Key
   private let views: HealthViews
-  /// The loop for reconnecting and expiry.
+  /// The loop for reconnecting.
   private let loop: any EventLoop
   private let state = Mutex(State())
 
@@ -55,18 +54,15 @@ final class ServiceSubscription: ServerUser, Sendable {
     self.key = key
     self.views = views
     self.loop = loop
-    loop.execute { self.checkUseLater() }
   }
 
   // MARK: Readers
 
   /// The current view, if its index is greater than `minIndex`.
   func result(after minIndex: UInt64) -> ViewResult? {
-    let now = NIODeadline.now()
-    return state.withLock { state in
-      state.usedAt = now
+    state.withLock { state in
       guard state.view.isComplete, state.view.index > minIndex else { return nil }
-      let lost = state.disconnectedAt.map { UInt64(clamping: max((now - $0).nanoseconds, 0) / 1_000_000_000) }
+      let lost = state.disconnectedAt.map { UInt64(clamping: max((.now() - $0).nanoseconds, 0) / 1_000_000_000) }
       return ViewResult(state.view, age: lost ?? 0)
     }
   }
@@ -214,6 +210,7 @@ final class ServiceSubscription: ServerUser, Sendable {
     }
     let (waiters, result) = state.withLock { state in
       let before = state.view.index
+      let earlier = event.endOfSnapshot ? state.view.instances : nil
       guard state.attempt == attempt, state.view.receive(event, share: { views.rows.share($0, on: loop) }) else {
         return ([ViewWaiter](), ViewResult(instances: [], index: 0))
       }
@@ -221,7 +218,9 @@ final class ServiceSubscription: ServerUser, Sendable {
       state.disconnectedAt = nil
       let index = state.view.index
       // After a restore the index may be lower. Then all queries are answered.
-      let waiters = Self.takeWaiters(&state) { index > $0.minIndex || index < before }
+      // So they are if the same index comes with other instances, because the token's permissions have changed.
+      let isReplaced = index < before || (index == before && earlier.map { $0 != state.view.instances } == true)
+      let waiters = Self.takeWaiters(&state) { index > $0.minIndex || isReplaced }
       return (waiters, ViewResult(state.view))
     }
     if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }
@@ -239,7 +238,7 @@ final class ServiceSubscription: ServerUser, Sendable {
     switch status.code {
     case .unimplemented:
       views.refused()
-      return end { $0.useFallback() }
+      return end()
     case .unavailable, .unknown, .internal, .deadlineExceeded:
       if let address { views.servers.failed(address) }
     default: break
@@ -282,21 +281,15 @@ final class ServiceSubscription: ServerUser, Sendable {
 
   // MARK: End
 
-  private func checkUseLater() {
-    loop.scheduleTask(in: views.settings.idleTime) { [weak self] in self?.checkUse() }
-  }
-
-  private func checkUse() {
-    let now = NIODeadline.now()
-    let isUsed = state.withLock { state in
-      if !state.waiters.isEmpty { state.usedAt = now }
-      return now - state.usedAt < views.settings.idleTime
+  var standing: EntryStanding {
+    state.withLock { state in
+      if !state.waiters.isEmpty { return .inDemand }
+      return state.view.isComplete ? .ordinary : .empty
     }
-    if isUsed { checkUseLater() } else { end() }
   }
 
-  /// Closes the stream. `last` is called for each waiting query.
-  func end(_ last: @escaping @Sendable (ViewWaiter) -> Void = { $0.finish(.failure(.shuttingDown)) }) {
+  /// Closes the stream. Waiting queries go to the servers, unless the agent is shutting down.
+  func end() {
     views.forget(self)
     let (phase, waiters) = state.withLock { state in
       defer { state.phase = .over }
@@ -308,7 +301,8 @@ final class ServiceSubscription: ServerUser, Sendable {
     case .streaming(let call, _): call.cancel()
     case .resting, .connecting, .over: break
     }
-    if !waiters.isEmpty { Self.notify(waiters, last) }
+    let isShuttingDown = views.isOver
+    Self.notify(waiters) { isShuttingDown ? $0.finish(.failure(.shuttingDown)) : $0.useFallback() }
   }
 }
 

@@ -161,7 +161,10 @@ import Testing
 
   @Test func aServiceThatNobodyAsksForIsNotFollowedAnyMore() async throws {
     let server = try await TestServer(1, of: ["127.89.6.1"])
-    let client = Client([server]) { $0.idleTime = .milliseconds(20) }
+    let client = Client([server]) { settings in
+      settings.retention = Retention(countMax: 16, idleTime: .milliseconds(20), idleMax: 0)
+      settings.retention.sweepInterval = .milliseconds(10)
+    }
     _ = try await client.health("web")
     while client.views.count > 0 { await Task.yield() }
     _ = try await client.health("web")
