@@ -140,7 +140,7 @@ package-programs: programs
 
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
 bench: build fleet programs
-	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) $(BENCH_ARGUMENTS)
+	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul $(BENCH_ARGUMENTS)
 
 # The simulated agents of the benchmark `capacity`.
 fleet: system

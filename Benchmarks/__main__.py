@@ -40,6 +40,7 @@ def parse_arguments() -> argparse.Namespace:
                         help="another build, or Consul, to take turns with")
     parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and 1 for churn and capacity)")
     parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, and 180 for churn)")
+    parser.add_argument("--consul", type=executable, metavar="BINARY", help="a peer for only those measures that Consul 1.8 can take")
     parser.add_argument("--fleet", type=executable, help="the simulated agents for `capacity` (default: `fleet` beside the binary)")
     parser.add_argument("--scale", type=float, help="multiplies the numbers of keys, instances, watchers and proxies")
     parser.add_argument("--quick", action="store_true", help="only shows that the measures work: small, short and once")
@@ -95,6 +96,7 @@ def main() -> None:
     fleet = options.fleet or os.path.join(os.path.dirname(options.binary), "fleet")
     ours = Run(options.binary, options.scale or 1, options.seconds, options.quick, fleet)
     runs = {OURS: ours} | {name: dataclasses.replace(ours, binary=binary) for name, binary in options.peer}
+    consul = {"consul": dataclasses.replace(ours, binary=options.consul)} if options.consul else {}
     if ours != Run(options.binary):
         print(f"These are not the settings of docs/reference/performance.md: sizes are {ours.scale:g} times those in the titles.")
     values = {}
@@ -104,7 +106,7 @@ def main() -> None:
             if options.names and not {group, measure.name} & set(options.names):
                 continue
             print(f"\n{measure.name}: {measure.title}", flush=True)
-            results, failures = take(measure, runs, options.rounds or measure.rounds)
+            results, failures = take(measure, runs | (consul if measure.is_beside_consul else {}), options.rounds or measure.rounds)
             print("\n".join(results.lines() + [f"  FAILED {failure}" for failure in failures]), flush=True)
             all_failures += failures
             values[measure.name] = results.values

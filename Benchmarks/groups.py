@@ -21,19 +21,21 @@ from . import (
 from .measure import Measure
 from .yardsticks import FDATASYNC, NGINX, NSD
 
+beside_consul = partial(Measure, is_beside_consul=True)
+
 GROUPS = {
     "agent": [
-        Measure("startup", "start-up", startup.start),
-        Measure("kv_get", "reading a key", kv.read, NGINX),
-        Measure("health", "listing 10 healthy instances", discovery.healthy_instances, NGINX),
-        Measure("kv_put", "durable writes, 64 connections", partial(kv.durable_writes, connections=64), FDATASYNC),
-        Measure("kv_put_one", "durable writes, 2 connections", partial(kv.durable_writes, connections=2), FDATASYNC),
-        Measure("dns", "DNS SRV, 3 instances", discovery.dns, NSD),
-        Measure("catalog_large", "50,000 instances in the catalog, listed 500 at a time", discovery.large_catalog),
-        Measure("fanout", "5,000 watchers of one key", watchers.of_one_key),
-        Measure("idle_watchers", "writes with 5,000 idle watchers", watchers.beside_writes),
-        Measure("failover", "three servers, from `kill -9` of the leader to the next write", replication.failover),
-        Measure("snapshot", "snapshot of 200,000 keys", snapshot.save_and_restore),
+        beside_consul("startup", "start-up", startup.start),
+        beside_consul("kv_get", "reading a key", kv.read, NGINX),
+        beside_consul("health", "listing 10 healthy instances", discovery.healthy_instances, NGINX),
+        beside_consul("kv_put", "durable writes, 64 connections", partial(kv.durable_writes, connections=64), FDATASYNC),
+        beside_consul("kv_put_one", "durable writes, 2 connections", partial(kv.durable_writes, connections=2), FDATASYNC),
+        beside_consul("dns", "DNS SRV, 3 instances", discovery.dns, NSD),
+        beside_consul("catalog_large", "50,000 instances in the catalog, listed 500 at a time", discovery.large_catalog),
+        beside_consul("fanout", "5,000 watchers of one key", watchers.of_one_key),
+        beside_consul("idle_watchers", "writes with 5,000 idle watchers", watchers.beside_writes),
+        beside_consul("failover", "three servers, from `kill -9` of the leader to the next write", replication.failover),
+        beside_consul("snapshot", "snapshot of 200,000 keys", snapshot.save_and_restore),
         Measure("token", "reading a key with ACLs", acl.read_with_token),
     ],
     "large": [
@@ -48,9 +50,9 @@ GROUPS = {
     "growth": [
         Measure("growth_http_routes", "40 and 400 routes of one API gateway", growth.HTTP_ROUTES.take),
         Measure("growth_tcp_routes", "40 and 400 API gateways with a TCP route each", growth.TCP_ROUTES.take),
-        Measure("growth_resolvers", "200 and 2,000 service resolvers", growth.RESOLVERS.take),
+        beside_consul("growth_resolvers", "200 and 2,000 service resolvers", growth.RESOLVERS.take),
         Measure("growth_sources", "100 and 1,000 sources of one destination", growth.SOURCES.take),
-        Measure("growth_legacy_sources", "the same through `POST /v1/connect/intentions`", growth.LEGACY_SOURCES.take),
+        beside_consul("growth_legacy_sources", "the same through `POST /v1/connect/intentions`", growth.LEGACY_SOURCES.take),
         Measure("growth_destinations", "200 and 2,000 destinations of one source", growth.DESTINATIONS.take),
         Measure("growth_transparent", "a transparent proxy with 200 and 2,000 upstreams", growth.TRANSPARENT_PROXY.take),
         Measure("growth_wildcard", "the same, and a terminating gateway for `*`", growth.BESIDE_TERMINATING.take),
@@ -60,7 +62,7 @@ GROUPS = {
         Measure("growth_ingress", "an ingress gateway for 100 and 1,000 services", growth.INGRESS_GATEWAY.take),
         Measure("growth_terminating", "a terminating gateway for 20 and 200 services", growth.TERMINATING_GATEWAY.take),
         Measure("growth_built_in", "a built-in proxy with 100 and 1,000 upstreams", growth.BUILT_IN_PROXY.take),
-        Measure("growth_records", "200 and 2,000 policies, tokens, sessions and prepared queries", growth.OTHER_RECORDS.take),
+        beside_consul("growth_records", "200 and 2,000 policies, tokens, sessions and prepared queries", growth.OTHER_RECORDS.take),
     ],
     "capacity": [
         Measure("capacity_fleet", "three servers with 5,000 simulated clients and 50,000 instances", capacity.datacenter,
@@ -82,10 +84,9 @@ GROUPS = {
         Measure("ui_list", "the web interface with 5,000 services of 10 instances", ui.large_list),
     ],
     "cluster": [
-        Measure("agent_watchers", "2,000 watchers of a service on a client agent", watchers.at_a_client_agent),
-        Measure("churn", "memory, file descriptors and data directories under constant churn", churn.datacenter, rounds=1),
-        Measure("forwarded", "writes through a follower, 64 connections", replication.forwarded_writes),
-        Measure("production", "three servers and a client agent with TLS, gossip encryption and ACLs",
-                production.datacenter),
+        beside_consul("agent_watchers", "2,000 watchers of a service on a client agent", watchers.at_a_client_agent),
+        beside_consul("churn", "memory, file descriptors and data directories under constant churn", churn.datacenter, rounds=1),
+        beside_consul("forwarded", "writes through a follower, 64 connections", replication.forwarded_writes),
+        beside_consul("production", "three servers and a client agent with TLS, gossip encryption and ACLs", production.datacenter),
     ],
 }

@@ -52,6 +52,8 @@ class Measure(NamedTuple):
     yardstick: Yardstick | None = None
     # How often it is taken, unless the command line says otherwise.
     rounds: int = 2
+    # Whether the Consul of `--consul` takes turns. Release 1.8 lacks what some measures use.
+    is_beside_consul: bool = False
 
 
 def is_higher_better(figure: str) -> bool:
