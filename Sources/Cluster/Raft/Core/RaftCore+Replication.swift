@@ -99,7 +99,9 @@ extension RaftCore {
     let period = random.timeout(timing.heartbeat / 10)
     let pause = progress.heartbeatFailures == 0 ? 0 : Progress.backoff(failures: progress.heartbeatFailures)
     progress.heartbeatAt = now + max(period, min(pause, timing.heartbeat / 2))
-    if force || progress.heartbeatsInFlight < Self.heartbeatsInFlightMax {
+    // A heartbeat that reaches a Consul server while it stores its new term makes it a follower again.
+    let isTakingOver = leadership?.transfer.map { $0.timeoutNowSent && $0.target == progress.server.id } ?? false
+    if !isTakingOver, force || progress.heartbeatsInFlight < Self.heartbeatsInFlightMax {
       progress.heartbeatsInFlight += 1
       let round = leadership?.round ?? 0
       let context = RequestContext.heartbeat(term: term, round: round, sentAt: now)

@@ -181,6 +181,23 @@ import Testing
     #expect(effects.contains { if case .transferFinished(.success) = $0 { true } else { false } })
   }
 
+  @Test func theTargetOfATransferGetsNoHeartbeatsUntilItIsOver() {
+    var harness = CoreHarness()
+    harness.lead()
+    let started = harness.step(.transferLeadership(to: "c"))
+    guard case .timeoutNow? = started.requests.last?.body else { return #expect(Bool(false)) }
+    let start = harness.now
+    var heartbeats: [(to: ServerID, after: UInt64)] = []
+    while harness.now.since(start) < 1_500_000_000 {
+      for request in harness.timeOut().requests {
+        if case .heartbeat = request.body { heartbeats.append((request.to.id, harness.now.since(start))) }
+        _ = harness.accept(request)
+      }
+    }
+    #expect(Set(heartbeats.filter { $0.after < 1_000_000_000 }.map(\.to)) == ["b"])
+    #expect(Set(heartbeats.map(\.to)) == ["b", "c"])
+  }
+
   @Test func aTransferIsAbortedAfterTheElectionTimeout() {
     var harness = CoreHarness()
     harness.lead()
