@@ -115,8 +115,8 @@ extension GRPCSettings {
     configuration.targetWindowSize = 1 << 20
     // Peers measure the connection with a ping per burst of data; a flood is an order of magnitude more. Every connection
     // reserves eight bytes for each frame of this count, so the window is short.
-    configuration.controlFrameRateLimit.maximumCount = 250
-    configuration.controlFrameRateLimit.windowLength = .milliseconds(100)
+    configuration.controlFrameRateLimit.maximumCount = 2500
+    configuration.controlFrameRateLimit.windowLength = .seconds(1)
     return configuration
   }
 
