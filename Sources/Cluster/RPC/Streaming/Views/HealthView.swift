@@ -29,7 +29,8 @@ struct HealthView: Sendable {
 
   /// Applies an event. Returns whether the visible content has changed.
   ///
-  /// - Parameter share: gives an equal instance, which is stored instead of the received one.
+  /// - Parameter share: gives an equal instance, which is stored instead of one in a snapshot. Single changes skip that:
+  ///   they are few, and queries wait for them.
   mutating func receive(_ event: StreamEvent, share: (ServiceInstance) -> ServiceInstance = { $0 }) -> Bool {
     if event.newSnapshotToFollow {
       incoming = []
@@ -50,7 +51,7 @@ struct HealthView: Sendable {
       incoming = all
       return false
     }
-    Self.apply(event, to: &instances, share)
+    Self.apply(event, to: &instances) { $0 }
     if event.isFiltered { isFiltered = true }
     show(event.index)
     return true
