@@ -23,19 +23,27 @@ package struct WaitTimer: Sendable {
   /// A timer is late by at most this fraction of its delay.
   static let precision: Int64 = 256
 
-  private static let state = Mutex(State())
+  private final class Shard: Sendable {
+    let state = Mutex(State())
+  }
 
+  /// Chosen by the loop. All loops wake their queries at the same moment, and would queue at a single lock.
+  private static let shards = (0..<256).map { _ in Shard() }
+
+  private let shard: Shard
   private let slot: Slot
   private let number: UInt64
 
   /// - Parameter action: runs on `loop`, unless the timer is cancelled.
   package init(_ delay: TimeAmount, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void) {
     let slot = Slot(loop: ObjectIdentifier(loop), deadline: Self.deadline(delay, after: loop.now))
+    let shard = Self.shards[Int(UInt(bitPattern: slot.loop.hashValue) % UInt(Self.shards.count))]
     self.slot = slot
-    number = Self.state.withLock { state in
+    self.shard = shard
+    number = shard.state.withLock { state in
       state.lastNumber += 1
       if state.groups[slot] == nil {
-        state.groups[slot] = Group(task: loop.scheduleTask(deadline: slot.deadline) { Self.fire(slot) })
+        state.groups[slot] = Group(task: loop.scheduleTask(deadline: slot.deadline) { Self.fire(slot, in: shard) })
       }
       state.groups[slot]?.actions[state.lastNumber] = action
       return state.lastNumber
@@ -49,15 +57,15 @@ package struct WaitTimer: Sendable {
     return .uptimeNanoseconds(((now + delay).uptimeNanoseconds + step - 1) / step * step)
   }
 
-  private static func fire(_ slot: Slot) {
-    let actions = state.withLock { $0.groups.removeValue(forKey: slot) }?.actions ?? [:]
+  private static func fire(_ slot: Slot, in shard: Shard) {
+    let actions = shard.state.withLock { $0.groups.removeValue(forKey: slot) }?.actions ?? [:]
     for (_, action) in actions.sorted(by: { $0.key < $1.key }) { action() }
   }
 
   /// An action that is due may still run.
   package func cancel() {
     // Both are released outside the lock.
-    let (_, emptied) = Self.state.withLock { state in
+    let (_, emptied) = shard.state.withLock { state in
       let action = state.groups[slot]?.actions.removeValue(forKey: number)
       return (action, state.groups[slot]?.actions.isEmpty == true ? state.groups.removeValue(forKey: slot) : nil)
     }
