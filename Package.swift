@@ -215,9 +215,9 @@ let subjects: [Target] = [
     "ProconsulSubjects", at: "Sources/Subjects",
     [
       "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulKernel",
-      "ProconsulMeshRules", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry",
-      "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulGRPC", "ProconsulHTTPServer",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore",
+      "ProconsulTelemetry", "TransportSecurity",
     ])
 ]
 
@@ -297,7 +297,7 @@ let agent: [Target] = [
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
-      "NIOPosix", "NIOSSL", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
+      "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
       "ProconsulAuthorization", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC",
       "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
@@ -415,9 +415,9 @@ let unitTests: [Target] = [
   tests(
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulStore", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects", "ProconsulTestSupport",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulCertificates", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft",
+      "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulServerTests", at: "Tests/Unit/Cluster/Server",

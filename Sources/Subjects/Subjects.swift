@@ -18,6 +18,7 @@ package enum Subjects {
     FederationSubject.self,
     SystemMetadataSubject.self,
     PeeringSubject.self,
+    ResourceSubject.self,
   ]
 
   package static let commands = CommandTable(all.flatMap { $0.commands })

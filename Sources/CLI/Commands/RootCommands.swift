@@ -24,6 +24,7 @@ extension CommandTree {
     .command("members", "Lists the members of a cluster") { MembersCommand.command },
     .command("monitor", "Streams the log of an agent") { MonitorCommand.command },
     .group("operator", "Provides tools for operators of the servers", OperatorCommands.group),
+    .group("peering", "Manages cluster peerings", PeeringCommands.group),
     .command("reload", "Makes an agent reload its configuration") { MembershipCommands.reload },
     .command("rtt", "Estimates the round-trip time between two nodes") { RTTCommand.command },
     .group("services", "Manages the services of an agent", ServicesCommands.group),

@@ -17,7 +17,7 @@ enum ServicesCommands {
       .command("exported-services", "Lists the services exported to peers") { ExportedServicesCommand.command },
       .command("register", "Registers services with the agent") { register },
     ],
-    unsupported: ["imported-services": "Cluster peering is not supported, so no services are imported."])
+    unsupported: ["imported-services": "Use `consul peering read -name PEER -format json`, which lists them."])
 
   private static let address = Flag.string("address", "Address of the service; defaults to the agent's.")
   private static let id = Flag.string("id", "Id of the service; defaults to its name.")

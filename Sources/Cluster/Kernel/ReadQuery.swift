@@ -37,9 +37,13 @@ package protocol ReadQuery: Sendable {
   func includesMetadata(_ reply: Reply) -> Bool
   /// Adds what only servers know, before the query is executed.
   func with(_ server: ServerContext) -> Self
+  /// Why a server with these settings does not answer the query; nil if it does.
+  func refusal(by server: ServerContext) -> ServerError?
   /// Updates the query's counters, once per read.
   func count(_ answer: Reply)
 
+  /// Whether this is a `GRPCQuery`, which is cheaper to ask than a cast.
+  static var usesGRPC: Bool { get }
   /// The RPC request, without the `QueryOptions`.
   var request: Request { get }
   init(request: Request) throws(ServerError)
@@ -78,6 +82,8 @@ extension ReadQuery {
   package var needsRefining: Bool { false }
   package func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply { reply }
   package func with(_ server: ServerContext) -> Self { self }
+  package func refusal(by server: ServerContext) -> ServerError? { nil }
+  package static var usesGRPC: Bool { false }
   package func includesMetadata(_ reply: Reply) -> Bool { true }
   package static func isLong(_ reply: Reply) -> Bool { false }
   package static var needsMesh: Bool { false }
@@ -107,8 +113,11 @@ package struct ServerContext: Sendable {
   package var datacenter: String
   /// Whether services may connect without a matching intention.
   package var allowsByDefault: Bool
+  /// The settings, services and leader tasks of the subjects.
+  package var components: Components
 
-  package init(datacenter: String, allowsByDefault: Bool) {
+  package init(datacenter: String, allowsByDefault: Bool, components: Components = Components()) {
+    self.components = components
     self.datacenter = datacenter
     self.allowsByDefault = allowsByDefault
   }

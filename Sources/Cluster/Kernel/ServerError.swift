@@ -37,6 +37,10 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   case meshDisabled
   /// More requests to the servers than `limits.rpc_rate` of the agent allows.
   case tooManyCalls
+  /// A peer's secret is wrong, here or in the other cluster.
+  case peerRefused(String)
+  /// No server of a peer could be reached.
+  case peerUnreachable(String)
 
   package var description: String {
     switch self {
@@ -50,7 +54,9 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
     case .tokenNotFound: MatchedPhrase.aclNotFound
     case .notBootstrapped: AccessControlError.notBootstrappedText
     case .accessObjectNotFound(let what): "\(MatchedPhrase.aclNotFound): \(what)"
-    case .invalid(let text), .rejected(let text), .storage(let text): text
+    case .invalid(let text), .rejected(let text), .storage(let text), .peerRefused(let text),
+      .peerUnreachable(let text):
+      text
     case .shuttingDown: "server is shutting down"
     case .rateLimited(true): MatchedPhrase.serverRateLimit
     // Includes the phrase that makes Consul's agents retry.
@@ -68,7 +74,7 @@ extension ServerError {
   /// Whether this is an ACL denial rather than a failure.
   package var isRefusal: Bool {
     switch self {
-    case .permissionDenied, .denied, .tokenNotFound, .notBootstrapped: true
+    case .permissionDenied, .denied, .tokenNotFound, .notBootstrapped, .peerRefused: true
     default: false
     }
   }

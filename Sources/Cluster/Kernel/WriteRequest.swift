@@ -25,6 +25,8 @@ package protocol WriteRequest: Sendable {
   /// In a secondary datacenter, whether the primary executes it.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
 
+  /// Whether this is a `GRPCWrite`, which is cheaper to ask than a cast.
+  static var usesGRPC: Bool { get }
   /// The RPC request, without datacenter and token.
   var request: Request { get }
   init(request: Request) throws(ServerError)
@@ -37,6 +39,7 @@ package protocol WriteRequest: Sendable {
 extension WriteRequest {
   package static var duration: MetricSample? { nil }
   package static var authorizesItself: Bool { false }
+  package static var usesGRPC: Bool { false }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
 }
 

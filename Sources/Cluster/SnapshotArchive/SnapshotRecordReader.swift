@@ -75,8 +75,8 @@ package struct SnapshotRecordReader {
     17: "ACLTokenSet", 18: "ACLTokenDelete", 19: "ACLPolicySet", 20: "ACLPolicyDelete", 21: "ConnectCALeafRequest",
     22: "ConfigEntry", 23: "ACLRoleSet", 24: "ACLRoleDelete", 25: "ACLBindingRuleSet", 26: "ACLBindingRuleDelete",
     27: "ACLAuthMethodSet", 28: "ACLAuthMethodDelete", 29: "ChunkingState", 30: "FederationState",
-    31: "SystemMetadata", 32: "ServiceVirtualIP", 33: "FreeVirtualIP", 34: "KindServiceNames", 35: "PeeringWrite",
-    36: "PeeringDelete", 37: "PeeringTerminateByID", 38: "PeeringTrustBundleWrite", 39: "PeeringTrustBundleDelete",
-    40: "PeeringSecretsWrite", 41: "RaftLogVerifierCheckpoint", 42: "ResourceOperation", 43: "UpdateVirtualIP",
+    31: "SystemMetadata", 32: "ServiceVirtualIP", 33: "FreeVirtualIP", 34: "KindServiceNames", 35: "Peering",
+    36: "PeeringDelete", 37: "PeeringTerminateByID", 38: "PeeringTrustBundle", 39: "PeeringTrustBundleDelete",
+    40: "PeeringSecret", 41: "RaftLogVerifierCheckpoint", 42: "ResourceOperation", 43: "UpdateVirtualIP",
   ]
 }

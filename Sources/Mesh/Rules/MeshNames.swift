@@ -32,6 +32,11 @@ package struct MeshNames: Sendable {
   /// The name in the certificate that servers present to peers: `server.dc1.peering.<trust domain>`.
   package func peeringServerName(datacenter: String) -> String { "server.\(datacenter).peering.\(trustDomain)" }
 
+  /// The SNI with which a peer calls an exported service: `web.default.default.west.external.<trust domain>`.
+  package func serverName(exported service: ServiceName, to peer: String) -> String {
+    "\(Self.qualifiedName(service)).\(peer).external.\(trustDomain)"
+  }
+
   /// `web.default.east.external.<trust domain>`. The SNI is different: the peer supplies it.
   package func clusterName(imported service: PeeredServiceName) -> String {
     "\(Self.shortName(imported: service)).external.\(trustDomain)"

@@ -46,7 +46,9 @@ extension [Row<HealthCheck>] {
     allSatisfy { check in
       let status = check.value.status
       if status == CheckStatus.passing.rawValue { return true }
-      if !onlyPassing, status != CheckStatus.critical.rawValue { return true }
+      // Peers report an instance in maintenance with that status.
+      let isOut = status == CheckStatus.critical.rawValue || status == CheckStatus.maintenance.rawValue
+      if !onlyPassing, !isOut { return true }
       return ignored.contains(check.value.checkID)
     }
   }

@@ -40,7 +40,14 @@ extension IssuedCertificate: ProtobufMessage {
 }
 
 /// `Timestamp`: a message, always written; seconds count from 1970.
-extension Timestamp: ProtobufValue {
+extension Timestamp: ProtobufValue, ProtobufElement {
+  public func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter) { write(number, &writer) }
+
+  public init(element reader: inout ProtobufReader) throws(ProtobufError) {
+    self.init()
+    try read(&reader)
+  }
+
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
     writer.message(number) { writer in
       UInt64(bitPattern: unixSeconds).write(1, &writer)

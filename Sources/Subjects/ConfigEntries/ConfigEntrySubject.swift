@@ -8,10 +8,9 @@ enum ConfigEntrySubject: Subject {
   static let commands: [any LogCommand.Type] = [ConfigEntryRequest.self, IntentionRequest.self]
   static let queries: [any ReadQuery.Type] = [
     ConfigEntryGet.self, ConfigEntryList.self, ConfigEntryListAll.self, ServiceConfigurationGet.self,
-    DiscoveryChainGet.self, ResolvedExportedServices.self, IntentionList.self, IntentionGet.self, IntentionMatch.self,
+    DiscoveryChainGet.self, IntentionList.self, IntentionGet.self, IntentionMatch.self,
     IntentionCheck.self, IntentionUpstreams.self, IntentionDestinations.self, CatalogGatewayServices.self,
     ServiceGateways.self, GatewayServiceDump.self, GatewayIntentions.self, ServiceTopologyGet.self,
-    PeeredUpstreams.self, PeeredExports.self,
   ]
   static let writes: [any WriteRequest.Type] = [ConfigEntryApply.self, ConfigEntryDelete.self, IntentionApply.self]
   static let endpoints = Endpoints.configEntries + Endpoints.intentions + Endpoints.discoveryChain

@@ -1,27 +1,40 @@
 import Model
 import ProconsulKernel
+import ProconsulRoutes
 import ProconsulStore
 
-/// Cluster peerings and resources. Proconsul does not use them, but keeps them current for the servers of its cluster that do.
+/// Cluster peering: two independent clusters that share chosen services (wire/peering.md).
+///
+/// The acceptor generates a token, and the dialer uses it. Afterwards the leaders keep one stream open, over which both send
+/// what they export. What arrives is stored in the catalog under the name of the peer.
 enum PeeringSubject: Subject {
-  static let commands: [any LogCommand.Type] = [OpaqueCommand.self]
+  static let commands: [any LogCommand.Type] = [PeeringCommand.self]
+  static let queries: [any ReadQuery.Type] = [
+    PeeringRead.self, PeeringList.self, TrustBundleRead.self, TrustBundlesOfService.self, ExportedServicesGet.self,
+    ResolvedExportedServices.self, PeeredUpstreams.self, PeeredExports.self, ExportsToPeer.self,
+  ]
+  static let writes: [any WriteRequest.Type] = [
+    PeeringGenerateToken.self, PeeringEstablish.self, PeeringDelete.self, SecretExchange.self,
+  ]
+  static let endpoints = Endpoints.peering
 
-  static let snapshotSections = OpaqueRecord.Kind.allCases.map(section)
+  static let snapshotSections = [
+    section(35, Schemas.peerings), section(38, Schemas.trustBundles), section(40, Schemas.peeringSecrets),
+  ]
+
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    guard let settings = leader.components[PeeringSettings.self] else { return }
+    leader.add(PeeringManager(settings, leader))
+  }
 
   /// Each record is a protobuf message within MessagePack. One that does not decode is kept as it is.
-  private static func section(_ kind: OpaqueRecord.Kind) -> SnapshotSection {
-    let feature = OpaqueCommand.commandType(kind.rawValue).feature
-    var section = SnapshotSection(
-      kind.rawValue, feature: feature, indexes: [IndexName.peerings, IndexName.trustBundles]
-    ) { tables, writer in
-      for row in tables.opaque.rows.values(prefix: kind.prefix) {
-        try writer.add { $0.binary(row.record.message.bytes) }
-      }
+  private static func section<Value: ProtobufMessage>(_ type: UInt8, _ table: TableKey<Row<Value>>) -> SnapshotSection {
+    var section = SnapshotSection(type, feature: .peerings, indexes: [IndexName.peerings, IndexName.trustBundles]) {
+      tables, writer in
+      for row in tables[table].rows.values { try writer.add { $0.binary(row.value.protobuf()) } }
     } read: { reader, transaction in
-      guard let message = try? reader.binary(), let record = try? OpaqueRecord(kind, ProtobufFields(message)) else {
-        return false
-      }
-      transaction.store(record)
+      guard let message = try? reader.binary(), let record = try? Value(protobuf: message) else { return false }
+      transaction.tables[table].put(Row(record), owner: transaction.owner)
       return true
     }
     section.followsIndexes = true
@@ -29,23 +42,9 @@ enum PeeringSubject: Subject {
   }
 }
 
-extension Tables {
-  var opaque: Table<OpaqueRow> {
-    _read { yield self[Schemas.opaque] }
-    _modify { yield &self[Schemas.opaque] }
-  }
-}
-
-extension Schemas {
-  static let opaque = TableKey<OpaqueRow>(primary: { $0.record.key })
-}
-
-extension IndexName {
-  static let peerings = "peering"
-  static let trustBundles = "peering-trust-bundles"
-}
-
 extension LogFeature {
   static let peerings = LogFeature(name: "a cluster peering", consul: ReleaseNumber(1, 14))
-  static let resources = LogFeature(name: "a resource", consul: ReleaseNumber(1, 16))
+  /// Earlier releases only store the peerings that Consul has made.
+  static let peeringStreams = LogFeature(
+    name: "a cluster peering", consul: ReleaseNumber(1, 14), own: ReleaseNumber(0, 3))
 }

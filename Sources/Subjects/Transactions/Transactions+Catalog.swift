@@ -9,7 +9,9 @@ extension StateTransaction {
     let node = op.node
     let subject = OperationError.Subject.node(node.node.isEmpty ? node.id : node.node)
     guard let verb = CatalogVerb(rawValue: op.verb) else { throw .unknownVerb(.node, op.verb) }
-    if !node.peerName.isEmpty { return try rejectImported(node.peerName, verb, subject) }
+    // A leader that runs Consul removes the nodes of a deleted peering in transactions.
+    let isCleanup = verb == .delete && origin == .consul
+    if !node.peerName.isEmpty, !isCleanup { return try rejectImported(node.peerName, verb, subject) }
     switch verb {
     case .get:
       guard let row = nodeRow(of: node) else { throw .missing(subject) }

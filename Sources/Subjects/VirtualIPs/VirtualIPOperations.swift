@@ -3,7 +3,7 @@ import ProconsulStore
 
 /// The tagged address that contains the virtual IP of a mesh service. Terminating gateways have one for each service behind them,
 /// whose name follows after a colon.
-private let virtualTag = "consul-virtual"
+let virtualTag = "consul-virtual"
 
 extension StateTransaction {
   /// Whether virtual IPs are assigned and released as Consul does. Until Consul enables them, the rules of Proconsul's first
@@ -242,11 +242,11 @@ extension StateSnapshot {
       }, watch: [.virtualIPs(ServiceKey(service))])
   }
 
-  /// The assigned virtual IP of a local service, if any.
-  package func virtualIP(of service: String) -> QueryResult<String?> {
-    let row = tables.virtualIPs[.of("", service)]
+  /// The assigned virtual IP of a service, if any.
+  package func virtualIP(of service: String, peer: String = "") -> QueryResult<String?> {
+    let row = tables.virtualIPs[.of(peer, service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
-      value: row?.value.address, watch: [.virtualIPs(ServiceKey(service))])
+      value: row?.value.address, watch: [.virtualIPs(ServiceKey(service, peer: peer))])
   }
 }

@@ -7,15 +7,30 @@ import ProconsulStore
 package struct VirtualIPForService: ReadQuery {
   package static let method = "Catalog.VirtualIPForService"
   package var service: String
+  /// The peer that the service is imported from; "" for a local service.
+  package var peer: String
 
-  package init(service: String) { self.service = service }
+  package init(service: String, peer: String = "") {
+    self.service = service
+    self.peer = peer
+  }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<String?> { state.virtualIP(of: service) }
-  package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<String?> { state.virtualIP(of: service, peer: peer) }
+
+  package func permission(_ reader: Reader) -> Permission? {
+    if peer.isEmpty { return .serviceRead(service) }
+    return reader.allows(.serviceRead(service), at: peer) ? nil : .serviceReadAll
+  }
+
   package func limit(_ reply: inout String?, to reader: Reader) -> Bool { false }
 
-  package var request: ServiceSpecificRequest { ServiceSpecificRequest(service) }
-  package init(request: ServiceSpecificRequest) { self.init(service: request.serviceName) }
+  package var request: ServiceSpecificRequest {
+    var request = ServiceSpecificRequest(service)
+    request.peerName = peer
+    return request
+  }
+
+  package init(request: ServiceSpecificRequest) { self.init(service: request.serviceName, peer: request.peerName) }
   package static func response(_ reply: String?) -> String { reply ?? "" }
   package static func reply(_ response: String) -> String? { response.isEmpty ? nil : response }
 }

@@ -43,6 +43,12 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
 
   package var code: Code
   package var message: String
+  /// For callers: whether the server has sent this status. Otherwise it describes a failure of the connection.
+  package var isFromServer = false
+  /// For callers: false if the request certainly never left.
+  package var wasSent = true
+
+  package static func == (a: GRPCStatus, b: GRPCStatus) -> Bool { a.code == b.code && a.message == b.message }
 
   package init(_ code: Code, _ message: String = "") {
     self.code = code

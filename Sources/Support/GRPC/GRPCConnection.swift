@@ -6,14 +6,14 @@ import Synchronization
 /// Receives the responses of a call, on the event loop of its connection.
 package protocol GRPCResponses: AnyObject, Sendable {
   /// The server accepted the call.
-  func begun()
+  func begun(_ metadata: HPACKHeaders)
   func received(_ message: ByteBuffer)
   /// The call ended; nothing follows.
   func ended(_ status: GRPCStatus)
 }
 
 extension GRPCResponses {
-  package func begun() {}
+  package func begun(_ metadata: HPACKHeaders) {}
 }
 
 /// A client connection. It is created on its event loop; its methods may be called from any thread.
@@ -24,6 +24,7 @@ package final class GRPCConnection: @unchecked Sendable {
   private let channel: any Channel
   private let settings: GRPCSettings
   private let authority: String
+  private let scheme: String
   private let multiplexer: NIOHTTP2Handler.StreamMultiplexer
   private let over = Atomic(false)
   private let firstBytes = FirstBytes()
@@ -31,7 +32,10 @@ package final class GRPCConnection: @unchecked Sendable {
   /// Starts HTTP/2 on a channel, beginning with the preface. Must be called on its event loop.
   ///
   /// - Parameter authority: the `:authority` of the calls.
-  package init(on channel: any Channel, authority: String, settings: GRPCSettings = GRPCSettings()) throws {
+  package init(
+    on channel: any Channel, authority: String, scheme: String = "http", settings: GRPCSettings = GRPCSettings()
+  ) throws {
+    self.scheme = scheme
     self.channel = channel
     self.settings = settings
     self.authority = authority
@@ -54,12 +58,14 @@ package final class GRPCConnection: @unchecked Sendable {
     channel.closeFuture.whenComplete { _ in action() }
   }
 
-  /// Starts a call with one request.
+  /// Starts a call.
   ///
-  /// - Parameter responses: retained until the call ends.
+  /// - Parameters:
+  ///   - message: the only request; nil if requests follow with `GRPCClientCall.send`.
+  ///   - responses: retained until the call ends.
   @discardableResult
   package func call(
-    _ path: String, _ message: [UInt8], metadata: HPACKHeaders = HPACKHeaders(), _ responses: any GRPCResponses
+    _ path: String, _ message: [UInt8]?, metadata: HPACKHeaders = HPACKHeaders(), _ responses: any GRPCResponses
   ) -> GRPCClientCall {
     let call = GRPCClientCall(loop, responses, firstBytes)
     if isOver {
@@ -67,7 +73,7 @@ package final class GRPCConnection: @unchecked Sendable {
       return call
     }
     var headers: HPACKHeaders = [
-      ":method": "POST", ":scheme": "http", ":path": path, ":authority": authority,
+      ":method": "POST", ":scheme": scheme, ":path": path, ":authority": authority,
       "content-type": "application/grpc", "te": "trailers",
     ]
     headers.add(contentsOf: metadata)
@@ -137,6 +143,8 @@ package final class GRPCClientCall: @unchecked Sendable {
   fileprivate var responses: (any GRPCResponses)?
   fileprivate var channel: (any Channel)?
   private var isReading = true
+  /// What was sent before the stream was open.
+  private var early: [(frame: HTTP2Frame.FramePayload, written: EventLoopPromise<Void>?)] = []
   private let firstBytes: FirstBytes
 
   init(_ loop: any EventLoop, _ responses: any GRPCResponses, _ firstBytes: FirstBytes) {
@@ -149,9 +157,34 @@ package final class GRPCClientCall: @unchecked Sendable {
   package func cancel() {
     onLoop { [self] in
       responses = nil
+      dropEarlyFrames()
       channel?.close(promise: nil)
       channel = nil
     }
+  }
+
+  /// Sends requests that already have their prefix (`ByteBuffer.writeGRPCMessage`).
+  ///
+  /// - Parameter written: completed when they have left the process.
+  package func send(_ messages: ByteBuffer, isLast: Bool = false, written: EventLoopPromise<Void>? = nil) {
+    onLoop { [self] in
+      let frame = HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages), endStream: isLast))
+      if let channel { return channel.writeAndFlush(frame, promise: written) }
+      early.append((frame, written))
+      if responses == nil { dropEarlyFrames() }
+    }
+  }
+
+  fileprivate func sendEarlyFrames() {
+    guard let channel else { return }
+    for (frame, written) in early { channel.write(frame, promise: written) }
+    early = []
+    channel.flush()
+  }
+
+  private func dropEarlyFrames() {
+    for (_, written) in early { written?.fail(ChannelError.ioOnClosedChannel) }
+    early = []
   }
 
   /// Whether to read further messages. If not, flow control stops the peer.
@@ -179,6 +212,7 @@ package final class GRPCClientCall: @unchecked Sendable {
       let responses = responses
       self.responses = nil
       channel = nil
+      dropEarlyFrames()
       responses?.ended(firstBytes.meaning(of: status))
     }
   }
@@ -191,11 +225,11 @@ final class GRPCClientCallHandler: ChannelInboundHandler {
 
   private let call: GRPCClientCall
   private let head: HPACKHeaders
-  private let request: [UInt8]
+  private let request: [UInt8]?
   private var decoder: GRPCMessageDecoder
   private var hasHead = false
 
-  init(_ call: GRPCClientCall, head: HPACKHeaders, _ request: [UInt8], bytesMax: Int) {
+  init(_ call: GRPCClientCall, head: HPACKHeaders, _ request: [UInt8]?, bytesMax: Int) {
     self.call = call
     self.head = head
     self.request = request
@@ -205,8 +239,12 @@ final class GRPCClientCallHandler: ChannelInboundHandler {
   func channelActive(context: ChannelHandlerContext) {
     call.opened(context.channel)
     context.write(wrapOutboundOut(.headers(.init(headers: head))), promise: nil)
-    let message = ByteBuffer(grpcMessage: request)
-    context.writeAndFlush(wrapOutboundOut(.data(.init(data: .byteBuffer(message), endStream: true))), promise: nil)
+    if let request {
+      let message = ByteBuffer(grpcMessage: request)
+      context.writeAndFlush(wrapOutboundOut(.data(.init(data: .byteBuffer(message), endStream: true))), promise: nil)
+    } else {
+      call.sendEarlyFrames()
+    }
     context.fireChannelActive()
   }
 
@@ -232,13 +270,15 @@ final class GRPCClientCallHandler: ChannelInboundHandler {
       }
     }
     guard frame.endStream else {
-      call.responses?.begun()
+      call.responses?.begun(headers)
       return
     }
     let number = headers.first(name: "grpc-status").flatMap { Int($0) }
     let code = number.flatMap { GRPCStatus.Code(rawValue: $0) } ?? .unknown
     // Both sides have finished: the stream closes by itself.
-    call.end(GRPCStatus(code, StatusText.decode(headers.first(name: "grpc-message") ?? "")))
+    var status = GRPCStatus(code, StatusText.decode(headers.first(name: "grpc-message") ?? ""))
+    status.isFromServer = true
+    call.end(status)
   }
 
   private func receive(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {

@@ -27,6 +27,8 @@ package struct GRPCServer: Sendable {
   let settings: GRPCSettings
   private var methods: [String: Method] = [:]
   private var services: Set<Substring> = []
+  /// The status of calls to other services; nil for UNIMPLEMENTED.
+  package var refusalOfOthers: GRPCStatus?
 
   package init(settings: GRPCSettings = GRPCSettings()) { self.settings = settings }
 
@@ -75,6 +77,7 @@ package struct GRPCServer: Sendable {
   /// The method for a path, or the error status.
   func method(_ path: String) throws(GRPCStatus) -> Method {
     if let method = methods[path] { return method }
+    if let refusalOfOthers { throw refusalOfOthers }
     guard let parts = Self.split(path) else {
       throw GRPCStatus(.unimplemented, "malformed method name: \"\(path)\"")
     }

@@ -7,12 +7,14 @@ package final class GRPCServerCall: @unchecked Sendable {
   // Sendable: mutable state is only used on `loop`.
 
   package let loop: any EventLoop
+  package let remoteAddress: SocketAddress?
   private var context: ChannelHandlerContext?
   private let keepalive: GRPCKeepalive
   private var hasSentHead = false
 
   fileprivate init(_ context: ChannelHandlerContext, _ keepalive: GRPCKeepalive) {
     loop = context.eventLoop
+    remoteAddress = context.channel.parent?.remoteAddress
     self.keepalive = keepalive
     self.context = context
   }
@@ -43,11 +45,29 @@ package final class GRPCServerCall: @unchecked Sendable {
   }
 
   /// Sends messages that already have their prefix (`ByteBuffer.writeGRPCMessage`).
-  package func send(_ messages: ByteBuffer) {
-    guard let context else { return }
+  ///
+  /// - Parameter written: completed when the messages have left the process.
+  package func send(_ messages: ByteBuffer, written: EventLoopPromise<Void>? = nil) {
+    guard let context else { return written?.fail(ChannelError.ioOnClosedChannel) ?? () }
     writeHead(HPACKHeaders())
     keepalive.dataSent()
-    context.writeAndFlush(NIOAny(HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages)))), promise: nil)
+    context.writeAndFlush(NIOAny(HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages)))), promise: written)
+  }
+
+  /// Whether to read further messages. If not, flow control stops the caller.
+  package func setReading(_ isReading: Bool) {
+    guard let channel = context?.channel else { return }
+    channel.setOption(.autoRead, value: isReading).whenFailure { _ in }
+    if isReading { channel.read() }
+  }
+
+  /// Ends the call, and closes its connection after `grace`. This frees what a caller that does not read holds up.
+  package func finishAndClose(_ status: GRPCStatus, grace: TimeAmount) {
+    guard let connection = context?.channel.parent else { return }
+    setReading(true)
+    finish(status)
+    let deadline = loop.scheduleTask(in: grace) { connection.close(promise: nil) }
+    connection.closeFuture.whenComplete { _ in deadline.cancel() }
   }
 
   /// Ends the call.

@@ -8,6 +8,8 @@ struct InterfaceCredentials: Sendable {
   /// For clients that have no certificate yet.
   let anonymousContext: NIOSSLContext?
   let rpcClientContext: NIOSSLContext?
+  /// For the servers of peered clusters, which trust only the mesh's roots and have no certificate.
+  let peeringContext: NIOSSLContext?
   private let certificate: CertificatePair?
   /// In seconds since 1970; nil for the certificate of the mesh.
   let expiry: Int?
@@ -34,6 +36,7 @@ struct InterfaceCredentials: Sendable {
     if found == nil { found = try mesh?.loadCertificate() }
     certificate = found
     rpcClientContext = try Self.rpcClientContext(interface, settings, authorities, certificate, automatic)
+    peeringContext = try Self.peeringContext(settings, try mesh?.loadCertificate())
     guard let certificate else {
       serverContext = nil
       nativeContext = nil
@@ -77,6 +80,16 @@ struct InterfaceCredentials: Sendable {
     configuration.sendCANameList = settings.verifiesIncoming
     settings.apply(to: &configuration)
     return configuration
+  }
+
+  private static func peeringContext(
+    _ settings: TLSSettings, _ certificate: CertificatePair?
+  ) throws(TLSError) -> NIOSSLContext? {
+    guard let certificate else { return nil }
+    var configuration = serverConfiguration(.grpc, settings, certificate, [])
+    configuration.certificateVerification = .none
+    configuration.sendCANameList = false
+    return try context(.grpc, configuration)
   }
 
   /// Created once, because every connection to another server needs it.

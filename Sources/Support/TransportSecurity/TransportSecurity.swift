@@ -138,6 +138,9 @@ public final class TransportSecurity: Sendable {
     state.withLock { $0.interfaces[interface]?.serverContext }
   }
 
+  /// The context for connections from peered clusters; nil until the mesh has issued a certificate to this server.
+  package var peeringContext: NIOSSLContext? { state.withLock { $0.interfaces[.grpc]?.peeringContext } }
+
   /// When the first of the agent's certificates expires, in seconds since 1970; nil without any. The mesh certificate
   /// does not count: it is renewed automatically.
   public var certificateExpiry: Int? {

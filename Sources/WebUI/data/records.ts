@@ -27,6 +27,8 @@ export const defaultPort = ({ Port, Ports }: Service): number | undefined => Por
 export interface Instance { Node: CatalogNode; Service: Service; Checks: Check[] }
 
 export interface ServiceSummary {
+  /** Set for services imported from a peer. */
+  PeerName?: string;
   Kind?: string; Name: string; Tags: string[] | null; Nodes: string[] | null; InstanceCount: number;
   ChecksPassing: number; ChecksWarning: number; ChecksCritical: number;
   ConnectNative: boolean; ConnectedWithProxy?: boolean; ConnectedWithGateway?: boolean;

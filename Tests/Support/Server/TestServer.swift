@@ -103,7 +103,7 @@ final class TestServer: Sendable {
     self.streams = StreamConnections(group: group, settings: settings)
     operators = OperatorService(backend, connections: self.streams)
     operators.register(in: &grpc)
-    PeeringService(node).register(in: &grpc)
+    GRPCMethods(backend).register(in: &grpc)
     if streams { SubscribeService(node, group: group, connections: self.streams).register(in: &grpc) }
     listener = ServerListener(
       ServerProtocols(

@@ -16,7 +16,7 @@ PROMETHEUS = "127.126.9.1:9090"
 # Declared metrics that this test gives no cause to move. All others must.
 QUIET = re.compile(r"""consul_(
     acl_(blocked|authmethod|bindingrule|login|logout) | fsm_acl(_authmethod|_bindingrule|$) | agent_tls | api_http_slow | audit | log_dropped | overload
-    | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | leader_(replication|reapTombstones) | fsm_tombstone
+    | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | peering | leader_(replication|reapTombstones) | fsm_tombstone
     | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal
     | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
     | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_connect)""", re.VERBOSE)

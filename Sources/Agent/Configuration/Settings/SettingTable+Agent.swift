@@ -77,9 +77,8 @@ extension SettingTable {
     Setting("locality.region", .string, "Region of the agent, for locality-aware routing."),
     Setting("locality.zone", .string, "Zone of the agent within its region."),
     Setting(
-      "peering.enabled", .bool, default: true, inert: .unnecessary("cluster peering is not supported"),
-      debug: "PeeringEnabled",
-      "Enables cluster peering."),
+      "peering.enabled", .bool, default: true, debug: "PeeringEnabled",
+      "Whether servers take part in cluster peerings."),
     Setting(
       "unix_sockets.user", .string, default: "", debug: "UnixSocketUser", "Owner of Unix sockets: user name or id."),
     Setting("unix_sockets.group", .string, default: "", debug: "UnixSocketGroup", "Group id of Unix sockets."),

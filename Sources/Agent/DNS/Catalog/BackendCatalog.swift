@@ -6,7 +6,7 @@ import ProconsulTelemetry
 
 /// The catalog of the agent's servers: local state on a server, remote servers on a client agent.
 ///
-/// Lookups beyond the catalog (peers) go to `other`.
+/// Lookups beyond the catalog go to `other`.
 package struct BackendCatalog: DNSCatalog {
   private let backend: any Backend
   private let cache: AgentCache?
@@ -35,8 +35,10 @@ package struct BackendCatalog: DNSCatalog {
     _ completion: @escaping @Sendable (CatalogAnswer) -> Void
   ) {
     switch lookup {
-    case .node(let name, let place) where place.peer.isEmpty:
-      askCached(CatalogNodeServices(node: name), place.datacenter, options, loop, completion) { found in
+    case .node(let name, let place):
+      var query = CatalogNodeServices(node: name)
+      query.peer = place.peer
+      askCached(query, place.datacenter, options, loop, completion) { found in
         found.map { .node($0.node) } ?? .notFound
       }
     case .service(let lookup) where lookup.place.peer.isEmpty && lookup.kind == .apiGateway:
@@ -46,12 +48,13 @@ package struct BackendCatalog: DNSCatalog {
         // A server that does not know this query returns the service itself.
         .instances(found.filter { $0.service.value.kind == ServiceKind.apiGateway })
       }
-    case .service(let lookup) where lookup.place.peer.isEmpty:
+    case .service(let lookup) where lookup.place.peer.isEmpty || lookup.kind == .typical:
       var query = HealthServiceNodes(
         service: lookup.name, tags: lookup.tag.map { [$0] } ?? [], connect: lookup.kind == .mesh)
       query.ingress = lookup.kind == .ingress
+      query.peer = lookup.place.peer
       askCached(query, lookup.place.datacenter, options, loop, completion) { .instances($0) }
-    case .virtualAddress(let service, let place) where place.peer.isEmpty:
+    case .virtualAddress(let service, let place):
       findVirtualAddress(of: service, place, options, loop, completion)
     case .allVirtualAddresses(let service):
       // Proxies take the addresses from the discovery chain, too.
@@ -92,7 +95,7 @@ package struct BackendCatalog: DNSCatalog {
     guard place.datacenter.isEmpty || place.datacenter == backend.datacenter.lowercased() else {
       return completion(.virtualAddress(nil))
     }
-    ask(VirtualIPForService(service: service), "", options, loop, completion) { address in
+    ask(VirtualIPForService(service: service, peer: place.peer), "", options, loop, completion) { address in
       .virtualAddress(address.flatMap { DNSAddress($0) })
     }
   }

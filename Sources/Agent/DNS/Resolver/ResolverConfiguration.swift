@@ -54,9 +54,10 @@ final class Zone: Sendable {
     let address: DNSName
     let service: DNSName
 
-    init?(_ place: DNSName) {
+    /// - Parameter addresses: where the names of addresses are, if not in `place`.
+    init?(_ place: DNSName, addresses: DNSName? = nil) {
       guard
-        let node = place.prefixed(by: "node".utf8), let address = place.prefixed(by: "addr".utf8),
+        let node = place.prefixed(by: "node".utf8), let address = (addresses ?? place).prefixed(by: "addr".utf8),
         let service = place.prefixed(by: "service".utf8)
       else { return nil }
       self.node = node
@@ -84,10 +85,10 @@ final class Zone: Sendable {
   func suffixes(datacenter: String, peer: String) -> Suffixes {
     if peer.isEmpty {
       if datacenter.isEmpty || datacenter == self.datacenter { return local }
-      return domain.prefixed(by: datacenter.utf8).flatMap(Suffixes.init) ?? local
+      return domain.prefixed(by: datacenter.utf8).flatMap { Suffixes($0) } ?? local
     }
     let place = domain.prefixed(by: "peer".utf8)?.prefixed(by: peer.utf8)
-    return place.flatMap(Suffixes.init) ?? local
+    return place.flatMap { Suffixes($0, addresses: domain) } ?? local
   }
 }
 

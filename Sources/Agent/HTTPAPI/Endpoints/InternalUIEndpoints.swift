@@ -16,13 +16,15 @@ extension Endpoints {
       "/v1/internal/ui/node/", .metaOnFailure,
       Route(
         .get, .servers, InternalUI.node,
-        doc: .init("Shows a node with its services and checks.", suffix: ":node", needs: "node:read"))),
+        doc: .init(
+          "Shows a node with its services and checks.", suffix: ":node", needs: "node:read", parameters: ["peer"]))),
     Endpoint(
       "/v1/internal/ui/services", .metaOnFailure,
       Route(
         .get, .servers, InternalUI.services,
         doc: .init(
-          "Lists services with a summary of their health.", needs: "service:read and node:read", parameters: ["filter"])
+          "Lists services with a summary of their health.", needs: "service:read and node:read",
+          parameters: ["peer", "filter"])
       )),
     Endpoint(
       "/v1/internal/ui/service-topology/", .metaOnFailure,
@@ -59,7 +61,9 @@ extension Endpoints {
       "/v1/internal/ui/exported-services", .metaOnFailure,
       Route(
         .get, .servers, InternalUI.exportedServices,
-        doc: .init("Lists exported services for the web interface.", needs: "mesh:read", parameters: ["peer"]))),
+        doc: .init(
+          "Lists exported services for the web interface.", needs: "service:read, or mesh:read without a peer",
+          parameters: ["peer"]))),
     Endpoint(
       "/v1/internal/federation-states/mesh-gateways", .metaOnFailure,
       Route(
@@ -87,7 +91,9 @@ enum InternalUI {
   static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
-    exchange.read(NodeDetailsQuery(node: request.suffix), options) { answer in
+    var query = NodeDetailsQuery(node: request.suffix)
+    query.peer = request.query["peer"] ?? ""
+    exchange.read(query, options) { answer in
       guard let found = answer.value else { return exchange.empty(ResponseHead(.notFound, .none)) }
       exchange.json(exchange.head(answer, options)) { found.encodeUI(&$0) }
     }
@@ -97,7 +103,7 @@ enum InternalUI {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<HealthEntry>(request)
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
-    exchange.read(ServiceDump(), options) { answer in
+    exchange.read(ServiceDump(peer: request.query["peer"] ?? ""), options) { answer in
       filter.select(from: answer.value.instances, as: { HealthEntry($0) }, for: exchange) { found in
         summarize(found.count, on: exchange.loop) {
           UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
@@ -111,7 +117,7 @@ enum InternalUI {
   static func overview(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     exchange.read(NodeDetailsList(), request.readOptions(exchange)) { answer in
       summarize(answer.value.reduce(0) { $0 + $1.checks.count }, on: exchange.loop) {
-        CatalogOverview(answer.value)
+        CatalogOverview(answer.value.filter(\.node.value.peerName.isEmpty))
       } then: { overview in
         exchange.json { overview.encodeJSON(&$0) }
       }
@@ -130,13 +136,21 @@ enum InternalUI {
   static func exportedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let peer = request.query["peer"] ?? ""
-    exchange.read(ResolvedExportedServices(), options) { answer in
-      let exported = answer.value.filter { peer.isEmpty || $0.consumers.peers.contains(peer) }
-      exchange.list(exchange.head(answer, options), exported) { writer, shared in
+    let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
+    let respond: @Sendable ([String], ResponseHead) -> Void = { names, head in
+      exchange.list(head, names) { writer, name in
         var listing = UIServiceListing()
-        listing.summary.name = shared.service
+        listing.summary.name = name
+        listing.summary.datacenter = datacenter
         listing.encodeJSON(&writer)
       }
+    }
+    if peer.isEmpty {
+      exchange.read(ResolvedExportedServices(), options) {
+        respond($0.value.map(\.service), exchange.head($0, options))
+      }
+    } else {
+      exchange.read(ExportsToPeer(peer: peer), options) { respond($0.value.map(\.name), exchange.head($0, options)) }
     }
   }
 
@@ -231,6 +245,10 @@ extension NodeDetails {
     writer.string(node.value.id)
     writer.member("Node")
     writer.string(node.value.node)
+    if !node.value.peerName.isEmpty {
+      writer.member("PeerName")
+      writer.string(node.value.peerName)
+    }
     writer.member("Address")
     writer.string(node.value.address)
     writer.member("TaggedAddresses")

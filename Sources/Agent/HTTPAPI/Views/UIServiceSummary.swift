@@ -17,6 +17,7 @@ struct UIServiceSummary: Record {
   var gatewayConfig = UIGatewayConfig()
   var transparentProxy = false
   var connectNative = false
+  var peerName = ""
 
   init() {}
 
@@ -34,6 +35,7 @@ struct UIServiceSummary: Record {
     $0.field("GatewayConfig", \.gatewayConfig)
     $0.field("TransparentProxy", \.transparentProxy)
     $0.field("ConnectNative", \.connectNative)
+    $0.field("PeerName", \.peerName, .omitEmpty)
   }
 
   /// One summary per service, sorted by name. A node's checks count once for each service on it; a proxy's checks also
@@ -143,9 +145,21 @@ struct UIServiceListing: Record {
     $0.field("ConnectedWithGateway", \.connectedWithGateway)
   }
 
+  /// The local services, then those of each peer.
+  ///
   /// - Parameter links: the services behind each gateway.
   static func listings(
     of instances: [ServiceInstance], _ links: [GatewayService], datacenter: String
+  ) -> [UIServiceListing] {
+    Dictionary(grouping: instances, by: \.node.value.peerName).sorted { bytewiseLess($0.key, $1.key) }
+      .flatMap { peer, instances in
+        if peer.isEmpty { return listings(of: instances, links, in: datacenter, peer: "") }
+        return listings(of: instances, [], in: instances.first?.node.value.datacenter ?? "", peer: peer)
+      }
+  }
+
+  private static func listings(
+    of instances: [ServiceInstance], _ links: [GatewayService], in datacenter: String, peer: String
   ) -> [UIServiceListing] {
     let proxied = Set(instances.compactMap { $0.proxiedService })
     let linked = Dictionary(grouping: links, by: \.gateway.name).mapValues { Set($0.map(\.service.name)).count }
@@ -153,6 +167,7 @@ struct UIServiceListing: Record {
     return UIServiceSummary.summaries(of: instances, datacenter: datacenter).map { summary in
       var listing = UIServiceListing()
       listing.summary = summary
+      listing.summary.peerName = peer
       listing.summary.gatewayConfig.associatedServiceCount = linked[summary.name] ?? 0
       listing.connectedWithProxy = proxied.contains(summary.name)
       listing.connectedWithGateway = behindGateways.contains(summary.name)

@@ -20,8 +20,8 @@ struct ClusterConnections: Sendable {
   let listener: ServerListener?
   /// Service health streamed by the servers; nil if the agent does not use streaming.
   let views: HealthViews?
-  /// The connections for streams.
-  private let streams: StreamConnections
+  /// What peered clusters call; nil on client agents, and if peering is disabled.
+  let peerStreams: PeerStreamService?
   /// Operator requests to the leader.
   let operators: OperatorService
   private let members: MemberTable
@@ -52,7 +52,6 @@ struct ClusterConnections: Sendable {
     bind = ListenPlace(host: configuration.addresses.bind.description, port: configuration.ports.server)
     var calls = Self.clientSettings(configuration, upgrade)
     calls.refusal = { outgoing.refusal }
-    streams = StreamConnections(group: group, settings: calls)
     let client = RPCClient(
       group: group, settings: calls, logger: LogOutput.logger("agent.server.rpc"))
     let hold = TimeAmount.nanoseconds(configuration.performance.rpcHoldTimeout.nanoseconds)
@@ -60,8 +59,9 @@ struct ClusterConnections: Sendable {
       let servers = ServerList()
       backend = ClusterBackend(
         datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold)
-      operators = OperatorService(backend, connections: streams)
+      operators = OperatorService(backend, connections: backend.streams)
       listener = nil
+      peerStreams = nil
       serverCredentials = nil
       let call = UncertifiedCall(group: group, security: outgoing, localAddress: Self.localAddress(configuration))
       let settings =
@@ -79,7 +79,7 @@ struct ClusterConnections: Sendable {
       views =
         configuration.useStreamingBackend
         ? HealthViews(
-          datacenter: configuration.datacenter, servers: servers, connections: streams, group: group,
+          datacenter: configuration.datacenter, servers: servers, connections: backend.streams, group: group,
           rows: backend.replies.rows) : nil
       Self.observeConsul(in: members, for: servers)
       members.observeServers { [unowned members] in servers.update(Self.addresses(members)) }
@@ -97,7 +97,8 @@ struct ClusterConnections: Sendable {
       configuration, nodeID: nodeID, members: members, usesTLS: security.usesTLSForRPC, dataDirectory: dataDirectory,
       autoConfiguration: try AutoConfigService(
         configuration, security: security, keyrings: keyrings, members: members),
-      overload: overload, transport: connections, loop: group.next())
+      overload: overload, peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },
+      transport: connections, loop: group.next())
     backend = ClusterBackend(server, client: client, holdTimeout: hold)
     Self.observeConsul(in: members, for: backend.servers)
     var settings = ServerListener.Settings()
@@ -114,11 +115,12 @@ struct ClusterConnections: Sendable {
         server, security: security, trustsAgents: allows || configuration.autoConfig.authorizer.enabled,
         on: group.next(), logger: LogOutput.logger("agent.server")) : nil
     var grpc = GRPCServer(settings: GRPCSettings(configuration))
-    operators = OperatorService(backend, connections: streams)
+    operators = OperatorService(backend, connections: backend.streams)
     operators.register(in: &grpc)
-    PeeringService(server).register(in: &grpc)
+    GRPCMethods(backend, audit: configuration.audit.rpcEnabled ? audit : nil).register(in: &grpc)
+    peerStreams = PeerStreamService(backend, audit: audit)
     if configuration.enableStreaming {
-      SubscribeService(server, group: group, connections: streams, servers: backend.servers).register(in: &grpc)
+      SubscribeService(server, group: group, connections: backend.streams, servers: backend.servers).register(in: &grpc)
     }
     views = nil
     var methods = RPCMethods.Settings()
@@ -262,7 +264,7 @@ struct ClusterConnections: Sendable {
     encryption?.stop()
     serverCredentials?.stop()
     await listener?.stop()
-    streams.shutdown()
+    backend.streams.shutdown()
     backend.client.shutdown()
   }
 }

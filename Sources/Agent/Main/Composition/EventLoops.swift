@@ -12,6 +12,8 @@ struct EventLoops: Sendable {
   let serverPort: MultiThreadedEventLoopGroup?
   /// Those among them that come from the servers of this datacenter, of which there are few.
   let peers: MultiThreadedEventLoopGroup?
+  /// The streams of cluster peerings; nil on client agents.
+  let peering: MultiThreadedEventLoopGroup?
   private let groups: [MultiThreadedEventLoopGroup]
 
   init(isServer: Bool) {
@@ -22,7 +24,8 @@ struct EventLoops: Sendable {
     cluster = raft ?? gossip
     serverPort = group(threads: System.coreCount)
     peers = group(threads: min(System.coreCount, 4))
-    groups = [serverPort, peers, raft, gossip, clients].compactMap(\.self)
+    peering = group(threads: 1)
+    groups = [peering, serverPort, peers, raft, gossip, clients].compactMap(\.self)
   }
 
   /// Returns once every loop has run a task.

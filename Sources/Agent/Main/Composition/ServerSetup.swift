@@ -4,6 +4,7 @@ import ProconsulAgentConfiguration
 import ProconsulAuthorities
 import ProconsulAuthorization
 import ProconsulKernel
+import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
 import ProconsulSubjects
@@ -17,7 +18,8 @@ import ProconsulTelemetry
 enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
-    dataDirectory: String?, autoConfiguration: AutoConfigService?, overload: Overload?, transport: any RaftTransport,
+    dataDirectory: String?, autoConfiguration: AutoConfigService?, overload: Overload?, peering: PeeringSettings?,
+    transport: any RaftTransport,
     loop: any EventLoop
   ) throws(AgentError) -> ServerNode {
     let address = configuration.addresses.advertiseLAN.with(port: configuration.ports.server)
@@ -29,6 +31,7 @@ enum ServerSetup {
     settings.autopilot = AutopilotConfiguration(configuration.autopilot)
     settings.requestLimits = RequestLimits(configuration.limits)
     settings.overload = overload
+    settings.peering = peering
     settings.coordinates.period = configuration.raft.coordinateUpdatePeriod
     settings.coordinates.batchSize = configuration.raft.coordinateUpdateBatchSize
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches
@@ -137,6 +140,18 @@ extension AuthoritySettings {
     domain = configuration.domainName
     isPrimary =
       configuration.primaryDatacenter.isEmpty || configuration.primaryDatacenter == configuration.datacenter
+  }
+}
+
+extension PeeringSettings {
+  /// Nil if cluster peering is disabled.
+  init?(_ configuration: RuntimeConfiguration, on loop: any EventLoop) {
+    guard configuration.peeringEnabled else { return nil }
+    self.init()
+    self.loop = loop
+    transport = PeerDialer(on: loop)
+    acceptsTLS = configuration.ports.grpcTLS > 0
+    locality = configuration.locality
   }
 }
 

@@ -3,6 +3,7 @@ import Glibc
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulKernel
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
@@ -19,6 +20,7 @@ extension Agent {
       let others = servers.filter {
         $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
       }
+      async let peerings = peerings(token: token, on: loop)
       var reports = await withTaskGroup { group in
         for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
         return await group.reduce(into: []) { $0.append($1) }
@@ -29,9 +31,26 @@ extension Agent {
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
         reports: reports.sorted { $0.name < $1.name }, members: members.members(),
-        discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports, now: own.time, proxies: proxies
+        discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports, now: own.time, proxies: proxies,
+        peerings: await peerings
       ).diagnosis
     }
+  }
+
+  /// Without a leader the query would be held, and the other findings matter more.
+  private func peerings(token: String, on loop: any EventLoop) async -> [Peering] {
+    var options = QueryOptions()
+    options.token = token
+    let answer = loop.makePromise(of: [Peering].self)
+    let pending = cluster.backend.query(PeeringList(), options, on: loop) { result in
+      answer.succeed((try? result.get())?.value.peerings ?? [])
+    }
+    let deadline = loop.scheduleTask(in: .seconds(1)) {
+      pending?.cancel()
+      answer.succeed([])
+    }
+    defer { deadline.cancel() }
+    return (try? await answer.futureResult.get()) ?? []
   }
 
   private func examine(_ server: ServerMember, token: String, on loop: any EventLoop) async -> Examination.ServerReport

@@ -27,11 +27,13 @@ struct Examination {
   var now = Timestamp()
   /// The proxies connected to the examining agent.
   var proxies: [ConnectedProxy] = []
+  /// None if there is no leader, or the caller may not read them.
+  var peerings: [Peering] = []
 
   var diagnosis: Diagnosis {
     Diagnosis(
       consensus + discovery + deadMembers + versions + disks + clocks + certificates + descriptors + load
-        + proxyFindings)
+        + proxyFindings + peeringFindings)
   }
 
   /// `problems`, or one passing finding if there are none.

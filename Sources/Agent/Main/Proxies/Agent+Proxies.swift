@@ -38,7 +38,15 @@ extension Agent {
     grpc.metrics = .proxies
     var server = GRPCServer(settings: grpc)
     plane.register(in: &server)
-    let listeners = try await GRPCListeners(server, configuration, security, on: group)
+    var forPeers: GRPCServer?
+    if let service = cluster.peerStreams {
+      service.register(in: &server)
+      var own = GRPCServer(settings: grpc)
+      own.refusalOfOthers = GRPCStatus(.permissionDenied, "peers may call only the PeerStreamService")
+      service.register(in: &own)
+      forPeers = own
+    }
+    let listeners = try await GRPCListeners(server, forPeers: forPeers, configuration, security, on: group)
     plane.start()
     let managed = ManagedProxies(local, configuration)
     state.withLock { $0.proxies = ProxyService(plane: plane, listeners: listeners, managed: managed) }

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 import NIOSSL
+import NIOTLS
 import ProconsulAgentConfiguration
 import ProconsulFileDescriptors
 import ProconsulGRPC
@@ -9,7 +10,7 @@ import ProconsulRPC
 import ProconsulTelemetry
 import TransportSecurity
 
-/// The gRPC listeners for proxies: plaintext (`ports.grpc`) and TLS (`ports.grpc_tls`).
+/// The gRPC listeners for proxies and peered clusters: plaintext (`ports.grpc`) and TLS (`ports.grpc_tls`).
 struct GRPCListeners: Sendable {
   private static let handshakeTimeout = TimeAmount.seconds(5)
 
@@ -17,9 +18,10 @@ struct GRPCListeners: Sendable {
 
   /// Opens all sockets, or none.
   ///
+  /// - Parameter forPeers: serves the connections that ask for the server name of a peering; nil if there are none.
   /// - Throws: `AgentError.listen` for an address that cannot be bound.
   init(
-    _ server: GRPCServer, _ configuration: RuntimeConfiguration, _ security: TransportSecurity,
+    _ server: GRPCServer, forPeers: GRPCServer?, _ configuration: RuntimeConfiguration, _ security: TransportSecurity,
     on group: any EventLoopGroup
   ) async throws {
     let places =
@@ -29,6 +31,11 @@ struct GRPCListeners: Sendable {
     let limit = ConnectionLimit(configuration.limits.grpcMaxConnectionsPerClient)
     let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
     let handshakes = HandshakeLog.grpc()
+    let peeringPrefix = "server.\(configuration.datacenter).peering."
+    let serve: @Sendable (any Channel, NIOSSLContext?, GRPCServer) throws -> Void = { channel, context, server in
+      try Self.secure(channel, context, rejections, handshakes)
+      try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
+    }
     var channels: [any Channel] = []
     for place in places {
       let bootstrap = ServerBootstrap(group: group)
@@ -38,12 +45,16 @@ struct GRPCListeners: Sendable {
         .childChannelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
             try Self.admit(channel, limit, surplus)
-            if place.isSecure {
-              try Self.secure(channel, security, rejections, handshakes)
-            } else {
-              try channel.pipeline.syncOperations.addHandler(UnexpectedTLSGuard(report: handshakes.report))
+            guard place.isSecure else {
+              return try channel.pipeline.syncOperations.addHandlers(
+                [UnexpectedTLSGuard(report: handshakes.report)] + server.handlers(on: channel.eventLoop))
             }
-            try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
+            guard let forPeers else { return try serve(channel, security.serverContext(.grpc), server) }
+            try Self.readServerName(channel) { name in
+              let isPeer = name.lowercased().hasPrefix(peeringPrefix)
+              try serve(
+                channel, isPeer ? security.peeringContext : security.serverContext(.grpc), isPeer ? forPeers : server)
+            }
           }
         }
       do {
@@ -74,11 +85,26 @@ struct GRPCListeners: Sendable {
     channel.closeFuture.whenComplete { _ in limit.release(address) }
   }
 
+  /// Waits for the first message of the handshake, and passes on its SNI; "" if it has none.
+  private static func readServerName(_ channel: any Channel, _ serve: @escaping (String) throws -> Void) throws {
+    let deadline = channel.eventLoop.scheduleTask(in: handshakeTimeout) { channel.close(promise: nil) }
+    let reader = SNIHandler { result in
+      deadline.cancel()
+      do {
+        if case .hostname(let name) = result { try serve(name) } else { try serve("") }
+      } catch {
+        channel.close(promise: nil)
+      }
+      return channel.eventLoop.makeSucceededVoidFuture()
+    }
+    try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(reader))
+  }
+
   /// - Throws: if there is no certificate, which closes the connection. Envoy retries.
   private static func secure(
-    _ channel: any Channel, _ security: TransportSecurity, _ rejections: RejectionLog, _ handshakes: HandshakeLog
+    _ channel: any Channel, _ context: NIOSSLContext?, _ rejections: RejectionLog, _ handshakes: HandshakeLog
   ) throws {
-    guard let context = security.serverContext(.grpc) else {
+    guard let context else {
       rejections.log(
         "no certificate: the mesh has issued none to this server yet, or tls.grpc names no files and has no use_auto_cert",
         from: channel.remoteAddress)

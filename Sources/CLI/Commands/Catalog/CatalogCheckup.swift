@@ -11,8 +11,10 @@ struct CatalogCheckup {
     var address = ""
     var services: [NodeService] = []
     var checks: [HealthCheck] = []
+    var peerName = ""
 
     static let schema = Schema<Entry>("NodeInfo") {
+      $0.field("PeerName", \.peerName)
       $0.field("Node", \.name)
       $0.field("Address", \.address)
       $0.field("Services", \.services)

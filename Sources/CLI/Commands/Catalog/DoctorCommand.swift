@@ -47,7 +47,7 @@ enum DoctorCommand {
 
   private static func read(_ client: ConsulClient, _ console: Console) async throws -> CatalogCheckup {
     let response = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes"))
-    let nodes = try [CatalogCheckup.Entry](from: response.json(), DecodingContext(.api))
+    let nodes = try [CatalogCheckup.Entry](from: response.json(), DecodingContext(.api)).filter(\.peerName.isEmpty)
     // Requests without a token are not told that results were filtered, but every catalog has a server.
     guard !nodes.isEmpty else { throw CommandFailure("The token may not read any node.") }
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {

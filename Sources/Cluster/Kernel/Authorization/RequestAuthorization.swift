@@ -84,8 +84,7 @@ package struct Reader: Sendable {
   ///
   /// - Parameter peer: "" for the local cluster.
   package func allows(_ permission: Permission, at peer: String) -> Bool {
-    if peer.isEmpty { return allows(permission) }
-    return allows(.serviceWriteAny) || (allows(.serviceReadAll) && allows(.nodeReadAll))
+    peer.isEmpty ? allows(permission) : authorizer.allows(permission, at: peer)
   }
 
   /// True if all keys with this prefix are readable, false if none is, nil if it depends on the key.
@@ -106,5 +105,13 @@ package struct Reader: Sendable {
   package func with(token: String) -> Reader? {
     let other = RequestAuthorization(token, access.resolver, listsKeysByPolicy: listsKeysByPolicy)
     return try? other.reader()
+  }
+}
+
+extension Authorizer {
+  /// Rules name local services and nodes. Imported ones are for tokens that are part of the mesh, or may read everything.
+  package func allows(_ permission: Permission, at peer: String) -> Bool {
+    if peer.isEmpty { return allows(permission) }
+    return allows(.serviceWriteAny) || (allows(.serviceReadAll) && allows(.nodeReadAll))
   }
 }

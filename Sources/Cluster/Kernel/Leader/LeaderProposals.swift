@@ -114,6 +114,9 @@ package final class LeaderProposals: Sendable {
   /// Names the outdated servers that keep a command out of the log; nil if there are none.
   package func obstacle(to command: Command) -> String? { obstacle(command.features) }
 
+  /// Names the outdated servers that lack a feature; nil if there are none.
+  package func obstacle(to feature: LogFeature) -> String? { obstacle([feature]) }
+
   /// Logs each reason once.
   private func deferProposal(_ command: Command, _ reason: String) {
     if state.withLock({ $0.deferred.insert(command.features).inserted }) {

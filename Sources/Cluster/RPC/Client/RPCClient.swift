@@ -46,7 +46,7 @@ package final class RPCClient: Sendable {
 
   let settings: Settings
   let logger: Logger
-  private let group: any EventLoopGroup
+  let group: any EventLoopGroup
   private let state = Mutex(State.running([:]))
   /// Nil without a rate limit.
   let bucket: Mutex<TokenBucket?>

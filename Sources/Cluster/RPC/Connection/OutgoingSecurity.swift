@@ -46,6 +46,13 @@ package struct OutgoingSecurity: Sendable {
     guard let context = security.rpcClientContext else {
       return channel.eventLoop.makeFailedFuture(SecuringError(description: "tls: no CA is configured"))
     }
+    return Self.handshake(on: channel, context, expecting: name, timeout: timeout)
+  }
+
+  /// Adds TLS in front of all handlers, on the channel's loop. A failure is described for users.
+  static func handshake(
+    on channel: any Channel, _ context: NIOSSLContext, expecting name: String?, timeout: TimeAmount
+  ) -> EventLoopFuture<Void> {
     let done = channel.eventLoop.makePromise(of: Void.self)
     do {
       let tls = try NIOSSLClientHandler(context: context, serverHostname: name)

@@ -18,6 +18,8 @@ package final class ClusterBackend: Sendable {
   /// Nil on client agents.
   package let server: ServerNode?
   package let client: RPCClient
+  /// The gRPC connections to servers.
+  package let streams: StreamConnections
   /// The servers that a client uses; unused on servers.
   package let servers: ServerList
   /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
@@ -33,6 +35,7 @@ package final class ClusterBackend: Sendable {
     datacenter = server.datacenter
     self.server = server
     self.client = client
+    streams = StreamConnections(group: client.group, settings: client.settings)
     let servers = ServerList()
     self.servers = servers
     self.holdTimeout = holdTimeout
@@ -56,6 +59,7 @@ package final class ClusterBackend: Sendable {
     self.datacenter = datacenter
     server = nil
     self.client = client
+    streams = StreamConnections(group: client.group, settings: client.settings)
     self.servers = servers
     self.holdTimeout = holdTimeout
     monitor = ServerMonitor(client: client, servers: servers, members: nil)
@@ -229,6 +233,9 @@ extension ClusterBackend: Backend {
     _ query: Query, _ requirements: RouteRequirements, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
+    if Query.usesGRPC, let query = query as? any GRPCQuery {
+      return routed(overGRPC: query, requirements.continuing(options), on: loop) { completion($0.flatMap(Self.typed)) }
+    }
     // Consul's servers are sent no field that they do not know.
     let offer = servers.includesConsul || !isOwn(options.datacenter) ? nil : replies.offer(for: query)
     return route(
@@ -318,6 +325,9 @@ extension ClusterBackend: Backend {
     _ request: Request, _ requirements: RouteRequirements, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
+    if Request.usesGRPC, let request = request as? any GRPCWrite {
+      return routed(overGRPC: request, token: token, on: loop) { completion($0.flatMap(Self.typed)) }
+    }
     let datacenter = requirements.datacenter
     _ = route(
       requirements, on: loop,
@@ -338,6 +348,10 @@ extension ClusterBackend: Backend {
           done(result.flatMap { Self.reply(to: request, $0) })
         }
       })
+  }
+
+  private static func typed<Value>(_ value: any Sendable) -> Result<Value, ServerError> {
+    (value as? Value).map { .success($0) } ?? .failure(.rejected("the server has answered another request"))
   }
 
   private static func reply<Request: WriteRequest>(

@@ -10,8 +10,8 @@ extension RPCMethodTable {
   /// Registers the queries and writes of all subjects, and the methods that need more of a server than its state.
   mutating func registerAll() {
     for subject in Subjects.all {
-      for query in subject.queries { read(query) }
-      for request in subject.writes { write(request) }
+      for query in subject.queries where !query.usesGRPC { read(query) }
+      for request in subject.writes where !request.usesGRPC { write(request) }
     }
     registerStatus()
     registerSessionApply()

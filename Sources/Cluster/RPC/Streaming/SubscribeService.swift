@@ -85,15 +85,14 @@ package struct SubscribeService: Sendable {
       throw GRPCStatus(.invalidArgument, "unknown topic \(request.topic)")
     }
     let peer = request.namedSubject?.peerName ?? request.peerName
-    guard peer.isEmpty else { throw GRPCStatus(.unimplemented, "unknown peer \"\(peer)\"") }
     switch topic {
     case .serviceHealth, .serviceHealthConnect:
       let name = request.namedSubject?.key ?? request.key
       guard !request.wildcardSubject, !name.isEmpty else {
         throw GRPCStatus(.invalidArgument, "topic \(topic) requires the name of a service as its subject")
       }
-      return .health(name.folded, connect: topic == .serviceHealthConnect)
-    case .serviceList:
+      return .health(name.folded, connect: topic == .serviceHealthConnect, peer: peer.folded)
+    case .serviceList where peer.isEmpty:
       guard request.wildcardSubject else {
         throw GRPCStatus(.invalidArgument, "topic \(topic) requires a wildcard subject")
       }

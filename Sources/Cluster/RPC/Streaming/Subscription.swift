@@ -88,7 +88,9 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
 
   private func visible(_ updates: [TopicUpdate]) -> [TopicUpdate] {
     guard let permissions, !permissions.authorizer.isUnlimited else { return updates }
-    return updates.filter { update in update.permissions.allSatisfy { permissions.authorizer.allows($0) } }
+    return updates.filter { update in
+      update.permissions.allSatisfy { permissions.authorizer.allows($0, at: update.peer) }
+    }
   }
 
   // MARK: Events

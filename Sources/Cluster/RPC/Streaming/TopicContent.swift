@@ -7,8 +7,9 @@ import ProconsulSubjects
 
 /// The subject of a subscription: one part of the catalog.
 enum TopicSubject: Hashable, Sendable {
-  /// The instances of a service, by its folded name; with `connect`, those that provide it in the mesh.
-  case health(String, connect: Bool)
+  /// The instances of a service, by its folded name; with `connect`, those that provide it in the mesh. With `peer`, also
+  /// folded, the imported ones.
+  case health(String, connect: Bool, peer: String = "")
   /// The names of all services.
   case serviceNames
 }
@@ -24,11 +25,14 @@ enum TopicContent: Sendable {
 /// One encoded change, with the permissions needed to see it.
 struct TopicUpdate: Sendable {
   let permissions: [Permission]
+  /// The peer that the instance is imported from; "" for a local one.
+  private(set) var peer = ""
   /// The payload of an `Event`, without its index.
   let payload: [UInt8]
 
   init(_ op: Int, _ instance: ServiceInstance) {
     permissions = [.nodeRead(instance.node.value.node), .serviceRead(instance.service.value.service)]
+    peer = instance.node.value.peerName
     var event = StreamEvent()
     event.serviceHealth = ServiceHealthUpdate(op: op, instance: Self.message(op, instance))
     payload = event.protobuf()
@@ -46,6 +50,7 @@ struct TopicUpdate: Sendable {
     guard op == CatalogOp.deregister else { return CheckServiceNode(instance) }
     var node = Node()
     node.node = instance.node.value.node
+    node.peerName = instance.node.value.peerName
     return CheckServiceNode(ServiceInstance(node: Row(node), service: instance.service, checks: []))
   }
 }
@@ -54,8 +59,8 @@ extension TopicSubject {
   /// The topic's content in one version of the state.
   func content(_ state: StateSnapshot) -> QueryResult<TopicContent> {
     switch self {
-    case .health(let name, let connect):
-      let found = state.healthServiceNodes(name, connect: connect)
+    case .health(let name, let connect, let peer):
+      let found = state.healthServiceNodes(name, peer: peer, connect: connect)
       // Gateways are listed after the service's own instances.
       return found.map { .instances(connect ? $0.sorted { InstancePosition($0) < InstancePosition($1) } : $0) }
     case .serviceNames: return Self.names(state).map { .names($0) }

@@ -28,9 +28,10 @@ package struct HTTPError: Error, Equatable {
     case .rateLimited(let elsewhere):
       self.init(elsewhere ? .tooManyRequests : .serviceUnavailable, error.description)
     case .signingLimit, .tooManyCalls, .overloaded: self.init(.tooManyRequests, error.description)
-    case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound:
+    case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound, .peerRefused:
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)
+    case .peerUnreachable: self.init(.serviceUnavailable, error.description)
     default: self.init(.internalServerError, error.description)
     }
   }

@@ -81,6 +81,7 @@ extension ServerNode.Settings {
     components[LoginService.self] = accessControl.map { _ in LoginService(providers, logger: logger) }
     components[AuthoritySettings.self] = authority
     components[AutoConfigService.self] = autoConfiguration
+    components[PeeringSettings.self] = peering
     components[[ConfigEntry].self] = initialConfigEntries
     return components
   }

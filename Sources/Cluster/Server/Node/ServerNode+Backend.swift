@@ -60,6 +60,11 @@ extension ServerNode: Backend {
       return nil
     }
     ServerMetrics.query.increment()
+    let facts = facts
+    if let refusal = query.refusal(by: facts) {
+      completion(.failure(refusal))
+      return nil
+    }
     let query = query.with(facts)
     switch options.consistency {
     case .stale: return read(query, options, on: loop, completion)
@@ -75,7 +80,9 @@ extension ServerNode: Backend {
   }
 
   private var facts: ServerContext {
-    ServerContext(datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault)
+    ServerContext(
+      datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault,
+      components: leaderTasks.components)
   }
 
   private func isLocal(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == settings.datacenter }

@@ -41,6 +41,8 @@ package final class ServerNode: Sendable {
     package var initialConfigEntries: [ConfigEntry] = []
     /// Nil if `auto_config` is disabled.
     package var autoConfiguration: AutoConfigService?
+    /// Nil if cluster peering is disabled.
+    package var peering: PeeringSettings? = PeeringSettings()
     /// Ends the process after an unrecoverable error.
     package var stop: @Sendable (_ reason: String) -> Never = { fatalError($0) }
 
@@ -156,6 +158,9 @@ package final class ServerNode: Sendable {
   }
 
   /// For configuration reloads.
+  /// Nil if cluster peering is disabled.
+  package var peerings: PeeringManager? { leaderTasks.components[PeeringManager.self] }
+
   package func setRequestLimits(_ limits: RequestLimits) { limiter.set(limits) }
 
   /// Sets the config entries that are created if missing; for configuration reloads.

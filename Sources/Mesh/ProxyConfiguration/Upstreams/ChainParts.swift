@@ -175,7 +175,9 @@ extension MeshScope {
     var tls = ClusterTLS()
     tls.versions = outgoingTLS
     tls.serverName = peer?.sni.first ?? ""
-    tls.identities = peer?.spiffeID ?? [identity(of: "", in: "")]
+    // The peer chooses these, and the addresses too. It must not be able to lead the proxy to a local service.
+    let foreign = peer?.spiffeID.filter { !$0.lowercased().hasPrefix("spiffe://\(trustDomain.lowercased())/") } ?? []
+    tls.identities = foreign.isEmpty ? [identity(of: "", in: "")] : foreign
     return tls
   }
 

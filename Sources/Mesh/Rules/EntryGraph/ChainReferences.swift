@@ -52,6 +52,14 @@ struct ChainReferences<Source: ConfigEntrySource> {
   }
 }
 
+extension ConfigEntrySource {
+  /// The service and all services whose discovery chains can lead to it.
+  package func chains(leadingTo service: String) -> Set<String> { ChainReferences(source: self).leading(to: service) }
+
+  /// Every service with its own router, splitter or resolver.
+  package var servicesWithChains: Set<String> { ChainReferences(source: self).services }
+}
+
 extension ServiceRouter: ChainEntry {
   package var destinations: [String] { routes.compactMap { $0.destination?.service }.filter { !$0.isEmpty } }
 }

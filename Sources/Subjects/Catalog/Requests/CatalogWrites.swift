@@ -14,9 +14,11 @@ package struct CatalogRegister: WriteRequest {
   package typealias Response = RPCEmpty
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    // Only servers that support peering commit such rows.
-    let peer = request.peerName
-    if !peer.isEmpty { throw .rejected(StateError.importedRow(peer: peer).description) }
+    // Only the stream of a peering writes such rows.
+    let peers = [request.peerName, request.service?.peerName, request.check?.peerName] + request.checks.map(\.peerName)
+    if let peer = peers.compactMap(\.self).first(where: { !$0.isEmpty }) {
+      throw .rejected(StateError.importedRow(peer: peer).description)
+    }
     var request = request
     request.datacenter = context.datacenter
     try Self.checkNode(request)

@@ -2,13 +2,20 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// All nodes with their services and checks.
+/// All nodes with their services and checks: the local ones, then those of each peer.
 package struct NodeDetailsList: PlainQuery {
   package static let method = "Internal.NodeDump"
 
   package init() {}
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[NodeDetails]> { state.nodeDetails() }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[NodeDetails]> {
+    var result = state.nodeDetails()
+    for peer in result.follow(state.peerNames) {
+      let imported = result.follow(state.nodeDetails(peer: peer))
+      result.value += imported
+    }
+    return result
+  }
 
   package func limit(_ reply: inout [NodeDetails], to reader: Reader) -> Bool {
     let all = reply.count
@@ -18,18 +25,39 @@ package struct NodeDetailsList: PlainQuery {
     return isFiltered
   }
 
-  package static func response(_ reply: [NodeDetails]) -> IndexedNodeDump { IndexedNodeDump(reply) }
-  package static func reply(_ response: IndexedNodeDump) -> [NodeDetails] { response.dump.map(\.details) }
+  package static func response(_ reply: [NodeDetails]) -> IndexedNodeDump {
+    var response = IndexedNodeDump(reply.filter(\.node.value.peerName.isEmpty))
+    response.importedDump = reply.filter { !$0.node.value.peerName.isEmpty }.map { NodeDumpEntry($0) }
+    return response
+  }
+
+  package static func reply(_ response: IndexedNodeDump) -> [NodeDetails] {
+    (response.dump + response.importedDump).map(\.details)
+  }
 }
 
 /// One node with its services and checks.
 package struct NodeDetailsQuery: NodeQuery {
   package static let method = "Internal.NodeInfo"
   package var node: String
+  /// The peer that the node is imported from; "" for a local node.
+  package var peer = ""
 
   package init(node: String) { self.node = node }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<NodeDetails?> { state.nodeDetails(node) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<NodeDetails?> { state.nodeDetails(node, peer: peer) }
+
+  package var request: NodeSpecificRequest {
+    var request = NodeSpecificRequest()
+    request.node = node
+    request.peerName = peer
+    return request
+  }
+
+  package init(request: NodeSpecificRequest) {
+    node = request.node
+    peer = request.peerName
+  }
 
   package func limit(_ reply: inout NodeDetails?, to reader: Reader) -> Bool {
     guard let node = reply?.node else { return false }
@@ -52,6 +80,7 @@ package struct IndexedNodeDump: RPCReply {
 
   package mutating func filter(_ expression: String) throws(FilterError) {
     try dump.filter(expression) { $0 }
+    try importedDump.filter(expression) { $0 }
   }
 
   package static let schema = Schema<IndexedNodeDump>("structs.IndexedNodeDump") {
@@ -95,8 +124,13 @@ package struct ServiceDump: CacheableQuery {
   package static let method = "Internal.ServiceDump"
   /// Only instances of this kind; nil for all.
   package var kind: String?
+  /// Only the instances imported from this peer. Without it or a kind, those of all peers follow the local ones.
+  package var peer: String
 
-  package init(kind: String? = nil) { self.kind = kind }
+  package init(kind: String? = nil, peer: String = "") {
+    self.kind = kind
+    self.peer = peer
+  }
 
   package struct Reply: Sendable, GuardedReply, CountableReply {
     package var instances: [ServiceInstance]
@@ -112,7 +146,12 @@ package struct ServiceDump: CacheableQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
-    let found = state.serviceDump(kind: kind)
+    var found = state.serviceDump(kind: kind, peer: peer)
+    guard peer.isEmpty else { return found.map { Reply(instances: $0) } }
+    for peer in kind == nil ? found.follow(state.peerNames) : [] {
+      let imported = found.follow(state.serviceDump(peer: peer))
+      found.value += imported
+    }
     let gateways = state.gatewayServices()
     return QueryResult(
       index: max(found.index, gateways.index), value: Reply(instances: found.value, gateways: gateways.value),
@@ -123,20 +162,24 @@ package struct ServiceDump: CacheableQuery {
     var request = ServiceDumpRequest()
     request.serviceKind = kind ?? ""
     request.useServiceKind = kind != nil
+    request.peerName = peer
     return request
   }
 
-  package init(request: ServiceDumpRequest) { self.init(kind: request.useServiceKind ? request.serviceKind : nil) }
+  package init(request: ServiceDumpRequest) {
+    self.init(kind: request.useServiceKind ? request.serviceKind : nil, peer: request.peerName)
+  }
 
   package static func response(_ reply: Reply) -> IndexedNodesWithGateways {
     var response = IndexedNodesWithGateways()
-    response.nodes = reply.instances.map { CheckServiceNode($0) }
+    response.nodes = reply.instances.filter(\.node.value.peerName.isEmpty).map { CheckServiceNode($0) }
+    response.importedNodes = reply.instances.filter { !$0.node.value.peerName.isEmpty }.map { CheckServiceNode($0) }
     response.gateways = reply.gateways
     return response
   }
 
   package static func reply(_ response: IndexedNodesWithGateways) -> Reply {
-    Reply(instances: response.nodes.compactMap(\.instance), gateways: response.gateways)
+    Reply(instances: (response.nodes + response.importedNodes).compactMap(\.instance), gateways: response.gateways)
   }
 }
 
@@ -172,6 +215,7 @@ package struct IndexedNodesWithGateways: RPCReply {
 
   package mutating func filter(_ expression: String) throws(FilterError) {
     try nodes.filter(expression) { $0 }
+    try importedNodes.filter(expression) { $0 }
   }
 
   package static let schema = Schema<IndexedNodesWithGateways>("structs.IndexedNodesWithGateways") {

@@ -29,11 +29,13 @@ package enum NodesContent: FilteredContent {
 package protocol NodeServicesQuery: NodeQuery where Reply == NodeServices? {
   /// Whether to merge config entries into proxies and gateways.
   var mergesConfiguration: Bool { get set }
+  /// The peer that the node is imported from; "" for a local node.
+  var peer: String { get set }
 }
 
 extension NodeServicesQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<NodeServices?> {
-    let found = state.nodeServices(node)
+    let found = state.nodeServices(node, peer: peer)
     guard mergesConfiguration else { return found }
     return found.merged(in: state) { node, merge in
       if let services = node?.services { node?.services = services.map(merge) }
@@ -51,6 +53,7 @@ extension NodeServicesQuery {
   package var request: NodeSpecificRequest {
     var request = NodeSpecificRequest()
     request.node = node
+    request.peerName = peer
     request.mergeCentralConfig = mergesConfiguration
     return request
   }
@@ -58,6 +61,7 @@ extension NodeServicesQuery {
   package init(request: NodeSpecificRequest) throws(ServerError) {
     if request.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
     self.init(node: request.node)
+    peer = request.peerName
     mergesConfiguration = request.mergeCentralConfig
   }
 }
@@ -67,6 +71,7 @@ package struct CatalogNodeServices: NodeServicesQuery, CacheableQuery {
   package static let method = "Catalog.NodeServices"
   package var node: String
   package var mergesConfiguration = false
+  package var peer = ""
 
   package init(node: String) { self.node = node }
 
@@ -115,6 +120,7 @@ package struct CatalogNodeServiceList: NodeServicesQuery {
   package static let method = "Catalog.NodeServiceList"
   package var node: String
   package var mergesConfiguration = false
+  package var peer = ""
 
   package init(node: String) { self.node = node }
 

@@ -117,11 +117,14 @@ enum Health {
       selection: request.selection(exchange.api))
     query.ingress = ingress
     query.peer = request.query["peer"] ?? ""
+    if !query.peer.isEmpty, request.query["sameness-group"]?.isEmpty == false {
+      throw .badRequest("?peer and ?sameness-group exclude each other; remove ?sameness-group")
+    }
     query.mergesConfiguration = request.mergesConfiguration
     // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
       exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && !connect && !ingress
-      && query.peer.isEmpty && (options.minIndex > 0 || options.cache != nil)
+      && (options.minIndex > 0 || options.cache != nil)
     exchange.readFollowed(query, options) { answer in
       filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
         var found = found

@@ -75,9 +75,19 @@ enum DiscoveryChains {
   static func sharedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<ResolvedExportedService>(request)
-    exchange.read(ResolvedExportedServices(), options) { answer in
-      filter.select(from: answer.value, for: exchange) { found in
-        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+    let respond: @Sendable ([ResolvedExportedService], ResponseHead) -> Void = { services, head in
+      filter.select(from: services, for: exchange) { found in exchange.list(head, found) { $1.encodeJSON(&$0) } }
+    }
+    // Consul's servers answer only over gRPC, which stays in the datacenter. Proconsul 0.2 answers only over net/rpc.
+    let overRPC: @Sendable () -> Void = {
+      exchange.read(ResolvedExportedServices(), options) { respond($0.value, exchange.head($0, options)) }
+    }
+    guard options.datacenter.isEmpty || options.datacenter == api.backend.datacenter else { return overRPC() }
+    exchange.read(ExportedServicesGet(), options) { answer in
+      if answer.value.isUnsupported {
+        overRPC()
+      } else {
+        respond(answer.value.services, exchange.head(answer, options))
       }
     }
   }

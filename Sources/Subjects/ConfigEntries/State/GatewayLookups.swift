@@ -62,7 +62,7 @@ extension Tables {
   }
 
   /// The names of the gateways of a kind that expose a service.
-  fileprivate func gateways(_ kind: ConfigEntryKind, leadingTo service: String) -> [String] {
+  func gateways(_ kind: ConfigEntryKind, leadingTo service: String) -> [String] {
     switch kind {
     case .ingressGateway:
       let isInMesh = kindNames[.of(KindOf.connectEnabled, service)] != nil
@@ -91,7 +91,7 @@ extension Tables {
   }
 
   /// What the result of `gateways` depends on, except for the entries of API gateways and their routes.
-  fileprivate func watch(_ kind: ConfigEntryKind, leadingTo service: ServiceKey) -> [WatchPoint] {
+  func watch(_ kind: ConfigEntryKind, leadingTo service: ServiceKey) -> [WatchPoint] {
     let defaults = WatchPoint.configEntry(.serviceDefaults, service.name)
     switch kind {
     case .ingressGateway: return [.configEntries(kind), .configEntries(.proxyDefaults), defaults, .connect(service)]

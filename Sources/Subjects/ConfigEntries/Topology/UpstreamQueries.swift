@@ -81,38 +81,3 @@ package struct IntentionDestinations: UpstreamQuery, CacheableQuery {
     return QueryResult(index: state.configEntryIndex, value: names, watch: [.mentions(of: "", as: .destination)])
   }
 }
-
-/// The upstreams imported from peers. Always empty, since peering is not supported.
-package struct PeeredUpstreams: PlainQuery, IndexedQuery {
-  package typealias Value = [PeeredServiceName]
-  package typealias Response = IndexedReply<Self>
-  package static let method = "Internal.PeeredUpstreams"
-
-  package init() {}
-
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[PeeredServiceName]> {
-    QueryResult(index: 0, value: [], watch: [.index("peering")])
-  }
-
-  package func limit(_ reply: inout [PeeredServiceName], to reader: Reader) -> Bool { false }
-
-  package static let schema = describe("structs.IndexedPeeredServiceList", "Services", .neverNil)
-}
-
-/// The services exported to each peer. Always empty, since peering is not supported.
-package struct PeeredExports: PlainQuery, IndexedQuery {
-  package typealias Value = [String: [ServiceName]]
-  package typealias Response = IndexedReply<Self>
-  package static let method = "Internal.ExportedPeeredServices"
-
-  package init() {}
-
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[String: [ServiceName]]> {
-    QueryResult(index: 0, value: [:], watch: [.index("peering")])
-  }
-
-  package func limit(_ reply: inout [String: [ServiceName]], to reader: Reader) -> Bool { false }
-
-  package static let empty: [String: [ServiceName]] = [:]
-  package static let schema = describe("structs.IndexedExportedServiceList", "Services", .neverNil)
-}

@@ -130,6 +130,8 @@ final class EmptyMessageOperations: ProtobufOperations, @unchecked Sendable {
 /// The fields of a message, in the order of their numbers.
 public struct ProtobufLayout<Root>: Sendable {
   private var fields: [ProtobufField] = []
+  /// The offset of the property that keeps unknown fields; nil if they are dropped.
+  private var unknownFields: Int?
 
   init() {}
 
@@ -156,8 +158,14 @@ public struct ProtobufLayout<Root>: Sendable {
   /// Adds a message that is written empty and not read.
   public mutating func emptyMessage(_ number: UInt32) { add(number, 0, EmptyMessageOperations()) }
 
+  /// Keeps the fields that the layout does not list, and writes them after the others.
+  package mutating func keepUnknownFields(in path: WritableKeyPath<Root, [UInt8]>) {
+    unknownFields = MemoryLayout.place(of: path)
+  }
+
   func write(_ root: UnsafeRawPointer, _ writer: inout ProtobufWriter) {
     for field in fields { field.operations.write(root + field.offset, field.number, &writer) }
+    if let unknownFields { writer.fields((root + unknownFields).assumingMemoryBound(to: [UInt8].self).pointee) }
   }
 
   func read(_ root: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
@@ -165,7 +173,11 @@ public struct ProtobufLayout<Root>: Sendable {
     var place = 0
     while try reader.next() {
       guard let field = find(reader.number, from: &place) else {
-        try reader.skip()
+        if let unknownFields {
+          (root + unknownFields).assumingMemoryBound(to: [UInt8].self).pointee += try reader.field()
+        } else {
+          try reader.skip()
+        }
         continue
       }
       try field.operations.read(root + field.offset, &reader)

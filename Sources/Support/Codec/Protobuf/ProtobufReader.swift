@@ -58,6 +58,15 @@ public struct ProtobufReader {
     }
   }
 
+  /// The current field with its tag.
+  mutating func field() throws(ProtobufError) -> [UInt8] {
+    var writer = ProtobufWriter()
+    writer.tag(number, type)
+    let start = offset
+    try skip()
+    return writer.bytes + bytes[start..<offset]
+  }
+
   public mutating func varint() throws(ProtobufError) -> UInt64 {
     try expect(.varint)
     return try rawVarint()

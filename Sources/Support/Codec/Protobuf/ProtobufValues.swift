@@ -8,6 +8,11 @@ extension String: ProtobufValue {
   public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) { self = try reader.string() }
 }
 
+extension Secret: ProtobufValue {
+  public func write(_ number: UInt32, _ writer: inout ProtobufWriter) { revealed.write(number, &writer) }
+  public mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) { self = Secret(try reader.string()) }
+}
+
 extension Bool: ProtobufValue {
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {
     if self { writer.varint(number, 1) }

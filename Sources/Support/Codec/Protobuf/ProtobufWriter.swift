@@ -55,6 +55,9 @@ public struct ProtobufWriter {
     bytes.append(contentsOf: value)
   }
 
+  /// Appends fields that are encoded together with their tags.
+  mutating func fields(_ encoded: [UInt8]) { bytes += encoded }
+
   /// Writes a message field, even if it is empty.
   public mutating func message(_ number: UInt32, _ body: (inout ProtobufWriter) -> Void) {
     let place = begin(number)

@@ -124,7 +124,7 @@ struct AuditSubject {
   private static let names: Set = [
     "kind", "name", "id", "accessorid", "node", "service", "servicename", "serviceid", "checkid", "key", "prefix",
     "verb",
-    "op", "authmethod", "sourcename", "destinationname", "action",
+    "op", "authmethod", "sourcename", "destinationname", "action", "peername",
   ]
   private static let containers: Set = [
     "kv", "node", "service", "check", "checks", "session", "ops", "dirent", "policies", "roles", "policy", "role",

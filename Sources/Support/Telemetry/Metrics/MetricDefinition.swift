@@ -37,6 +37,7 @@ struct MetricDefinition: Sendable {
     ("Gossip", undeclared(gossip)),
     ("Access control", accessControl),
     ("Service mesh", mesh + undeclared(meshDetails)),
+    ("Cluster peering (on the leader)", undeclared(peering)),
     ("Replication", replication),
   ]
 
@@ -349,6 +350,21 @@ struct MetricDefinition: Sendable {
     .sample("fsm.config_entry.<kind>", "Milliseconds to apply a change to a config entry.", labels: ["op"]),
     .sample(
       "fsm.federation_state.<datacenter>", "Milliseconds to apply a change to a federation state.", labels: ["op"]),
+  ]
+
+  private static let peering: [MetricDefinition] = [
+    .gauge(
+      "peering.healthy",
+      "1 unless the peer never connected, has been away for two minutes, or a resource is refused by either side.",
+      unit: .boolean, labels: ["peer_name", "peer_id"]),
+    .gauge("peering.exported_services", "Services exported to the peer.", labels: ["peer_name", "peer_id"]),
+    .gauge("peering.imported_services", "Services that the peer exports.", labels: ["peer_name", "peer_id"]),
+    .counter("peering.stream.opened", "Replication streams that were opened."),
+    .counter("peering.stream.failed", "Replication streams that broke, and failed attempts to open one."),
+    .counter("peering.resources.sent", "Services, lists and trust bundles sent to peers."),
+    .counter("peering.resources.received", "Services, lists and trust bundles received from peers."),
+    .counter("peering.resources.refused", "Received resources that were invalid or could not be stored."),
+    .counter("peering.import.commands", "Log entries written for imported services."),
   ]
 
   private static let meshDetails: [MetricDefinition] = [

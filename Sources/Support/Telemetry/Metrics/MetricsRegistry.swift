@@ -139,11 +139,14 @@ package final class MetricsRegistry: Sendable {
 
   /// Replaces all gauges of a name by one for each value of a label.
   package func setGauges(_ name: String, label: String, _ values: [String: Int]) {
-    for (value, number) in values { gauge(name, [MetricLabel(label, value)]).set(Double(number)) }
+    setGauges(name, Dictionary(uniqueKeysWithValues: values.map { ([MetricLabel(label, $0.key)], Double($0.value)) }))
+  }
+
+  /// Replaces all gauges of a name by one for each list of labels.
+  package func setGauges(_ name: String, _ values: [[MetricLabel]: Double]) {
+    for (labels, number) in values { gauge(name, labels).set(number) }
     state.withLock { state in
-      for key in state.entries.keys where key.name == name && values[key.labels.first?.value ?? ""] == nil {
-        state.entries[key] = nil
-      }
+      for key in state.entries.keys where key.name == name && values[key.labels] == nil { state.entries[key] = nil }
     }
   }
 

@@ -17,11 +17,11 @@ const searched = (service: ServiceSummary) => `${service.Name} ${service.Tags?.j
 /** The worst first. A sidecar is part of its service; other proxies stand for themselves. */
 export function useServices(): Live<ServiceSummary[]> {
   const live = useLive<ServiceSummary[]>("/v1/internal/ui/services?stale");
-  const all = live.value;
   const value = useMemo(() => {
+    const all = live.value?.filter((service) => !service.PeerName);
     const sidecars = new Set(all?.filter((service) => service.ConnectedWithProxy).map(({ Name }) => `${Name}-sidecar-proxy`));
     return all && worstFirst(all.filter(({ Name }) => !sidecars.has(Name)), serviceHealth);
-  }, [all]);
+  }, [live.value]);
   return { ...live, value };
 }
 

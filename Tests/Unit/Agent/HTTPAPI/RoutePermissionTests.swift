@@ -40,6 +40,7 @@ import Testing
 
   /// Routes whose changes are about what their path, their body or the agent's node names, and about nothing else.
   private static let changesOnlyWhatItNames: Set = [
+    "POST /v1/peering/token", "POST /v1/peering/establish", "DELETE /v1/peering/",
     "PUT /v1/kv/", "DELETE /v1/kv/", "PUT /v1/session/create", "PUT /v1/session/destroy/", "PUT /v1/session/renew/",
     "POST /v1/query", "POST /v1/query/", "DELETE /v1/query/", "PUT /v1/event/fire/", "PUT /v1/snapshot",
     "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config", "DELETE /v1/config/",
@@ -229,6 +230,13 @@ import Testing
     "GET /v1/discovery-chain/": [Case(path: "secret", needs: [.serviceRead("secret")])],
     "POST /v1/discovery-chain/": [Case(path: "secret", body: "{}", needs: [.serviceRead("secret")])],
     "GET /v1/exported-services": [Case(needs: [.meshRead])],
+    "GET /v1/peerings": [Case(needs: [.peeringRead])],
+    "GET /v1/peering/": [Case(path: "east", needs: [.peeringRead], success: 404)],
+    "DELETE /v1/peering/": [Case(path: "east", needs: [.peeringWrite])],
+    "POST /v1/peering/token": [Case(body: #"{"PeerName": "Invalid"}"#, needs: [.peeringWrite], success: 500)],
+    "POST /v1/peering/establish": [
+      Case(body: #"{"PeerName": "east", "PeeringToken": "e30="}"#, needs: [.peeringWrite], success: 500)
+    ],
     "GET /v1/catalog/nodes": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/services": [Case(needs: [.serviceRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/service/": [Case(path: "secret", needs: instance, refusal: .hidden)],

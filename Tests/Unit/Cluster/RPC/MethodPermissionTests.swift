@@ -240,8 +240,8 @@ import Testing
     read([.serviceRead("secret")], .denied, secret: "") { _ in ServiceTopologyGet("secret", kind: "") },
     read([.serviceRead("secret")], .denied, secret: "") { _ in GatewayServiceDump(gateway: "secret") },
     read([.serviceRead("secret")], .denied, secret: "") { _ in GatewayIntentions(gateway: "secret") },
-    // There are no peers.
-    open("Internal.PeeredUpstreams"), open("Internal.ExportedPeeredServices"),
+    // These only filter their results, and there are no peers here.
+    open("Internal.PeeredUpstreams"), open("Internal.ExportedPeeredServices"), open("Internal.ExportedServicesForPeer"),
     read([.meshRead], .denied, secret: "") { _ in ResolvedExportedServices() },
     read(ends) { _ in IntentionList() },
     read(ends, .denied) { _ in

@@ -1,6 +1,7 @@
 import Basics
 import Model
 import NIOCore
+import NIOHPACK
 import ProconsulGRPC
 import ProconsulKernel
 import Synchronization
@@ -29,7 +30,9 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       self.attempt = attempt
     }
 
-    func begun() { subscription.state.withLock { if $0.attempt == attempt { $0.disconnectedAt = nil } } }
+    func begun(_ metadata: HPACKHeaders) {
+      subscription.state.withLock { if $0.attempt == attempt { $0.disconnectedAt = nil } }
+    }
     func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
     func ended(_ status: GRPCStatus) { subscription.ended(status, attempt: attempt) }
   }

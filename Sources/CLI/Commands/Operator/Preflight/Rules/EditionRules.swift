@@ -51,7 +51,9 @@ enum EditionRules {
 
   static func peering(item: String) -> PreflightFinding {
     PreflightFinding(
-      .blocker, .peerings, "Cluster peering is not supported: no data or traffic would flow to or from peers.",
-      remedy: "Connect the clusters by WAN federation instead, and delete the peerings.", item: item)
+      .blocker, .peerings,
+      "Peered clusters would discover each other's services, but no mesh traffic would flow between them.",
+      remedy: "Go on if the peering serves only discovery. Otherwise connect the clusters by WAN federation.",
+      item: item)
   }
 }

@@ -5,27 +5,29 @@ import ProconsulMeshRules
 import ProconsulStore
 
 /// An exported service and the peers that may use it.
-package struct ResolvedExportedService: Record {
+package struct ResolvedExportedService: Record, ProtobufMessage {
   package var service = ""
   package var consumers = Consumers()
 
-  package struct Consumers: Record {
+  package struct Consumers: Record, ProtobufMessage {
     /// In byte order.
     package var peers: [String] = []
 
     package init() {}
 
     package static let schema = Schema<Consumers>("pbconfigentry.Consumers") {
-      $0.field("Peers", \.peers, .omitEmpty)
+      $0.field("Peers", \.peers, .omitEmpty, number: 1)
     }
+    package static let layout = schema.message
   }
 
   package init() {}
 
   package static let schema = Schema<ResolvedExportedService>("api.ResolvedExportedService") {
-    $0.field("Service", \.service)
-    $0.field("Consumers", \.consumers)
+    $0.field("Service", \.service, number: 1)
+    $0.field("Consumers", \.consumers, number: 3)
   }
+  package static let layout = schema.message
 }
 
 /// The exported services: those named in the config entry, with the wildcard expanded to the catalog's services.
@@ -47,8 +49,9 @@ package struct ResolvedExportedServices: PlainQuery {
       let catalog = state.serviceNames(kind: ServiceKind.typical)
       result.index = max(result.index, catalog.index)
       result.watch += catalog.watch
-      for name in catalog.value where name != "consul" { peers[name, default: []].formUnion(consumers) }
+      for name in catalog.value { peers[name, default: []].formUnion(consumers) }
     }
+    peers[StateSnapshot.serverService] = nil
     result.value = peers.filter { !$0.value.isEmpty }.sorted { bytewiseLess($0.key, $1.key) }.map { name, consumers in
       var shared = ResolvedExportedService()
       shared.service = name

@@ -7,8 +7,8 @@ import Testing
 @testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
-/// Commands about what has no meaning here: what they change is found in the next snapshot, for servers that know it.
-@Suite struct OpaqueCommandTests {
+/// Commands in protobuf, as Consul logs them: what they change is found in the next snapshot.
+@Suite struct ProtobufCommandTests {
   private let catalog = Catalog()
 
   private static func message(_ write: (inout ProtobufWriter) -> Void) -> [UInt8] {
@@ -78,6 +78,7 @@ import Testing
   }
 
   @Test func theSecretOfAPeeringIsTheOneThatWasAgreedOnLast() throws {
+    try apply(35) { $0.encoded(1, Self.peering(state: 1)) }
     try apply(40) {
       $0.string(1, "p1")
       $0.message(2) { $0.string(1, "once") }
@@ -108,6 +109,7 @@ import Testing
   }
 
   @Test func trustBundlesAreKeptUntilTheyAreDeleted() throws {
+    try apply(35) { $0.encoded(1, Self.peering(state: 1)) }
     try apply(38) {
       $0.message(1) {
         $0.string(1, "trust.consul")
@@ -117,13 +119,13 @@ import Testing
     let stored = Self.message {
       $0.string(1, "trust.consul")
       $0.string(2, "east")
-      $0.varint(6, 1)
-      $0.varint(7, 1)
+      $0.varint(6, 2)
+      $0.varint(7, 2)
     }
     #expect(try kept(38) == [stored])
     try apply(39) { $0.string(1, "east") }
     #expect(try kept(38).isEmpty)
-    #expect(catalog.indexes["peering-trust-bundles"] == 2)
+    #expect(catalog.indexes["peering-trust-bundles"] == 3)
   }
 
   // MARK: Resources

@@ -1,0 +1,52 @@
+import Model
+import ProconsulSubjects
+
+// Cluster peerings, as the leader sees them.
+
+extension Examination {
+  var peeringFindings: [Finding] {
+    if peerings.isEmpty { return [] }
+    return report("peerings", peerings.compactMap(problem), otherwise: "Active: \(list(peerings.map(\.name))).")
+  }
+
+  private func problem(of peering: Peering) -> Finding? {
+    let name = peering.name
+    let reason = peering.streamStatus?.problem ?? ""
+    let renew =
+      "Generate a token in the accepting cluster, and use it with `consul peering establish` in the dialing one."
+    let stale = "What was imported stays as it was."
+    switch peering.state {
+    case .active where reason.isEmpty, .deleting: return nil
+    case .active:
+      return Finding(
+        "peerings", .warning, "The stream with \(name) is open, but \(reason).",
+        remedy: "Correct that in the exporting cluster. Everything else is still exchanged.")
+    case .terminated:
+      return Finding(
+        "peerings", .warning, "\(name) has deleted the peering.",
+        remedy: "Remove it with `consul peering delete -name \(name)`. Only then can it be made anew.")
+    case .pending where peering.peerRoots.isEmpty && !peering.isDialer:
+      return Finding(
+        "peerings", .warning, "\(name) has not used its token yet.",
+        remedy:
+          "Run `consul peering establish` there, or remove the peering with `consul peering delete -name \(name)`.")
+    case .pending where peering.isDialer:
+      return Finding("peerings", .warning, "The attempt to establish the peering with \(name) failed.", remedy: renew)
+    case _ where !peering.isDialer:
+      return Finding(
+        "peerings", .critical, "\(name) is not connected\(reason.isEmpty ? "" : ": \(reason)"). \(stale)",
+        remedy: "That cluster dials, so diagnose it there. Its servers need to reach ports.grpc_tls of these.")
+    case .failing:
+      let isRefused = ["secret", "unknown PeerID", "marked as deleted"].contains { reason.contains($0) }
+      let isUntrusted = reason.contains("certificate")
+      return Finding(
+        "peerings", .critical, "The stream to \(name) is down: \(reason). \(stale)",
+        remedy: isRefused || isUntrusted
+          ? "The clusters no longer recognize each other. \(renew)"
+          : "Check that its servers run and have a leader, and that these servers reach their gRPC TLS port.")
+    default:
+      return Finding(
+        "peerings", .warning, "The stream to \(name) is being opened.", remedy: "Diagnose again in a few seconds.")
+    }
+  }
+}

@@ -1,0 +1,171 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulGRPC
+import ProconsulKernel
+import ProconsulStore
+
+/// Runs a `PeerWorker` for each peering while this server leads, and admits the streams that dialers open.
+package final class PeeringManager: LeaderTask, @unchecked Sendable {
+  // Sendable: mutable state is used on the peering loop only.
+
+  private static let metricsInterval = TimeAmount.seconds(5)
+  /// How long a dialer may take to send its first message.
+  private static let openTimeout = TimeAmount.seconds(10)
+  /// The first message holds two UUIDs and a few names.
+  private static let openBytesMax = 4096
+
+  let settings: PeeringSettings
+  private let context: PeeringContext
+  private var isLeading = false
+  /// By the id of the peering.
+  private var workers: [String: PeerWorker] = [:]
+  private var watch: Watch?
+  private var metricsTimer: RepeatedTask?
+
+  init(_ settings: PeeringSettings, _ leader: LeaderContext) {
+    self.settings = settings
+    context = PeeringContext(settings, leader)
+  }
+
+  var reports: StreamReports { context.reports }
+  var remote: PeeringRemote { context.remote }
+  /// Names the servers that are too old for a new peering; nil if there are none.
+  var outdatedServers: String? { context.proposals.obstacle(to: .peeringStreams) }
+
+  package func startLeading() {
+    context.loop.execute { [self] in
+      isLeading = true
+      reconcile()
+    }
+  }
+
+  package func stopLeading() {
+    context.loop.execute { [self] in
+      isLeading = false
+      stop(GRPCStatus(.failedPrecondition, "node is not a leader anymore; cannot continue streaming"))
+    }
+  }
+
+  /// Peers send only changes, so after a restore the streams have to begin again.
+  package func stateReplaced() {
+    context.loop.execute { [self] in
+      stop(GRPCStatus(.unavailable, "this cluster was restored from a snapshot"))
+      reconcile()
+    }
+  }
+
+  private func stop(_ status: GRPCStatus) {
+    if let watch = watch.take() { context.store.cancel(watch) }
+    for worker in workers.values { worker.stop(status) }
+    workers = [:]
+    publishMetrics(of: [])
+  }
+
+  private func reconcile() {
+    guard isLeading else { return }
+    let state = context.store.current
+    if let watch { context.store.cancel(watch) }
+    let again: @Sendable () -> Void = { [weak self, loop = context.loop] in
+      loop.execute { [weak self] in self?.reconcile() }
+    }
+    watch = context.store.register([.index(IndexName.peerings)], seen: state) { _ in again() }
+    if watch == nil { again() }
+    let peerings = state.tables.allPeerings
+    for id in workers.keys where state.tables.peering(id: id) == nil { workers.removeValue(forKey: id)?.stop(.ok) }
+    for peering in peerings { worker(for: peering).proceed() }
+    publishMetrics(of: peerings)
+  }
+
+  private func worker(for peering: Peering) -> PeerWorker {
+    let worker = workers[peering.id] ?? PeerWorker(peering, context)
+    workers[peering.id] = worker
+    return worker
+  }
+
+  private func publishMetrics(of peerings: [Peering]) {
+    guard metricsTimer != nil || !peerings.isEmpty else { return }
+    metricsTimer.take()?.cancel()
+    reports.keep(only: Set(peerings.map(\.id)))
+    let publish: @Sendable () -> Void = { [context] in context.reports.publishMetrics(of: peerings, now: context.now())
+    }
+    publish()
+    if peerings.isEmpty { return }
+    metricsTimer = context.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: Self.metricsInterval) { _ in
+      publish()
+    }
+  }
+
+  // MARK: Requests
+
+  /// `completion` runs on any thread.
+  func establish(
+    _ peering: Peering, secret: Secret, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) {
+    context.loop.execute { [context] in Establishment(peering, secret: secret, context, completion).begin() }
+  }
+
+  func warnOfToken(forTerminated name: String) {
+    context.logger.warning(
+      "a token for a terminated peering does not work; delete the peering and generate another",
+      metadata: ["peer_name": "\(name)"])
+  }
+
+  // MARK: Accepting streams
+
+  /// Takes over a stream that a dialer has opened. May be called from any thread.
+  ///
+  /// - Parameter decided: learns the name of the admitted peer, or the refusal.
+  package func accept(
+    _ link: any PeerLink, decided: @escaping @Sendable (Result<String, GRPCStatus>) -> Void = { _ in }
+  ) -> PeerEvents {
+    let connection = PeerConnection(on: context.loop)
+    connection.attach(link)
+    context.loop.execute { [self] in
+      let refuse: @Sendable (GRPCStatus) -> Void = { status in
+        connection.close(status)
+        decided(.failure(status))
+      }
+      let deadline = context.loop.scheduleTask(in: Self.openTimeout) {
+        refuse(GRPCStatus(.deadlineExceeded, "the dialer has sent no Open message"))
+      }
+      connection.onChange = { [self] in
+        guard let event = connection.take() else { return }
+        deadline.cancel()
+        connection.onChange = nil
+        guard case .message(let bytes) = event, bytes.count <= Self.openBytesMax,
+          let open = (try? StreamMessage(protobuf: bytes))?.open
+        else { return refuse(GRPCStatus(.invalidArgument, "first message when initiating a peering must be: Open")) }
+        admit(open, connection, refuse: refuse) { decided(.success($0)) }
+      }
+    }
+    return { connection.receive($0) }
+  }
+
+  private func admit(
+    _ open: StreamMessage.Open, _ connection: PeerConnection, refuse: @escaping (GRPCStatus) -> Void,
+    admitted: @escaping (String) -> Void
+  ) {
+    guard isLeading else {
+      return refuse(GRPCStatus(.failedPrecondition, "cannot establish a peering stream on a follower node"))
+    }
+    switch StreamAdmission(open, in: context.store.current) {
+    case .refused(let status): refuse(status)
+    case .deleted(let status):
+      connection.send(StreamMessage(terminated: EmptyMessage()))
+      refuse(status)
+    case .afterPromoting(let command):
+      context.commit(command) { [self] error in
+        if let error { return refuse(GRPCStatus(.unavailable, "cannot store the stream secret: \(error)")) }
+        admit(open, connection, refuse: refuse, admitted: admitted)
+      }
+    case .admitted(let peering):
+      let worker = worker(for: peering)
+      guard !worker.hasStream else {
+        return refuse(GRPCStatus(.unknown, "there is an active stream for the given PeerID \(peering.id.goQuoted)"))
+      }
+      admitted(peering.name)
+      worker.run(peering, on: connection)
+    }
+  }
+}

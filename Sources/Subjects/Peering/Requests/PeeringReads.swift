@@ -1,0 +1,113 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+/// A method of the gRPC service `PeeringService`.
+package protocol PeeringMethod: GRPCMethod {}
+
+extension PeeringMethod {
+  package static var protobufPackage: String { "hashicorp.consul.internal.peering" }
+}
+
+extension ServerError {
+  static let peeringDisabled = ServerError.invalid(
+    "peering must be enabled to use this endpoint: set peering.enabled on the servers")
+
+  /// Nil for the only partition that exists.
+  static func refusal(ofPartition name: String) -> ServerError? {
+    name.isEmpty || name == "default" ? nil : .invalid("Partitions are not supported; remove Partition")
+  }
+}
+
+/// One peering, with the state of its stream if the leader answers.
+package struct PeeringRead: GRPCQuery, PeeringMethod, SinglePermissionQuery {
+  package struct Reply: ProtobufMessage, Sendable {
+    package var peering: Peering?
+
+    package init() {}
+
+    package static let layout = ProtobufLayout<Self> { $0.field(1, \.peering) }
+  }
+
+  package static let method = "PeeringService.PeeringRead"
+  package var name = ""
+  private var partition = ""
+  private var streams: StreamReports?
+
+  package init() {}
+  package init(name: String) { self.name = name }
+
+  package static let layout = ProtobufLayout<Self> {
+    $0.field(1, \.name)
+    $0.field(2, \.partition)
+  }
+
+  package func refusal(by server: ServerContext) -> ServerError? {
+    server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)
+  }
+
+  package func with(_ server: ServerContext) -> Self {
+    var query = self
+    query.streams = server.streamReports
+    return query
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
+    var result = state.result(Reply(), following: IndexName.peerings)
+    guard let peering = state.tables.peering(named: name) else { return result }
+    result.value.peering = streams?.shown(peering) ?? peering
+    result.index = peering.modifyIndex
+    return result
+  }
+
+  package var requiredPermission: Permission { .peeringRead }
+}
+
+/// All peerings, sorted by name.
+package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery {
+  package struct Reply: ProtobufMessage, Sendable {
+    package var peerings: [Peering] = []
+    /// Consul's agents before 1.16 read the index here rather than in the metadata.
+    var index: UInt64 = 0
+
+    package init() {}
+
+    package static let layout = ProtobufLayout<Self> {
+      $0.field(1, \.peerings)
+      $0.field(2, \.index)
+    }
+  }
+
+  package static let method = "PeeringService.PeeringList"
+  package static var replyOfOlderServers: Reply? { Reply() }
+  private var partition = ""
+  private var streams: StreamReports?
+
+  package init() {}
+
+  package static let layout = ProtobufLayout<Self> { $0.field(1, \.partition) }
+
+  package func refusal(by server: ServerContext) -> ServerError? {
+    server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)
+  }
+
+  package func with(_ server: ServerContext) -> Self {
+    var query = self
+    query.streams = server.streamReports
+    return query
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
+    var result = state.result(Reply(), following: IndexName.peerings)
+    result.value.peerings = state.tables.allPeerings.map { streams?.shown($0) ?? $0 }
+    result.value.index = max(result.index, 1)
+    return result
+  }
+
+  package var requiredPermission: Permission { .peeringRead }
+}
+
+extension ServerContext {
+  fileprivate var streamReports: StreamReports? { components[PeeringManager.self]?.reports }
+}

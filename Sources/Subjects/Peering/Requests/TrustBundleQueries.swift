@@ -1,0 +1,83 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+// The replies repeat their index, which Consul's agents before 1.16 read there rather than in the metadata.
+
+/// The roots of one peer, for proxies that call its services.
+package struct TrustBundleRead: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+  package struct Reply: ProtobufMessage, Sendable, Equatable {
+    var index: UInt64 = 0
+    package var bundle: TrustBundle?
+
+    package init() {}
+
+    package static let layout = ProtobufLayout<Self> {
+      $0.field(1, \.index)
+      $0.field(2, \.bundle)
+    }
+  }
+
+  package static let method = "PeeringService.TrustBundleRead"
+  package static var replyOfOlderServers: Reply? { Reply() }
+  package var peer = ""
+
+  package init() {}
+  package init(peer: String) { self.peer = peer }
+
+  package static let layout = ProtobufLayout<Self> { $0.field(1, \.peer) }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
+    var result = state.result(Reply(), following: IndexName.peerings, IndexName.trustBundles)
+    result.value.bundle = state.tables.trustBundle(of: peer)
+    result.value.index = max(result.index, 1)
+    return result
+  }
+
+  package var requiredPermission: Permission { .serviceWriteAny }
+}
+
+/// The roots of the peers that may call a service; for a mesh gateway, those of all peers.
+package struct TrustBundlesOfService: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+  package struct Reply: ProtobufMessage, Sendable, Equatable {
+    var index: UInt64 = 0
+    package var bundles: [TrustBundle] = []
+
+    package init() {}
+
+    package static let layout = ProtobufLayout<Self> {
+      $0.field(1, \.index)
+      $0.field(2, \.bundles)
+    }
+  }
+
+  package static let method = "PeeringService.TrustBundleListByService"
+  package static var replyOfOlderServers: Reply? { Reply() }
+  package var service = ""
+  package var kind = ""
+
+  package init() {}
+
+  package init(_ service: String, kind: String = "") {
+    self.service = service
+    self.kind = kind
+  }
+
+  package static let layout = ProtobufLayout<Self> {
+    $0.field(1, \.service)
+    $0.field(4, \.kind)
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
+    let found = state.trustBundles(forCallersOf: kind == ServiceKind.meshGateway ? nil : service)
+    return found.map { bundles in
+      var reply = Reply()
+      reply.bundles = bundles
+      reply.index = max(found.index, 1)
+      return reply
+    }
+  }
+
+  package var requiredPermission: Permission { .serviceWrite(service) }
+}

@@ -1,0 +1,142 @@
+import Model
+import ProconsulStore
+
+/// Decides what one stream sends next.
+///
+/// Each resource is evaluated on its own, when its part of the state has changed and the peer can take more. So a change costs
+/// the work for one service, and a slow peer gets only the latest version.
+struct Exporter {
+  enum Resource: Hashable {
+    case serviceList, trustBundle, serverAddresses
+    case service(String)
+    /// The gateways that lead to a mesh service.
+    case proxies(String)
+  }
+
+  /// The outcome of evaluating one resource.
+  struct Step {
+    var resource: Resource
+    /// Nil if the peer has this version, or needs none.
+    var response: StreamMessage.Response?
+    /// When the resource has to be evaluated again.
+    var watch: [WatchPoint]
+    /// Resources that are no longer exported.
+    var dropped: [Resource] = []
+  }
+
+  private let peer: String
+  private let datacenter: String
+  private(set) var names = ExportedNames()
+  /// The exported resources, with a hash of what was last sent.
+  private var resources: [Resource: Int?] = [:]
+  private var queue: ArraySlice<Resource> = []
+  private var queued: Set<Resource> = []
+  private var nonce: UInt32 = 0
+
+  init(peer: String, datacenter: String) {
+    self.peer = peer
+    self.datacenter = datacenter
+  }
+
+  var hasWork: Bool { !queue.isEmpty }
+
+  mutating func subscribe(to type: ResourceType) {
+    switch type {
+    case .service: add(.serviceList)
+    // The list belongs to the subscription of services.
+    case .serviceList: break
+    case .trustBundle: add(.trustBundle)
+    case .serverAddresses: add(.serverAddresses)
+    }
+  }
+
+  mutating func changed(_ resource: Resource) {
+    if resources[resource] != nil, queued.insert(resource).inserted { queue.append(resource) }
+  }
+
+  private mutating func add(_ resource: Resource) {
+    guard resources[resource] == nil else { return }
+    resources[resource] = .some(nil)
+    changed(resource)
+  }
+
+  /// Evaluates the resource that has waited longest; nil if none waits.
+  mutating func next(in state: StateSnapshot) -> Step? {
+    while let resource = queue.popFirst() {
+      queued.remove(resource)
+      guard resources[resource] != nil else { continue }
+      // An export that has ended must not be sent once more while the list waits for its turn.
+      if resource != .serviceList, queued.contains(.serviceList) {
+        changed(resource)
+        return evaluateList(in: state)
+      }
+      return evaluate(resource, in: state)
+    }
+    return nil
+  }
+
+  private mutating func evaluate(_ resource: Resource, in state: StateSnapshot) -> Step {
+    switch resource {
+    case .serviceList: return evaluateList(in: state)
+    case .trustBundle:
+      let found = ConnectCARoots().evaluate(state).map { $0.roots.isEmpty ? nil : TrustBundle($0).protobuf() }
+      return step(resource, .trustBundle, "roots", found)
+    case .serverAddresses:
+      let found = state.addressesForPeers(onlyAlive: true).map { $0.isEmpty ? nil : NameList(names: $0).protobuf() }
+      return step(resource, .serverAddresses, "server-addrs", found)
+    case .service(let name):
+      let found = state.exportedInstances(of: name).map { Optional(InstanceList(instances: $0).protobuf()) }
+      return step(resource, .service, name, found)
+    case .proxies(let name):
+      // A service that leaves the mesh is sent once without instances. So is every other one on a new stream, if the peer may
+      // have proxies from an earlier one.
+      let none: [UInt8]? = state.tables.peering(named: peer)?.peerRoots.isEmpty == false ? [] : nil
+      let wasSent = resources[resource] != .some(nil)
+      let found = state.exportedProxies(of: name, to: peer, datacenter: datacenter).map { proxies in
+        proxies.map { InstanceList(instances: $0).protobuf() } ?? (wasSent ? [] : none)
+      }
+      return step(resource, .service, name + proxySuffix, found)
+    }
+  }
+
+  private mutating func evaluateList(in state: StateSnapshot) -> Step {
+    queued.remove(.serviceList)
+    let found = state.exportedNames(to: peer)
+    let before = Self.resources(of: names)
+    names = found.value
+    let now = Self.resources(of: names)
+    var step = step(
+      .serviceList, .serviceList, "exported-service-list", found.map { NameList(names: $0.services).protobuf() })
+    step.dropped = Array(Set(before).subtracting(now))
+    for resource in step.dropped { resources[resource] = nil }
+    // The peer removes what a list does not name, so these follow every list.
+    if step.response != nil {
+      for name in names.chainsOnly { resources[.proxies(name)] = nil }
+    }
+    for resource in now { add(resource) }
+    return step
+  }
+
+  private static func resources(of names: ExportedNames) -> [Resource] {
+    let services = names.services.filter { !$0.hasSuffix(proxySuffix) }
+    return services.flatMap { [.service($0), .proxies($0)] } + names.chainsOnly.map { .proxies($0) }
+  }
+
+  private mutating func step(
+    _ resource: Resource, _ type: ResourceType, _ id: String, _ found: QueryResult<[UInt8]?>
+  ) -> Step {
+    var step = Step(resource: resource, watch: found.watch)
+    guard let bytes = found.value else { return step }
+    var hasher = Hasher()
+    bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+    let hash = hasher.finalize()
+    guard resources.updateValue(hash, forKey: resource) != .some(hash) else { return step }
+    nonce &+= 1
+    let digits = String(nonce, radix: 16)
+    step.response = StreamMessage.Response(
+      nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: id,
+      resource: .init(typeURL: type.url, content: EncodedMessage(bytes: bytes)),
+      operation: StreamMessage.Response.upsert)
+    return step
+  }
+}
