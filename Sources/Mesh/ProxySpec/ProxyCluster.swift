@@ -101,6 +101,8 @@ package struct ClusterTLS: Record {
   package var serverName = ""
   /// The server's certificate must have one of these names: SPIFFE ids in the mesh, host names outside.
   package var identities: [String] = []
+  /// For a service of a peer: the roots in PEM that replace the mesh's.
+  package var roots: [String] = []
   /// For external services: files that replace the mesh's certificate and roots.
   package var files: TLSFiles?
 
@@ -110,6 +112,7 @@ package struct ClusterTLS: Record {
     $0.field("Versions", \.versions, .omitEmpty)
     $0.field("ServerName", \.serverName, .omitEmpty)
     $0.field("Identities", \.identities, .omitEmpty)
+    $0.field("Roots", \.roots, .omitEmpty)
     $0.field("Files", \.files, .omitEmpty)
   }
 }

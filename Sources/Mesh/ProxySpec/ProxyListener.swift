@@ -104,6 +104,8 @@ package struct ListenerTLS: Record {
   package var versions = MeshDirectionalTLSConfig()
   /// Whether callers must present a mesh certificate.
   package var requiresCaller = false
+  /// The roots of peers in PEM, by trust domain. Each is trusted only for identities in its own domain.
+  package var peerRoots: [String: [String]] = [:]
   /// Names of `ProxySnapshot.certificates`.
   package var certificates: [String] = []
   /// Where Envoy gets the certificate from.
@@ -114,6 +116,7 @@ package struct ListenerTLS: Record {
   package static let schema = Schema<ListenerTLS>("ListenerTLS") {
     $0.field("Versions", \.versions, .omitEmpty)
     $0.field("RequiresCaller", \.requiresCaller, .omitEmpty)
+    $0.field("PeerRoots", \.peerRoots, .omitEmpty)
     $0.field("Certificates", \.certificates, .omitEmpty)
     $0.field("Secret", \.secret, .omitEmpty)
   }
@@ -125,7 +128,7 @@ package struct CallerPolicy: Record {
   package var allowsByDefault = false
   /// In order of precedence; the first match decides.
   package var intentions: [Intention] = []
-  /// The trust domains of the peers that intentions name, by peer.
+  /// The trust domains of the peers that may call, by peer.
   package var peers = StringMap()
 
   package init() {}
@@ -158,6 +161,7 @@ package struct HTTPHandling: Record {
   package var routeTable = ""
   /// Whether to pass the caller's identity to the service in `x-forwarded-client-cert`.
   package var tellsCaller = false
+  package var forwardedCaller = ForwardedCaller.removed
   /// How paths are normalized before intentions and routes are applied; nil leaves them as they are.
   package var normalization: RequestNormalization?
   /// The limit on a request's headers in KiB; 0 keeps the proxy's default of 60.
@@ -177,6 +181,7 @@ package struct HTTPHandling: Record {
     $0.field("Routes", \.routes, .omitEmpty)
     $0.field("RouteTable", \.routeTable, .omitEmpty)
     $0.field("TellsCaller", \.tellsCaller, .omitEmpty)
+    $0.field("ForwardedCaller", \.forwardedCaller, .omitEmpty)
     $0.field("Normalization", \.normalization, .omitEmpty)
     $0.field("MaxRequestHeadersKB", \.maxRequestHeadersKB, .omitEmpty)
     $0.field("ServerName", \.serverName, .omitEmpty)
@@ -184,4 +189,13 @@ package struct HTTPHandling: Record {
     $0.field("EnvoyTracingJSON", \.envoyTracingJSON, .omitEmpty)
     $0.field("BuiltIn", \.builtIn, .omitEmpty)
   }
+}
+
+/// What becomes of the `x-forwarded-client-cert` header that a request arrives with.
+package enum ForwardedCaller: String, FieldChoice {
+  case removed = ""
+  /// At a mesh gateway, by the certificate of the caller from a peer.
+  case replaced
+  /// Behind a mesh gateway, so that intentions see that certificate. The direct caller is appended.
+  case kept
 }

@@ -157,15 +157,16 @@ def blockers(lines):
     return [line for line in lines if not line.startswith("warning")]
 
 
-def test_of_the_recorded_datacenter_only_the_peering_blocks(binary, recorded):
+def test_of_the_recorded_datacenter_nothing_blocks(binary, recorded):
     requests = []
     statuses = iter([429])
     entries = recorded["/v1/config/mesh"]
     recorded["/v1/config/mesh"] = lambda: (next(statuses, 200), entries)
     with serving(recorded, requests) as environment:
         status, report, lines = examine(binary, environment)
-        assert_findings(blockers(lines), ("blocker peerings", "peer-b"))
-        assert (status, report["OtherDatacenters"]) == (2, ["dc2"])
+        assert_findings([line for line in lines if "peerings" in line], ("warning peerings", "peer-b"))
+        assert not blockers(lines)
+        assert (status, report["OtherDatacenters"]) == (0, ["dc2"])
         assert report["Examined"]["config-entries"] == sum(
             len(body) for path, body in (recorded | {"/v1/config/mesh": entries}).items() if path.startswith("/v1/config/") and "bound-" not in path)
         requests.clear()

@@ -46,6 +46,7 @@ struct TLSParameters: Hashable, Sendable {
   /// Reads files.
   init(_ tls: ClusterTLS, of cluster: ProxyCluster, in snapshot: ProxySnapshot) throws {
     self.init(snapshot.identity, tls.versions, isServer: false)
+    if !tls.roots.isEmpty { roots = tls.roots.joined(separator: "\n") }
     guard let files = tls.files else { return }
     roots = files.authorities.isEmpty ? nil : try contents(of: files.authorities)
     certificate = try contents(of: files.certificate)

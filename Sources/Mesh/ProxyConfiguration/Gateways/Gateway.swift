@@ -139,14 +139,18 @@ extension Gateway {
       source.service = service
       source.isOutsideMesh = true
       let endpoint = ProxyEndpoint(address, destination.port, weight: 1)
-      var cluster = cluster(scope.name(ofDestination: address, of: service), source, [endpoint])
-      if cluster.discovery == .followed {
-        cluster.discovery = .fixed
-        cluster.source = nil
-        cluster.endpoints = [endpoint]
-      }
-      return cluster
+      return cluster(scope.name(ofDestination: address, of: service), source, fixedAt: [endpoint])
     }
+  }
+
+  /// A cluster whose endpoints are not instances in the catalog.
+  func cluster(_ name: String, _ source: EndpointSource, fixedAt endpoints: [ProxyEndpoint]) -> ProxyCluster {
+    var cluster = cluster(name, source, endpoints)
+    guard cluster.discovery == .followed else { return cluster }
+    cluster.discovery = .fixed
+    cluster.source = nil
+    cluster.endpoints = endpoints
+    return cluster
   }
 
   /// - Parameter endpoints: the source's current endpoints. If any has a host name, the cluster uses DNS.

@@ -22,7 +22,7 @@ extension ProxySnapshot {
       clusters += gateway.portClusters(of: service.name, all, from: &inputs)
     }
     let gateways = inputs.answer(FederationGateways(), in: "", isRequired: false) ?? [:]
-    var chains: [ListenerChain] = []
+    var chains = addPeers(of: gateway, from: &inputs)
     for place in gateways.keys.sorted(by: bytewiseLess) where place != datacenter {
       var source = EndpointSource()
       source.datacenter = place

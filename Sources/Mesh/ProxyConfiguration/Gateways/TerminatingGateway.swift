@@ -30,9 +30,18 @@ extension ProxySnapshot {
         link: link, protocol: ServiceProtocol.of(defaults, global), resolver: resolver, callers: callers,
         certificates: leaf == nil ? [] : [name], maxRequestHeadersKB: Int(defaults?.maxRequestHeadersKB ?? 0),
         scope: gateway.scope)
-      for cluster in clusters.map(service.cluster) {
+      let peers = link.serviceKind == "destination" ? [] : inputs.trustBundles(of: name)
+      for (place, cluster) in clusters.map(service.cluster).enumerated() {
         self.clusters.append(cluster)
-        chains.append(service.chain(to: cluster))
+        var chain = service.chain(to: cluster)
+        chain.admit(peers, gateway.scope)
+        // TCP connections of peers keep their SNI. The first cluster has all instances.
+        if place == 0 {
+          chain.match.serverNames += peers.map {
+            gateway.scope.names.serverName(exported: link.service, to: $0.peerName)
+          }
+        }
+        chains.append(chain)
         if service.hasRequests { routeTables.append(service.routes(to: cluster)) }
       }
     }

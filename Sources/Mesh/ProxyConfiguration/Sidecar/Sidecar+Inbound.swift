@@ -1,6 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
+import ProconsulSubjects
 
 /// The inbound path, from callers to the sidecar's service.
 extension Sidecar {
@@ -51,13 +52,14 @@ extension Sidecar {
   }
 
   /// Where other proxies connect.
-  func publicListener(_ callers: CallerPolicy) -> ProxyListener {
+  func publicListener(_ callers: CallerPolicy, peers: [TrustBundle]) -> ProxyListener {
     let label = "public_listener"
     let port = options.bindPort > 0 ? options.bindPort : registration.service.port
     var listener = ProxyListener(label, address, port, .inbound)
     listener.balancesConnections = options.balanceInboundConnections == exactBalance
     listener.envoyJSON = options.envoyPublicListenerJSON
     listener.chains = [meshChain(label, to: localCluster.name, callers)]
+    listener.chains[0].admit(peers, scope)
     for port in furtherPorts {
       var chain = meshChain("\(label)_\(port.name.folded)", to: clusterName(of: port), callers)
       chain.match.serverNames = [scope.name(ofPort: port.name, of: proxy.destinationServiceName, in: scope.datacenter)]

@@ -26,8 +26,23 @@ extension Sidecar {
         upstream.destinationName = service.name
         upstreams.append(upstream)
       }
+      upstreams += importedUpstreams(from: &inputs)
     }
     return upstreams.map { UpstreamPlan($0, gateways: proxy.meshGateway) }
+  }
+
+  /// The imported services that have no listener of their own. The peers' intentions are unknown here, so these are all.
+  private func importedUpstreams(from inputs: inout some ProxyInputs) -> [Upstream] {
+    inputs.importedServices().compactMap { service in
+      let name = service.serviceName.name
+      let own = proxy.upstreams.filter { $0.destinationPeer == service.peer && $0.destinationName.isSameName(as: name) }
+      if own.contains(where: \.hasOwnListener) { return nil }
+      var upstream =
+        own.first ?? proxy.upstreams.first { $0.centrallyConfigured && $0.destinationName == anyService } ?? Upstream()
+      upstream.destinationName = name
+      upstream.destinationPeer = service.peer
+      return upstream
+    }
   }
 
   /// Whether it is a service in the local datacenter, and so has virtual IPs.
@@ -46,7 +61,14 @@ extension ProxySnapshot {
       if let cluster = plan.cluster(sidecar.scope, from: &inputs) {
         clusters.append(cluster)
         let filterChain = plan.filterChain(to: cluster, tracing: tracing)
-        listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
+        if plan.hasOwnListener {
+          listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
+        }
+        if sidecar.isTransparent, plan.destination == .peer,
+          let address = inputs.importedService(plan.name, at: plan.upstream.destinationPeer).virtualAddress
+        {
+          outbound.add(filterChain, to: [address])
+        }
         continue
       }
       do throws(ServerError) {

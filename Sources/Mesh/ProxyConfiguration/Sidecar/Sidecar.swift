@@ -52,7 +52,8 @@ extension ProxySnapshot {
     let callers = CallerPolicy(of: snapshot.service, registration, from: &inputs)
     snapshot.tokenProviders = callers.tokenProviders(from: &inputs)
     snapshot.clusters = [sidecar.localCluster] + sidecar.portClusters + sidecar.exposedClusters
-    snapshot.listeners = [sidecar.publicListener(callers)] + sidecar.exposedListeners
+    let peers = inputs.trustBundles(of: snapshot.service)
+    snapshot.listeners = [sidecar.publicListener(callers, peers: peers)] + sidecar.exposedListeners
     snapshot.normalization = sidecar.scope.normalization
     snapshot.addUpstreams(of: sidecar, from: &inputs)
     snapshot.close(sidecar.unreadableParts(of: snapshot))

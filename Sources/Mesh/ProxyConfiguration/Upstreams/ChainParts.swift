@@ -8,8 +8,10 @@ struct ChainParts {
   /// The caller's settings for the upstream.
   var config: UpstreamConfig
   let scope: MeshScope
-  /// The metadata of imported services, by target id.
-  var peers: [String: PeeringServiceMeta] = [:]
+  /// The targets in peers, by id.
+  var peers: [String: ImportedService] = [:]
+  /// Precedes the names of the clusters.
+  var prefix = ""
 
   /// The fully qualified name of the service.
   var id: String { TargetAddress(service: chain.serviceName, datacenter: chain.datacenter).id }
@@ -33,8 +35,11 @@ struct ChainParts {
       return []
     }
     guard let failover = resolver.failover else { return [cluster(name, target, node.loadBalancer)] }
-    let targets = [target] + failover.targets.compactMap { chain.targets[$0] }
-    let parts = targets.enumerated().map { place, target in
+    // A peer without roots cannot be called.
+    let usable = failover.targets.compactMap { chain.targets[$0] }.filter {
+      $0.peer.isEmpty || peers[$0.id]?.bundle != nil
+    }
+    let parts = ([target] + usable).enumerated().map { place, target in
       var part = cluster("failover-target~\(place)~\(name)", target, node.loadBalancer)
       part.connectTimeout = resolver.connectTimeout
       if isRemote(target) { part.ejectsAll() }
@@ -60,7 +65,11 @@ struct ChainParts {
     cluster.limits = config.limits
     cluster.passiveHealthCheck = config.passiveHealthCheck
     cluster.loadBalancer = loadBalancer
-    cluster.tls = target.peer.isEmpty ? scope.tls(to: target) : scope.tls(to: peers[target.id])
+    if target.peer.isEmpty {
+      cluster.tls = scope.tls(to: target)
+    } else {
+      (peers[target.id] ?? ImportedService()).configure(&cluster, scope)
+    }
     if chain.isDefault { cluster.envoyJSON = config.envoyClusterJSON }
     return cluster
   }
@@ -73,8 +82,9 @@ struct ChainParts {
   private func clusterName(_ node: DiscoveryGraphNode) -> String? {
     guard let resolver = node.resolver, let target = chain.targets[resolver.target] else { return nil }
     if chain.isDefault, let name = envoyName(in: config.envoyClusterJSON) { return name }
-    let name = target.peer.isEmpty ? target.name : scope.name(of: target.service, at: target.peer)
-    return chain.customizationHash.isEmpty ? name : "\(chain.customizationHash)~\(name)"
+    let imported = peers[target.id] ?? ImportedService()
+    let name = target.peer.isEmpty ? target.name : imported.clusterName(target.service, at: target.peer, scope)
+    return prefix + (chain.customizationHash.isEmpty ? name : "\(chain.customizationHash)~\(name)")
   }
 
   // MARK: Routes
@@ -124,7 +134,7 @@ struct ChainParts {
 extension ProxyCluster {
   /// Lets outlier detection eject all endpoints. Local health checks do not notice when another datacenter or its
   /// gateway fails, and with the default limit of 10 % the proxy would never fail over.
-  fileprivate mutating func ejectsAll() {
+  mutating func ejectsAll() {
     var check = passiveHealthCheck ?? PassiveHealthCheck()
     if check.maxEjectionPercent == nil { check.maxEjectionPercent = 100 }
     passiveHealthCheck = check
@@ -168,22 +178,6 @@ extension MeshScope {
     tls.serverName = target.sni
     tls.identities = [identity(of: target.service, in: target.datacenter)]
     return tls
-  }
-
-  /// - Parameter peer: the metadata of the imported service. While it is nil, no certificate is trusted.
-  func tls(to peer: PeeringServiceMeta?) -> ClusterTLS {
-    var tls = ClusterTLS()
-    tls.versions = outgoingTLS
-    tls.serverName = peer?.sni.first ?? ""
-    // The peer chooses these, and the addresses too. It must not be able to lead the proxy to a local service.
-    let foreign = peer?.spiffeID.filter { !$0.lowercased().hasPrefix("spiffe://\(trustDomain.lowercased())/") } ?? []
-    tls.identities = foreign.isEmpty ? [identity(of: "", in: "")] : foreign
-    return tls
-  }
-
-  /// The cluster name of an imported service.
-  func name(of service: String, at peer: String) -> String {
-    names.clusterName(imported: PeeredServiceName(service, peer: peer))
   }
 }
 

@@ -29,7 +29,8 @@ extension EndpointSource {
   }
 
   private func endpoint(of instance: ServiceInstance) -> ProxyEndpoint {
-    var endpoint = ProxyEndpoint(instance, onlyPassing: onlyPassing, isInLocalDatacenter: datacenter.isEmpty)
+    var endpoint = ProxyEndpoint(
+      instance, onlyPassing: onlyPassing, isInLocalDatacenter: datacenter.isEmpty && peer.isEmpty)
     // A sidecar serves all named ports at its one listener, whereas a native service listens on each.
     if !portName.isEmpty, let named = instance.service.value.ports.named(portName), !named.isDefault {
       endpoint.port = named.port

@@ -8,6 +8,7 @@ extension UpstreamPlan {
   func cluster(_ scope: MeshScope, from inputs: inout some ProxyInputs) -> ProxyCluster? {
     var cluster = ProxyCluster()
     var source = EndpointSource()
+    var imported: ImportedService?
     cluster.protocol = config.protocol
     switch destination {
     case .service: return nil
@@ -32,11 +33,10 @@ extension UpstreamPlan {
       source.service = name
       source.peer = upstream.destinationPeer
       source.gateways = .toPeers(gateways)
-      let shared = inputs.importedService(name, at: source.peer)
-      cluster.name = scope.name(of: name, at: source.peer)
+      imported = inputs.importedService(name, at: source.peer)
+      cluster.name = imported?.clusterName(name, at: source.peer, scope) ?? ""
       cluster.service = name
-      cluster.tls = scope.tls(to: shared)
-      if cluster.protocol.isEmpty { cluster.protocol = shared?.protocol ?? "" }
+      if cluster.protocol.isEmpty { cluster.protocol = imported?.meta?.protocol ?? "" }
     }
     cluster.name = envoyName(in: config.envoyClusterJSON) ?? cluster.name
     cluster.source = source
@@ -44,6 +44,10 @@ extension UpstreamPlan {
     cluster.limits = config.limits
     cluster.passiveHealthCheck = config.passiveHealthCheck
     cluster.envoyJSON = config.envoyClusterJSON
+    if let imported {
+      imported.configure(&cluster, scope)
+      cluster.ejectsAll()
+    }
     return cluster
   }
 
@@ -55,17 +59,15 @@ extension UpstreamPlan {
   /// The filter chain for connections to such an upstream.
   func filterChain(to cluster: ProxyCluster, tracing: String) -> ListenerChain {
     var filterChain = ListenerChain()
-    if destination == .query {
-      filterChain.label = "upstream.prepared_query_\(name)"
-    } else {
-      let service = PeeredServiceName(name, peer: upstream.destinationPeer)
-      filterChain.label = "upstream_peered.\(MeshNames.shortName(imported: service))"
-    }
+    let imported = MeshNames.shortName(imported: PeeredServiceName(name, peer: upstream.destinationPeer))
+    filterChain.label = destination == .query ? "upstream.prepared_query_\(name)" : "upstream_peered.\(imported)"
     guard ServiceProtocol.hasRequests(cluster.protocol) else {
       filterChain.cluster = cluster.name
       return filterChain
     }
-    var http = HTTPHandling(cluster.protocol, RouteTable(id, to: cluster.name))
+    var table = RouteTable(id, to: cluster.name)
+    if destination == .peer { table.hosts[0].name = imported }
+    var http = HTTPHandling(cluster.protocol, table)
     http.envoyTracingJSON = tracing
     http.builtIn = BuiltInRequestOptions(opaque: upstream.config)
     filterChain.http = http

@@ -83,12 +83,3 @@ struct UpstreamPlan {
 extension Upstream {
   var hasOwnListener: Bool { localBindPort > 0 || !localBindSocketPath.isEmpty }
 }
-
-extension ProxyInputs {
-  /// The metadata of an imported service; nil while no instance has any.
-  mutating func importedService(_ name: String, at peer: String) -> PeeringServiceMeta? {
-    var query = HealthServiceNodes(service: name, connect: true)
-    query.peer = peer
-    return answer(query)?.lazy.compactMap { $0.service.value.connect.value.peerMeta?.value }.first
-  }
-}

@@ -27,7 +27,7 @@ extension Translation {
   /// one resource between a listener filter and an upstream filter, and older connections may use the other kind.
   func currentRules(of chain: ListenerChain) -> [Dynamic] {
     guard let callers = chain.callers else { return [] }
-    let rules = rules(callers, readsRequests: true)
+    let rules = rules(callers, readsRequests: true, deniesStrangers: true)
     return [false, true].map {
       .part(
         chain.currentRulesName(isUpstream: $0), Self.requestRulesType, ["rules": rules, "rulesStatPrefix": "current_"])
@@ -45,7 +45,8 @@ extension Translation {
 
   private static let requestRulesType = "filters.http.rbac.v3.RBAC"
 
-  private func rules(_ callers: CallerPolicy, readsRequests: Bool) -> Dynamic {
+  /// - Parameter deniesStrangers: whether a deny list also has the callers that no intention could name.
+  private func rules(_ callers: CallerPolicy, readsRequests: Bool, deniesStrangers: Bool = false) -> Dynamic {
     let exception: IntentionAction = callers.allowsByDefault ? .deny : .allow
     var policies = DynamicObject()
     var connections: [Dynamic] = []
@@ -55,12 +56,13 @@ extension Translation {
 
     for intention in callers.intentions {
       let caller = Caller(name: intention.sourceName, peer: intention.sourcePeer)
-      guard !decided.contains(caller), !decided.contains(caller.anyone), let identity = identity(caller, callers) else {
-        continue
-      }
+      guard !decided.contains(caller), !decided.contains(caller.anyone),
+        let identity = identity(caller, callers, readsRequests: readsRequests)
+      else { continue }
       let exempt = caller == caller.anyone ? earlier.filter { $0.caller.peer == caller.peer } : []
       var principal = Conditions.onCallers.all(
         [identity] + exempt.reversed().map { Conditions.onCallers.not($0.principal) })
+      if readsRequests, !caller.peer.isEmpty { principal = Conditions.onCallers.all([meshGateway, principal]) }
       decided.insert(caller)
       earlier.append((caller, identity))
 
@@ -90,6 +92,7 @@ extension Translation {
         connections.append(principal)
       }
     }
+    if deniesStrangers, exception == .deny, !callers.peers.isEmpty { connections.append(strangers(callers)) }
     if !connections.isEmpty {
       policies.append(
         "consul-intentions-layer4", ["permissions": [["any": true]], "principals": .array(connections)])
@@ -100,13 +103,30 @@ extension Translation {
     ])
   }
 
-  /// The principal that matches a caller's certificate; nil if its peer is unknown.
-  private func identity(_ caller: Caller, _ callers: CallerPolicy) -> Dynamic? {
+  /// The principal that matches a caller's certificate; nil if its peer is unknown. The requests of peers come through a local
+  /// mesh gateway, which puts that certificate first in a header.
+  private func identity(_ caller: Caller, _ callers: CallerPolicy, readsRequests: Bool) -> Dynamic? {
     guard let domain = caller.peer.isEmpty ? snapshot.trustDomain : callers.peers[caller.peer] else { return nil }
     let service = caller == caller.anyone ? "[^/]+" : caller.name.uriPattern
     let namespace = ServiceName(caller.name).namespace
-    let pattern = "^spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)$"
-    return ["authenticated": ["principalName": ["safeRegex": ["regex": .string(pattern)]]]]
+    let pattern = "spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)"
+    guard readsRequests, !caller.peer.isEmpty else { return authenticated(as: pattern) }
+    return ["header": .header("x-forwarded-client-cert", .textMatch(regex: "^[^,]+;URI=\(pattern)(?:,.*)?$"))]
+  }
+
+  private func authenticated(as pattern: String) -> Dynamic {
+    ["authenticated": ["principalName": ["safeRegex": ["regex": .string("^\(pattern)$")]]]]
+  }
+
+  private var meshGateway: Dynamic { authenticated(as: "spiffe://\(snapshot.trustDomain)/gateway/mesh/dc/[^/]+") }
+
+  /// Callers that would evade a denial: a peer's service that bypasses the mesh gateway's HTTP handling, and a local one that
+  /// goes through it.
+  private func strangers(_ callers: CallerPolicy) -> Dynamic {
+    let local = identity(Caller(name: "*", peer: ""), callers, readsRequests: true)
+    let peers = callers.peers.compactMap { identity(Caller(name: "*", peer: $0.key), callers, readsRequests: true) }
+    let forwarded = Conditions.onCallers.all([meshGateway, Conditions.onCallers.any(peers)])
+    return Conditions.onCallers.not(Conditions.onCallers.any([local, forwarded].compactMap(\.self)))
   }
 
   /// The requests of one source that get the opposite of the default. The first matching permission decides.

@@ -5,6 +5,8 @@ import ProconsulProxySpec
 extension Translation {
   /// The HTTP connection manager with its filters.
   func connectionManager(_ requests: HTTPHandling, of chain: ListenerChain) -> Dynamic {
+    let forwardsCaller = requests.tellsCaller || requests.forwardedCaller != .removed
+    let forwarding: Dynamic = requests.forwardedCaller == .replaced ? "SANITIZE_SET" : "APPEND_FORWARD"
     var manager = Dynamic.part(
       "envoy.filters.network.http_connection_manager",
       "filters.network.http_connection_manager.v3.HttpConnectionManager",
@@ -21,9 +23,10 @@ extension Translation {
         "serverHeaderTransformation": requests.suppressesProxyHeaders ? "PASS_THROUGH" : nil,
         "upgradeConfigs": [["upgradeType": "websocket"]],
         "accessLog": filterLog,
-        "earlyHeaderMutationExtensions": requests.tellsCaller ? [Self.forgedCallerRemoval] : nil,
-        "forwardClientCertDetails": requests.tellsCaller ? "APPEND_FORWARD" : nil,
-        "setCurrentClientCertDetails": requests.tellsCaller
+        "earlyHeaderMutationExtensions": requests.tellsCaller && requests.forwardedCaller == .removed
+          ? [Self.forgedCallerRemoval] : nil,
+        "forwardClientCertDetails": forwardsCaller ? forwarding : nil,
+        "setCurrentClientCertDetails": forwardsCaller
           ? ["subject": true, "cert": true, "chain": true, "dns": true, "uri": true] : nil,
       ])
     manager.set("typedConfig", manager["typedConfig"]?.normalizing(chain.normalization))

@@ -8,8 +8,7 @@ struct IdentityMessages {
 
   init(_ identity: ProxyIdentity) {
     certificates = [.certificate(identity.certificate, identity.privateKey)]
-    let roots = identity.roots.map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
-    self.roots = ["inlineString": .string(roots.joined())]
+    roots = .roots(identity.roots)
   }
 }
 
@@ -21,7 +20,8 @@ extension Translation {
       let kinds: [Dynamic] = tls.files == nil ? ["URI"] : ["URI", "DNS", "EMAIL", "IP_ADDRESS"]
       return kinds.map { ["sanType": $0, "matcher": ["exact": .string(identity)]] }
     }
-    let roots: Dynamic? = if let files = tls.files { .file(files.authorities) } else { identity.roots }
+    let ofMesh = tls.roots.isEmpty ? identity.roots : .roots(tls.roots)
+    let roots: Dynamic? = if let files = tls.files { .file(files.authorities) } else { ofMesh }
     return .part(
       "tls", "transport_sockets.tls.v3.UpstreamTlsContext",
       [
@@ -43,7 +43,9 @@ extension Translation {
       tls.secret == nil
       ? snapshot.certificates.filter { names.contains($0.name) && !$0.certificate.isEmpty } : []
     let secrets = names.filter { name in !given.contains { $0.name == name } }
-    let protocols = requests.map { isHTTP2($0.protocol) ? ["h2", "http/1.1"] : ["http/1.1"] }
+    // The sidecars of peers speak HTTP/2 to a mesh gateway without negotiating it.
+    let offersHTTP2 = snapshot.kind != ServiceKind.meshGateway
+    let protocols = requests.map { isHTTP2($0.protocol) && offersHTTP2 ? ["h2", "http/1.1"] : ["http/1.1"] }
     // Sidecars do not negotiate the protocol of services behind a terminating gateway.
     let negotiates = snapshot.kind != ServiceKind.terminatingGateway
     return .part(
@@ -55,15 +57,33 @@ extension Translation {
             ? identity.certificates : .list(given.map { .certificate($0.certificate, $0.privateKey) }),
           "tlsCertificateSdsSecretConfigs": .list(
             secrets.map { ["name": .string($0), "sdsConfig": tls.secret?.source ?? fromControlPlane] }),
-          "validationContext": names.isEmpty || tls.requiresCaller ? ["trustedCa": identity.roots] : nil,
+          "validationContext": names.isEmpty || tls.requiresCaller ? validation(of: tls) : nil,
           "alpnProtocols": negotiates ? protocols.flatMap { .list($0) } : nil,
         ]),
         "requireClientCertificate": .bool(tls.requiresCaller),
       ])
   }
+
+  /// With peers, Envoy's SPIFFE validator picks the roots by the trust domain in the caller's certificate.
+  private func validation(of tls: ListenerTLS) -> Dynamic {
+    if tls.peerRoots.isEmpty { return ["trustedCa": identity.roots] }
+    let peers = tls.peerRoots.sorted { $0.key < $1.key }.map { ($0.key, Dynamic.roots($0.value)) }
+    let domains = ([(snapshot.trustDomain, identity.roots)] + peers).map { name, roots -> Dynamic in
+      ["name": .string(name), "trustBundle": roots]
+    }
+    return [
+      "customValidatorConfig": .part(
+        "envoy.tls.cert_validator.spiffe", "transport_sockets.tls.v3.SPIFFECertValidatorConfig",
+        ["trustDomains": .array(domains)])
+    ]
+  }
 }
 
 extension Dynamic {
+  fileprivate static func roots(_ roots: [String]) -> Dynamic {
+    ["inlineString": .string(roots.map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }.joined())]
+  }
+
   fileprivate static func certificate(_ certificate: String, _ privateKey: Secret) -> Dynamic {
     [
       "certificateChain": ["inlineString": .string(certificate)],

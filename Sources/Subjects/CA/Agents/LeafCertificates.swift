@@ -27,6 +27,9 @@ package final class LeafCertificates: Sendable {
     package init() {}
   }
 
+  /// In place of a service's name, asks for the identity that all mesh gateways of the datacenter share.
+  package static let meshGateway = "gateway/mesh"
+
   package typealias Completion = @Sendable (Result<Answer<IssuedCertificate>, ServerError>) -> Void
 
   fileprivate struct Key: Hashable {
@@ -148,9 +151,11 @@ package final class LeafCertificates: Sendable {
       let request: SigningRequest
       do throws(CertificatesError) {
         key = try PrivateKey.generate(.p256)
-        let identity = SPIFFEIdentity(
-          trustDomain: roots.trustDomain,
-          .service(namespace: "default", datacenter: backend.datacenter, name: wanted.service))
+        let kind: SPIFFEIdentity.Kind =
+          wanted.service == Self.meshGateway
+          ? .meshGateway(datacenter: backend.datacenter)
+          : .service(namespace: "default", datacenter: backend.datacenter, name: wanted.service)
+        let identity = SPIFFEIdentity(trustDomain: roots.trustDomain, kind)
         request = try SigningRequest(
           subject: SubjectName([]), names: AlternativeNames(dnsNames: wanted.hosts, uris: [identity.uri]), key: key)
       } catch {

@@ -18,8 +18,7 @@ struct DialPlan {
 
   /// The local gateways if streams pass through them, and then the peer's own addresses.
   static func addresses(of peering: Peering, in state: StateSnapshot) -> [String] {
-    let own = peering.manualServerAddresses.isEmpty ? peering.peerServerAddresses : peering.manualServerAddresses
-    return state.gatewaysToPeers + own
+    state.gatewaysToPeers + peering.dialedAddresses
   }
 
   func address(among addresses: [String]) -> String? {

@@ -47,6 +47,8 @@ package struct Peering: Record, ProtobufMessage {
 
   /// Whether this cluster opens the stream.
   package var isDialer: Bool { !peerServerAddresses.isEmpty || !manualServerAddresses.isEmpty }
+  /// Where a dialer connects.
+  package var dialedAddresses: [String] { manualServerAddresses.isEmpty ? peerServerAddresses : manualServerAddresses }
   /// Whether either side has deleted the peering.
   package var hasEnded: Bool { state == .deleting || state == .terminated }
 

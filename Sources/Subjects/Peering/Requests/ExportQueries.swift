@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulStore
 
 /// The imported mesh services, which transparent proxies reach by their virtual IPs.
-package struct PeeredUpstreams: PlainQuery, IndexedQuery {
+package struct PeeredUpstreams: PlainQuery, IndexedQuery, CacheableQuery {
   package typealias Value = [PeeredServiceName]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.PeeredUpstreams"
@@ -32,7 +32,7 @@ package struct PeeredUpstreams: PlainQuery, IndexedQuery {
 }
 
 /// The mesh services that are exported to each peer, for mesh gateways.
-package struct PeeredExports: PlainQuery, IndexedQuery {
+package struct PeeredExports: PlainQuery, IndexedQuery, CacheableQuery {
   package typealias Value = [String: [ServiceName]]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.ExportedPeeredServices"

@@ -65,7 +65,7 @@ package struct PeeringRead: GRPCQuery, PeeringMethod, SinglePermissionQuery {
 }
 
 /// All peerings, sorted by name.
-package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery {
+package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
   package struct Reply: ProtobufMessage, Sendable {
     package var peerings: [Peering] = []
     /// Consul's agents before 1.16 read the index here rather than in the metadata.
@@ -87,6 +87,9 @@ package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery {
   package init() {}
 
   package static let layout = ProtobufLayout<Self> { $0.field(1, \.partition) }
+
+  package static func == (a: Self, b: Self) -> Bool { a.partition == b.partition }
+  package func hash(into hasher: inout Hasher) { hasher.combine(partition) }
 
   package func refusal(by server: ServerContext) -> ServerError? {
     server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)

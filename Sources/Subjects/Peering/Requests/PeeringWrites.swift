@@ -210,9 +210,9 @@ package struct SecretExchange: GRPCWrite {
 extension WriteContext {
   /// - Throws: unless peering is enabled and the token may change peerings.
   fileprivate func peeringManager(partition: String) throws(ServerError) -> PeeringManager {
+    try require(.peeringWrite)
     guard let manager = components[PeeringManager.self] else { throw .peeringDisabled }
     if let refusal = ServerError.refusal(ofPartition: partition) { throw refusal }
-    try require(.peeringWrite)
     return manager
   }
 

@@ -7,7 +7,7 @@ import { page } from "../../shell/route";
 export function Peers(): JSX.Element {
   const path = "/v1/exported-services";
   return <Page title="Peers" call={{ path, cli: ["services exported-services"] }}
-    summary="What this cluster exports to others. This release cannot establish peerings, so nothing reaches them yet.">
+    summary="What this cluster exports to others. The command line manages the peerings themselves.">
     <Loaded live={useLive<{ Service: string; Consumers: { Peers?: string[] } }[]>(path)}>{(exported) =>
       <SearchedList label="exported services" items={exported ?? []} id={({ Service }) => Service}
         text={({ Service, Consumers }) => [Service, Consumers.Peers].join()}

@@ -232,7 +232,7 @@ import Testing
     "GET /v1/exported-services": [Case(needs: [.meshRead])],
     "GET /v1/peerings": [Case(needs: [.peeringRead])],
     "GET /v1/peering/": [Case(path: "east", needs: [.peeringRead], success: 404)],
-    "DELETE /v1/peering/": [Case(path: "east", needs: [.peeringWrite])],
+    "DELETE /v1/peering/": [Case(path: "east", needs: [.peeringWrite], success: 500)],
     "POST /v1/peering/token": [Case(body: #"{"PeerName": "Invalid"}"#, needs: [.peeringWrite], success: 500)],
     "POST /v1/peering/establish": [
       Case(body: #"{"PeerName": "east", "PeeringToken": "e30="}"#, needs: [.peeringWrite], success: 500)

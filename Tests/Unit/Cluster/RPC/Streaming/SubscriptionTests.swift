@@ -189,7 +189,7 @@ extension TestServer {
     let other = Told()
     let connection = try await server.connection()
     _ = try await connection.loop.submit {
-      connection.call("/hashicorp.consul.internal.peering.PeeringService/PeeringRead", [], other)
+      connection.call("/hashicorp.consul.internal.peering.PeeringService/PeeringWrite", [], other)
     }.get()
     #expect(await other.end()?.code == .unimplemented)
     #expect(!connection.isOver)

@@ -195,7 +195,8 @@ extension RegisterRequest {
     #expect(subject { $0.topic = 1 } == .failure(.init(code: 3)))
     #expect(subject { ($0.topic, $0.wildcardSubject) = (1, true) } == .failure(.init(code: 3)))
     #expect(subject { ($0.topic, $0.key) = (7, "web") } == .failure(.init(code: 3)))
-    #expect(subject { ($0.topic, $0.namedSubject) = (1, named) } == .failure(.init(code: 12)))
+    #expect(
+      subject { ($0.topic, $0.namedSubject) = (1, named) } == .success(.health("web", connect: false, peer: "far")))
     #expect(subject { ($0.topic, $0.wildcardSubject) = (3, true) } == .failure(.init(code: 12)))
   }
 }

@@ -22,7 +22,10 @@ import Testing
     #expect(asked(ServiceKind.ingressGateway) == all.union(["Catalog.GatewayServices"]))
     #expect(asked(ServiceKind.terminatingGateway) == all.union(["Catalog.GatewayServices"]))
     // Other datacenters may be out of reach.
-    let mesh: Set = ["Catalog.ServiceList", "ConfigEntry.List", "(FederationState.ListMeshGateways)"]
+    let mesh: Set = [
+      "Catalog.ServiceList", "ConfigEntry.List", "(FederationState.ListMeshGateways)",
+      "(PeeringService.TrustBundleListByService)",
+    ]
     #expect(asked(ServiceKind.meshGateway) == all.union(mesh))
   }
 }

@@ -185,6 +185,7 @@ import Testing
       inputs.asked == [
         "certificate of web", "ConnectCA.Roots", "ConfigEntry.Get", "Intention.Match", "DiscoveryChain.Get",
         "PreparedQuery.Execute", "Internal.IntentionUpstreams", "Internal.IntentionUpstreamsDestination",
+        "(PeeringService.TrustBundleListByService)", "(Internal.PeeredUpstreams)",
       ])
     // A token that may not read the intentions of a service must not open it to everybody.
     #expect(try snapshot.listener("public_listener").chains.first?.callers == CallerPolicy())

@@ -179,26 +179,33 @@ import Testing
     #expect(try datacenter.endpoints(cluster.source)?.map(\.port) == [1, 2, 3])
   }
 
-  @Test func servicesThatAPeerSharesAreKnownByWhatItSaysOfThem() throws {
+  @Test func anImportedServiceIsVerifiedByTheRootsAndIdentitiesOfItsPeer() throws {
     let upstream = #"{"DestinationName": "api", "DestinationPeer": "cloud", PORT}"#
-    func cluster() throws -> ProxyCluster {
+    func cluster(in trustDomain: String) throws -> ProxyCluster {
       let snapshot = try snapshot(upstream)
       let chain = try #require(try snapshot.listener("api?peer=cloud").chains.first)
       #expect(chain.label == "upstream_peered.api.default.cloud")
-      return try snapshot.cluster("api.default.cloud.external.td.consul")
+      return try snapshot.cluster("api.default.cloud.external.\(trustDomain)")
     }
-    // Until then, no certificate is trusted.
-    #expect(try cluster().tls?.identities.isEmpty == false)
+    let nobody = try #require(try cluster(in: "td.consul").tls?.identities)
+    #expect(!nobody.isEmpty)
     datacenter.registerSidecar(of: "api", node: "gateway", port: 8443) { request, service in
       request.peerName = "cloud"
       service.peerName = "cloud"
       var shared = PeeringServiceMeta()
-      (shared.sni, shared.spiffeID) = (["api.cloud"], ["spiffe://cloud/svc/api"])
+      shared.sni = ["api.external.cloud"]
+      shared.spiffeID = ["spiffe://cloud/svc/api", "spiffe://td.consul/ns/default/dc/dc1/svc/db"]
       service.connect.value.peerMeta = Boxed(shared)
     }
-    #expect(try cluster().tls?.serverName == "api.cloud")
-    #expect(try cluster().tls?.identities == ["spiffe://cloud/svc/api"])
-    #expect(try datacenter.endpoints(cluster().source) == [ProxyEndpoint("192.0.2.1", 8443, weight: 1)])
+    #expect(try cluster(in: "td.consul").tls?.identities == nobody)
+    // A peer must not lead its callers to a local service.
+    datacenter.peer(with: "cloud", trustDomain: "td.consul")
+    #expect(try cluster(in: "td.consul").tls?.identities == nobody)
+    datacenter.peer(with: "cloud", trustDomain: "cloud")
+    let tls = try #require(try cluster(in: "cloud").tls)
+    #expect(tls.serverName == "api.external.cloud" && tls.roots == ["ROOT OF cloud"])
+    #expect(tls.identities == ["spiffe://cloud/svc/api"])
+    #expect(try datacenter.endpoints(cluster(in: "cloud").source) == [ProxyEndpoint("192.0.2.1", 8443, weight: 1)])
   }
 
   @Test func anUpstreamWithoutAWayTakesNothingElseWithIt() throws {

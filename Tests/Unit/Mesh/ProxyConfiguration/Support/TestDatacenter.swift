@@ -35,6 +35,19 @@ final class TestDatacenter {
     #expect(apply(.certificateAuthority(request)) == .bool(true))
   }
 
+  /// Adds a peering whose roots have arrived.
+  func peer(with name: String, trustDomain: String) {
+    var peering = Peering()
+    peering.id = name
+    peering.name = name
+    var bundle = TrustBundle()
+    bundle.peerName = name
+    bundle.trustDomain = trustDomain
+    bundle.roots = ["ROOT OF \(name)"]
+    #expect(apply(Command(PeeringCommand.write(peering, nil))) == .done)
+    #expect(apply(Command(PeeringCommand.writeBundle(bundle))) == .done)
+  }
+
   var state: StateSnapshot { store.current }
 
   @discardableResult

@@ -19,9 +19,6 @@ enum CatalogRules {
     let problems = service.problems + [PartLimits.problem(service)].compactMap(\.self)
     findings += problems.map { .rejected(.services, $0, item: item) }
     let proxy = service.proxy.value
-    if proxy.upstreams.contains(where: { !$0.destinationPeer.isEmpty }) {
-      findings.append(EditionRules.peering(item: "an upstream of \(item)"))
-    }
     if !service.proxyCode.isEmpty { findings.append(MeshRules.proxyCode(.services, item: item)) }
     if proxy.transparentProxy.dialedDirectly {
       findings.append(

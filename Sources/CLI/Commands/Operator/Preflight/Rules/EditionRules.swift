@@ -46,14 +46,12 @@ enum EditionRules {
 
   static func findings(peering: Dynamic) -> [PreflightFinding] {
     let isOver = ["DELETING", "TERMINATED"].contains(peering["State"]?.string)
-    return isOver ? [] : [self.peering(item: peering["Name"]?.string ?? "")]
-  }
-
-  static func peering(item: String) -> PreflightFinding {
-    PreflightFinding(
-      .blocker, .peerings,
-      "Peered clusters would discover each other's services, but no mesh traffic would flow between them.",
-      remedy: "Go on if the peering serves only discovery. Otherwise connect the clusters by WAN federation.",
-      item: item)
+    if isOver { return [] }
+    return [
+      PreflightFinding(
+        .warning, .peerings, "Peerings are taken over, but have been tested only against recordings of Consul.",
+        remedy: "Check `consul peering list` and the traffic to each peer once a migrated server leads.",
+        item: peering["Name"]?.string ?? "")
+    ]
   }
 }
