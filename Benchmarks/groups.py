@@ -9,6 +9,7 @@ from . import (
     growth,
     kv,
     large,
+    peering,
     production,
     proxy,
     replication,
@@ -67,6 +68,10 @@ GROUPS = {
     "capacity": [
         Measure("capacity_fleet", "three servers with 5,000 simulated clients and 50,000 instances", capacity.datacenter,
                 rounds=1),
+    ],
+    "peering": [
+        Measure("peering_1000", "a peer imports 1,000 services of 10 instances", partial(peering.imports, services=1000)),
+        Measure("peering_10000", "a peer imports 10,000 services of 10 instances", partial(peering.imports, services=10_000)),
     ],
     "xds": [
         Measure("xds_streams", "1,000 simulated Envoys on one agent", xds.streams),

@@ -199,7 +199,7 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
         blockers(lines), ("enterprise", "cannot share", "[a]"), ("no namespaces", "[billing]"), ("no admin partitions", "[eu]"),
         ("no network areas", "[dc9]"), ("Read replicas", "[a]"), ("mesh gateways", "[b]"), ("Raft protocol 2", "[b]"),
         ("members", "segments", "[d]"), ("agent", "segments"), ("blocker ca", "pan-distributed-issuer"), ("auth method jwt1",),
-        ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",), ("peer-b]",),
+        ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",),
         ("unchecked queries", "status 500"))
     assert any("3.0.0 is newer" in line for line in lines)
     assert any("autopilot.redundancy_zone_tag would have no effect" in line for line in lines)

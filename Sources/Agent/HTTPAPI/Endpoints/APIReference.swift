@@ -16,6 +16,7 @@ enum APIReference {
     ("Access control", ["/v1/acl/"]),
     ("Config entries", ["/v1/config", "/v1/discovery-chain/", "/v1/exported-services"]),
     ("Service mesh", ["/v1/connect/", "/v1/agent/connect/"]),
+    ("Cluster peering", ["/v1/peering"]),
     ("Operating the cluster", ["/v1/status/", "/v1/operator/", "/v1/snapshot"]),
     ("Internal", ["/v1/internal/"]),
   ]

@@ -116,7 +116,7 @@ package struct PeeringEstablish: GRPCWrite, PeeringMethod, Record {
     let stored = context.state.tables.peering(named: name)
     if stored?.isDialer == false {
       throw .invalid(
-        "cannot create peering with name: \(name.goQuoted); there is an existing peering expecting to be dialed")
+        "peering \(name.goQuoted) waits to be dialed, so it cannot dial: choose another name, or delete it")
     }
     var peering = Peering()
     peering.id = stored?.id ?? Identifier.random()

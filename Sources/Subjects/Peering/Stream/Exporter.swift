@@ -80,13 +80,13 @@ struct Exporter {
     case .serviceList: return evaluateList(in: state)
     case .trustBundle:
       let found = ConnectCARoots().evaluate(state).map { $0.roots.isEmpty ? nil : TrustBundle($0).protobuf() }
-      return step(resource, .trustBundle, "roots", found)
+      return step(resource, .trustBundle, found)
     case .serverAddresses:
       let found = state.addressesForPeers(onlyAlive: true).map { $0.isEmpty ? nil : NameList(names: $0).protobuf() }
-      return step(resource, .serverAddresses, "server-addrs", found)
+      return step(resource, .serverAddresses, found)
     case .service(let name):
       let found = state.exportedInstances(of: name).map { Optional(InstanceList(instances: $0).protobuf()) }
-      return step(resource, .service, name, found)
+      return step(resource, .service, found, id: name)
     case .proxies(let name):
       // A service that leaves the mesh is sent once without instances. So is every other one on a new stream, if the peer may
       // have proxies from an earlier one.
@@ -95,7 +95,7 @@ struct Exporter {
       let found = state.exportedProxies(of: name, to: peer, datacenter: datacenter).map { proxies in
         proxies.map { InstanceList(instances: $0).protobuf() } ?? (wasSent ? [] : none)
       }
-      return step(resource, .service, name + proxySuffix, found)
+      return step(resource, .service, found, id: name + proxySuffix)
     }
   }
 
@@ -106,7 +106,7 @@ struct Exporter {
     names = found.value
     let now = Self.resources(of: names)
     var step = step(
-      .serviceList, .serviceList, "exported-service-list", found.map { NameList(names: $0.services).protobuf() })
+      .serviceList, .serviceList, found.map { NameList(names: $0.services).protobuf() })
     step.dropped = Array(Set(before).subtracting(now))
     for resource in step.dropped { resources[resource] = nil }
     // The peer removes what a list does not name, so these follow every list.
@@ -123,7 +123,7 @@ struct Exporter {
   }
 
   private mutating func step(
-    _ resource: Resource, _ type: ResourceType, _ id: String, _ found: QueryResult<[UInt8]?>
+    _ resource: Resource, _ type: ResourceType, _ found: QueryResult<[UInt8]?>, id: String = ""
   ) -> Step {
     var step = Step(resource: resource, watch: found.watch)
     guard let bytes = found.value else { return step }
@@ -134,7 +134,7 @@ struct Exporter {
     nonce &+= 1
     let digits = String(nonce, radix: 16)
     step.response = StreamMessage.Response(
-      nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: id,
+      nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: type.onlyID ?? id,
       resource: .init(typeURL: type.url, content: EncodedMessage(bytes: bytes)),
       operation: StreamMessage.Response.upsert)
     return step

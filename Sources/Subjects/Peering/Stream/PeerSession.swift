@@ -156,6 +156,7 @@ final class PeerSession: @unchecked Sendable {
       }
       if watches[resource] == nil { exporter.changed(resource) }
       if let response = step.response { send(response) }
+      if !step.dropped.isEmpty { forgetRefusals(except: exporter.names.services, .outgoing) }
     }
     proceedLater()
   }
@@ -256,6 +257,9 @@ final class PeerSession: @unchecked Sendable {
     }
     self.importer = importer
     if response.typeURL == ResourceType.trustBundle.url { refusedBundle = refusal == nil ? nil : response }
+    if response.typeURL == ResourceType.serviceList.url, refusal == nil {
+      forgetRefusals(except: importer.listed, .incoming)
+    }
     note(response.id, .incoming, refusal: refusal?.message)
     return refusal
   }
@@ -282,6 +286,11 @@ final class PeerSession: @unchecked Sendable {
       isWriting = false
       finish()
     }
+  }
+
+  private func forgetRefusals(except services: [String], _ direction: StreamRefusals.Direction) {
+    refusals.keep(only: services, direction)
+    report { $0.refusal = refusals.first }
   }
 
   private func note(_ id: String, _ direction: StreamRefusals.Direction, refusal: String?) {

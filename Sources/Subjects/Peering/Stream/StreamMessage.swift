@@ -113,6 +113,16 @@ enum ResourceType: String, CaseIterable {
 
   var url: String { "type.googleapis.com/hashicorp.consul.internal." + rawValue }
 
+  /// The id of a type that has a single resource.
+  var onlyID: String? {
+    switch self {
+    case .service: nil
+    case .serviceList: "exported-service-list"
+    case .trustBundle: "roots"
+    case .serverAddresses: "server-addrs"
+    }
+  }
+
   init?(url: String) {
     guard let type = Self.allCases.first(where: { $0.url == url }) else { return nil }
     self = type

@@ -47,6 +47,16 @@ import Testing
     #expect(cluster.logged.isEmpty && link.status == nil && link.isReading)
   }
 
+  @Test func aRefusedServiceIsNoProblemOnceItIsNoLongerExported() {
+    defer { cluster.stop() }
+    let link = cluster.accept()
+    link.receive(.web { node, _, _ in node.node = "" })
+    link.receive(.resource(.serviceList, "list", NameList(names: ["web"])))
+    #expect(cluster.peering("west")?.streamStatus?.problem != "")
+    link.receive(.resource(.serviceList, "list", NameList(names: ["db"])))
+    #expect(cluster.peering("west")?.streamStatus?.problem == "")
+  }
+
   @Test func aPeerCannotWriteUnderAnotherNameOrConfigureProxies() throws {
     defer { cluster.stop() }
     let local = cluster.instances()
