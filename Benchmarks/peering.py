@@ -40,7 +40,7 @@ def resolves(agent: Agent, name: str) -> bool:
 def first_sync(east: Agent, west: Agent, count: int) -> Figures:
     """Services are sent in the order of their names. Meanwhile a local client of the importer keeps writing."""
     last = max(f"s{number}" for number in range(count))
-    writes = []
+    writes: list[float] = []
     began = time.monotonic()
     east.put("/v1/config", {"Kind": "exported-services", "Name": "default",
                             "Services": [{"Name": "*", "Consumers": [{"Peer": "west"}]}]})
