@@ -100,7 +100,7 @@ extension RaftCore {
     let pause = progress.heartbeatFailures == 0 ? 0 : Progress.backoff(failures: progress.heartbeatFailures)
     progress.heartbeatAt = now + max(period, min(pause, timing.heartbeat / 2))
     // A heartbeat that reaches a Consul server while it stores its new term makes it a follower again.
-    let isTakingOver = leadership?.transfer.map { $0.timeoutNowSent && $0.target == progress.server.id } ?? false
+    let isTakingOver = leadership?.transfer?.target == progress.server.id && progress.matchIndex == log.lastIndex
     if !isTakingOver, force || progress.heartbeatsInFlight < Self.heartbeatsInFlightMax {
       progress.heartbeatsInFlight += 1
       let round = leadership?.round ?? 0
@@ -130,6 +130,7 @@ extension RaftCore {
     }
     leadership?.progress[position] = progress
     concludeVerification(now: now)
+    advanceTransfer(now: now)
   }
 
   // MARK: Snapshots for followers that are too far behind (the paper, section 7)

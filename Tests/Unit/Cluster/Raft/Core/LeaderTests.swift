@@ -181,6 +181,27 @@ import Testing
     #expect(effects.contains { if case .transferFinished(.success) = $0 { true } else { false } })
   }
 
+  @Test func aTransferWaitsForTheHeartbeatsThatAreOnTheirWay() throws {
+    func sendsTimeoutNow(_ requests: [OutgoingRequest]) -> Bool {
+      requests.contains { if case .timeoutNow = $0.body { true } else { false } }
+    }
+    var harness = CoreHarness()
+    harness.lead()
+    var unanswered: OutgoingRequest?
+    while unanswered == nil {
+      for request in harness.timeOut().requests {
+        if case .heartbeat = request.body, request.to.id == "c" {
+          unanswered = request
+        } else {
+          _ = harness.accept(request)
+        }
+      }
+    }
+    #expect(!sendsTimeoutNow(harness.step(.transferLeadership(to: "c")).requests))
+    let answered = harness.accept(try #require(unanswered))
+    #expect(sendsTimeoutNow(answered.requests))
+  }
+
   @Test func theTargetOfATransferGetsNoHeartbeatsUntilItIsOver() {
     var harness = CoreHarness()
     harness.lead()
