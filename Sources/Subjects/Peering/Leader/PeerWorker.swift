@@ -112,7 +112,7 @@ final class PeerWorker: @unchecked Sendable {
         if case .failure(let status) = result {
           failed(status, peering, at: address, wasOpen: false)
         } else {
-          connection.send(StreamMessage(open: .init(peeringID: peering.peerID, secret: secret, remote: context.remote)))
+          connection.send(PeerMessage(open: .init(peeringID: peering.peerID, secret: secret, remote: context.remote)))
           run(peering, on: connection, address: address)
         }
         proceed()

@@ -134,7 +134,7 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
         deadline.cancel()
         connection.onChange = nil
         guard case .message(let bytes) = event, bytes.count <= Self.openBytesMax,
-          let open = (try? StreamMessage(protobuf: bytes))?.open
+          let open = (try? PeerMessage(protobuf: bytes))?.open
         else { return refuse(GRPCStatus(.invalidArgument, "first message when initiating a peering must be: Open")) }
         admit(open, connection, refuse: refuse) { decided(.success($0)) }
       }
@@ -143,7 +143,7 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
   }
 
   private func admit(
-    _ open: StreamMessage.Open, _ connection: PeerConnection, refuse: @escaping (GRPCStatus) -> Void,
+    _ open: PeerMessage.Open, _ connection: PeerConnection, refuse: @escaping (GRPCStatus) -> Void,
     admitted: @escaping (String) -> Void
   ) {
     guard isLeading else {
@@ -152,7 +152,7 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
     switch StreamAdmission(open, in: context.store.current) {
     case .refused(let status): refuse(status)
     case .deleted(let status):
-      connection.send(StreamMessage(terminated: EmptyMessage()))
+      connection.send(PeerMessage(terminated: EmptyMessage()))
       refuse(status)
     case .afterPromoting(let command):
       context.commit(command) { [self] error in

@@ -11,11 +11,11 @@ enum StreamAdmission {
   case deleted(GRPCStatus)
   case refused(GRPCStatus)
 
-  init(_ open: StreamMessage.Open, in state: StateSnapshot) {
+  init(_ open: PeerMessage.Open, in state: StateSnapshot) {
     self = Self.decide(open, state.tables)
   }
 
-  private static func decide(_ open: StreamMessage.Open, _ tables: Tables) -> Self {
+  private static func decide(_ open: PeerMessage.Open, _ tables: Tables) -> Self {
     if open.peeringID.isEmpty {
       return .refused(GRPCStatus(.invalidArgument, "initial subscription request must specify a PeerID"))
     }

@@ -17,7 +17,7 @@ struct Exporter {
   struct Step {
     var resource: Resource
     /// Nil if the peer has this version, or needs none.
-    var response: StreamMessage.Response?
+    var response: PeerMessage.Response?
     /// When the resource has to be evaluated again.
     var watch: [WatchPoint]
     /// Resources that are no longer exported.
@@ -133,10 +133,10 @@ struct Exporter {
     guard resources.updateValue(hash, forKey: resource) != .some(hash) else { return step }
     nonce &+= 1
     let digits = String(nonce, radix: 16)
-    step.response = StreamMessage.Response(
+    step.response = PeerMessage.Response(
       nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: type.onlyID ?? id,
       resource: .init(typeURL: type.url, content: EncodedMessage(bytes: bytes)),
-      operation: StreamMessage.Response.upsert)
+      operation: PeerMessage.Response.upsert)
     return step
   }
 }

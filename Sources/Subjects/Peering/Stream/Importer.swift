@@ -26,7 +26,7 @@ struct Importer {
     }
 
     /// Whether the resource can be planned before this batch is applied.
-    func admits(_ response: StreamMessage.Response) -> Bool {
+    func admits(_ response: PeerMessage.Response) -> Bool {
       if isClosed { return false }
       return response.typeURL == ResourceType.service.url ? !services.contains(response.id.folded) : services.isEmpty
     }
@@ -66,13 +66,13 @@ struct Importer {
 
   /// Adds the commands for a resource to a batch that admits it. A refused resource adds none.
   mutating func plan(
-    _ response: StreamMessage.Response, in state: StateSnapshot, into batch: inout Batch
+    _ response: PeerMessage.Response, in state: StateSnapshot, into batch: inout Batch
   ) throws(ResourceRefusal) {
     guard let type = ResourceType(url: response.typeURL), subscriptions.contains(type) else {
       throw .invalid("this cluster has not subscribed to that type of resource")
     }
     if response.nonce.isEmpty { throw .invalid("the response has no nonce") }
-    guard response.operation == StreamMessage.Response.upsert else { throw .invalid("the operation is not an upsert") }
+    guard response.operation == PeerMessage.Response.upsert else { throw .invalid("the operation is not an upsert") }
     guard let resource = response.resource else { throw .invalid("the response has no resource") }
     guard resource.typeURL == type.url else { throw .unusable("the resource is not of the announced type") }
     let bytes = resource.content.bytes

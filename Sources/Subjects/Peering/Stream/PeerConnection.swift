@@ -86,7 +86,7 @@ final class PeerConnection: @unchecked Sendable {
   var canSend: Bool { unsent < Self.unsentBytes }
   var isClogged: Bool { unsent > Self.unsentBytesMax }
 
-  func send(_ message: StreamMessage) {
+  func send(_ message: PeerMessage) {
     guard let link = inbox.withLock({ $0.link }) else { return }
     let bytes = message.protobuf()
     let size = bytes.count + Self.messageOverhead

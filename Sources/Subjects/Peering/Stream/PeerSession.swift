@@ -38,9 +38,9 @@ final class PeerSession: @unchecked Sendable {
   private var subscriptions: Set<ResourceType> = []
   private var watches: [Exporter.Resource: Watch] = [:]
   /// Taken from the connection, but not admitted to the batch that is being written.
-  private var held: StreamMessage.Response?
+  private var held: PeerMessage.Response?
   /// A refused bundle becomes valid once the owner of its trust domain has announced the same roots.
-  private var refusedBundle: StreamMessage.Response?
+  private var refusedBundle: PeerMessage.Response?
   private var refusals = StreamRefusals()
   private var throttle = LogThrottle()
   private var isWriting = false
@@ -63,7 +63,7 @@ final class PeerSession: @unchecked Sendable {
   func start() {
     if !peering.isDialer { confirm() }
     for type in Importer.subscriptions(of: peering) {
-      connection.send(StreamMessage(request: .init(peeringID: peering.peerID, typeURL: type.url)))
+      connection.send(PeerMessage(request: .init(peeringID: peering.peerID, typeURL: type.url)))
     }
     timer = context.loop.scheduleRepeatedTask(initialDelay: Self.heartbeatInterval, delay: Self.heartbeatInterval) {
       [self] _ in tick()
@@ -74,7 +74,7 @@ final class PeerSession: @unchecked Sendable {
 
   /// Tells the peer that this cluster has deleted the peering.
   func terminate() {
-    connection.send(StreamMessage(terminated: EmptyMessage()))
+    connection.send(PeerMessage(terminated: EmptyMessage()))
     close(.ok)
   }
 
@@ -120,7 +120,7 @@ final class PeerSession: @unchecked Sendable {
     if silentIntervals >= Self.silentIntervalsMax {
       return fail(GRPCStatus(.deadlineExceeded, "the peer has sent no heartbeat for two minutes"))
     }
-    connection.send(StreamMessage(heartbeat: EmptyMessage()))
+    connection.send(PeerMessage(heartbeat: EmptyMessage()))
     guard !isWriting, let bundle = refusedBundle else { return }
     var batch = Importer.Batch()
     if plan(bundle, into: &batch) == nil { write(batch, answers: []) }
@@ -166,12 +166,12 @@ final class PeerSession: @unchecked Sendable {
     proceedLater()
   }
 
-  private func send(_ response: StreamMessage.Response) {
+  private func send(_ response: PeerMessage.Response) {
     // The peer would end the stream, and with it the exports of all other services.
     guard response.resource?.content.bytes.count ?? 0 <= Self.resourceBytesMax else {
       return note(response.id, .outgoing, refusal: "it is larger than the 8 MiB that a peer accepts")
     }
-    connection.send(StreamMessage(response: response))
+    connection.send(PeerMessage(response: response))
     refusals.sent(response)
     PeeringMetrics.sent.increment()
     report {
@@ -184,7 +184,7 @@ final class PeerSession: @unchecked Sendable {
 
   private func receive() {
     var batch = Importer.Batch()
-    var answers: [StreamMessage.Request] = []
+    var answers: [PeerMessage.Request] = []
     var isDrained = false
     for _ in 0..<Self.turn where ending == nil && !isDrained && held.map(batch.admits) != false {
       if let response = held.take() {
@@ -209,7 +209,7 @@ final class PeerSession: @unchecked Sendable {
       }
       return
     }
-    guard let message = try? StreamMessage(protobuf: bytes) else {
+    guard let message = try? PeerMessage(protobuf: bytes) else {
       return fail(GRPCStatus(.internal, "a message of the stream does not decode"))
     }
     silentIntervals = 0
@@ -225,7 +225,7 @@ final class PeerSession: @unchecked Sendable {
     if message.request == nil { report { $0.status.lastReceive = WallClock.now() } }
   }
 
-  private func handle(_ request: StreamMessage.Request) {
+  private func handle(_ request: PeerMessage.Request) {
     func refuse(_ reason: String) { fail(GRPCStatus(.invalidArgument, reason)) }
     guard let type = ResourceType(url: request.typeURL) else {
       return refuse("subscription request to unknown resource URL: \(request.typeURL.excerpt)")
@@ -245,7 +245,7 @@ final class PeerSession: @unchecked Sendable {
     exporter.subscribe(to: type)
   }
 
-  private func plan(_ response: StreamMessage.Response, into batch: inout Importer.Batch) -> ResourceRefusal? {
+  private func plan(_ response: PeerMessage.Response, into batch: inout Importer.Batch) -> ResourceRefusal? {
     let state = context.store.current
     var importer = importer.take() ?? Importer(peering, in: state)
     var refusal: ResourceRefusal?
@@ -265,13 +265,13 @@ final class PeerSession: @unchecked Sendable {
   }
 
   /// Logs a batch, then removes the nodes that it has left empty, and then answers the peer.
-  private func write(_ batch: Importer.Batch, answers: [StreamMessage.Request]) {
+  private func write(_ batch: Importer.Batch, answers: [PeerMessage.Request]) {
     isWriting = true
     commit(batch.commands) { [self] in
       commit(importer?.removals(ofVacated: batch.vacatedNodes, in: context.store.current) ?? []) { [self] in
         isWriting = false
         report { $0.status.importedServices = importer?.listed ?? [] }
-        for answer in answers { connection.send(StreamMessage(request: answer)) }
+        for answer in answers { connection.send(PeerMessage(request: answer)) }
         proceedLater()
       }
     }

@@ -21,7 +21,7 @@ struct StreamRefusals {
 
   var first: String? { reasons.values.min() }
 
-  mutating func sent(_ response: StreamMessage.Response) {
+  mutating func sent(_ response: PeerMessage.Response) {
     if unanswered.count >= Self.unansweredMax { unanswered = [:] }
     unanswered[response.nonce] = response.id
   }

@@ -17,7 +17,7 @@ import Testing
     cluster.register("web", id: "web-1", node: "n1")
   }
 
-  static let refused: [(StreamMessage, String)] = [
+  static let refused: [(PeerMessage, String)] = [
     (.web { node, _, _ in node.node = "" }, "no node name"),
     (.web { _, service, _ in service.id = "" }, "no service ID"),
     (.web { _, service, _ in service.service = "db" }, "another service"),
@@ -109,7 +109,7 @@ import Testing
     cluster.export(["web"], to: "west")
     let link = cluster.accept()
     link.isRead = false
-    link.receive(StreamMessage(request: .init(typeURL: ResourceType.service.url)))
+    link.receive(PeerMessage(request: .init(typeURL: ResourceType.service.url)))
     for number in 0..<400 {
       cluster.register("web", id: "web-\(number)", node: "n1")
       cluster.loop.run()
@@ -121,7 +121,7 @@ import Testing
     defer { cluster.stop() }
     let local = cluster.instances()
     var random = SeededRandom(seed: 1)
-    let samples = [StreamMessage.web(), .resource(.serviceList, "list", NameList(names: ["web", "db"]))].map {
+    let samples = [PeerMessage.web(), .resource(.serviceList, "list", NameList(names: ["web", "db"]))].map {
       $0.protobuf()
     }
     var link = cluster.accept()

@@ -85,7 +85,7 @@ final class PeeredCluster: PeerTransport, @unchecked Sendable {
   func accept(id: String = "accepted", secret: Secret = secret) -> MemoryLink {
     let link = MemoryLink(loop)
     link.events = manager.accept(link)
-    link.receive(StreamMessage(open: .init(peeringID: id, secret: secret)))
+    link.receive(PeerMessage(open: .init(peeringID: id, secret: secret)))
     return link
   }
 
@@ -160,14 +160,14 @@ final class MemoryLink: PeerLink, @unchecked Sendable {
   var other: MemoryLink?
   /// Whether the other side reads what is sent here.
   var isRead = true
-  private(set) var sent: [StreamMessage] = []
+  private(set) var sent: [PeerMessage] = []
   private(set) var isReading = true
   private(set) var status: GRPCStatus?
 
   init(_ loop: EmbeddedEventLoop) { self.loop = loop }
 
   func send(_ message: [UInt8], written: @escaping @Sendable () -> Void) {
-    if other == nil, let decoded = try? StreamMessage(protobuf: message) { sent.append(decoded) }
+    if other == nil, let decoded = try? PeerMessage(protobuf: message) { sent.append(decoded) }
     guard isRead else { return }
     loop.scheduleTask(in: .milliseconds(1)) { [self] in
       other?.events?(.message(message))
@@ -182,7 +182,7 @@ final class MemoryLink: PeerLink, @unchecked Sendable {
     loop.scheduleTask(in: .milliseconds(2)) { [self] in other?.events?(.closed(status)) }
   }
 
-  func receive(_ message: StreamMessage) { receive(message.protobuf()) }
+  func receive(_ message: PeerMessage) { receive(message.protobuf()) }
 
   func receive(_ bytes: [UInt8]) {
     events?(.message(bytes))
@@ -193,7 +193,7 @@ final class MemoryLink: PeerLink, @unchecked Sendable {
   func cut() { events.take()?(.closed(GRPCStatus(.unavailable, "connection reset"))) }
 }
 
-extension StreamMessage {
+extension PeerMessage {
   static func resource(_ type: ResourceType, _ id: String, _ content: some ProtobufMessage) -> Self {
     let packed = Packed(typeURL: type.url, content: EncodedMessage(bytes: content.protobuf()))
     return Self(

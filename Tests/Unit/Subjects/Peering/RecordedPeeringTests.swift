@@ -47,7 +47,7 @@ import Testing
       cluster.loop.run()
       link = try #require(cluster.links.first)
     } else {
-      let open = try #require(try StreamMessage(protobuf: Self.bytes(received[0])).open)
+      let open = try #require(try PeerMessage(protobuf: Self.bytes(received[0])).open)
       cluster.addPeering(peer, dials: false, id: open.peeringID)
       link = cluster.accept(id: open.peeringID)
     }
@@ -78,7 +78,7 @@ import Testing
 
   @Test func aPeerCannotAddARootToTheTrustDomainOfAnother() throws {
     let bundles = try Self.entries("conversation").filter { $0["kind"] as? String == "message" }
-      .compactMap { try? StreamMessage(protobuf: Self.bytes($0)).response }
+      .compactMap { try? PeerMessage(protobuf: Self.bytes($0)).response }
       .filter { $0.typeURL == ResourceType.trustBundle.url }
       .compactMap { try? TrustBundle(protobuf: $0.resource?.content.bytes ?? []) }
     let genuine = try #require(bundles.first)

@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 
 /// A message of the replication stream (wire/peering.md, "The stream"). Exactly one of its parts is set.
-struct StreamMessage: ProtobufMessage, Sendable, Equatable {
+struct PeerMessage: ProtobufMessage, Sendable, Equatable {
   /// The dialer's first message.
   struct Open: ProtobufMessage, Sendable, Equatable {
     var peeringID = ""
