@@ -190,6 +190,8 @@ package final class Agent: Sendable {
       logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])
     }
     let permissions = try SocketPermissions(configuration)
+    // Before the API can fire an event, which would otherwise find no handler.
+    try startRemoteExec()
     // Nothing is synced until all sockets are open. Clients that register something earlier wait for the catalog.
     local.pauseSync()
     local.start()
@@ -205,7 +207,6 @@ package final class Agent: Sendable {
     cluster.observeServers { [local] in local.serversAvailable() }
     cacheRoots(configuration)
     try watches.follow(configuration)
-    try startRemoteExec()
     automatic?.observe { [weak self] in self?.automaticSettingsChanged() }
     logger.info(
       "\(MatchedPhrase.Output.agentRunning)",
