@@ -46,6 +46,8 @@ package struct ForwardingContext: Sendable {
 
   package var allowsLocalTokens: Bool
   package var state: StateSnapshot
+  /// The token of the query; empty for the anonymous one, and for writes.
+  package var token = ""
 
   package init(allowsLocalTokens: Bool, state: StateSnapshot) {
     self.allowsLocalTokens = allowsLocalTokens

@@ -8,9 +8,10 @@ import ProconsulServer
 extension ClusterBackend {
   /// The query to send to the primary datacenter instead; nil if this datacenter answers it.
   func forPrimary<Query: ReadQuery>(_ query: Query, _ options: QueryOptions) -> (query: Query, options: QueryOptions)? {
-    guard let secondary = server?.secondary, isOwn(options.datacenter),
-      let redirected = query.forPrimary(secondary.view)
-    else { return nil }
+    guard let secondary = server?.secondary, isOwn(options.datacenter) else { return nil }
+    var here = secondary.view
+    here.token = options.token
+    guard let redirected = query.forPrimary(here) else { return nil }
     var options = options
     options.datacenter = secondary.primary.name
     return (redirected, options)

@@ -43,6 +43,10 @@ extension TokenRead {
   }
 }
 
+// Only a datacenter that has a token knows which policies and roles it may read.
+extension PolicyResolve { package func forPrimary(_ here: ForwardingContext) -> Self? { here.hasToken ? nil : self } }
+extension RoleResolve { package func forPrimary(_ here: ForwardingContext) -> Self? { here.hasToken ? nil : self } }
+
 extension TokenList {
   /// The primary's local tokens do not belong to this datacenter.
   package func forPrimary(_ here: ForwardingContext) -> TokenList? {
@@ -67,6 +71,10 @@ extension WriteContext {
 }
 
 extension ForwardingContext {
+  fileprivate var hasToken: Bool {
+    state.aclTokenRow(secret: token.isEmpty ? ACLToken.anonymousSecret : Secret(token)) != nil
+  }
+
   /// Whether the token exists here and is local.
   func isLocalToken(accessor: String) -> Bool { state.aclToken(accessor: accessor).value?.local ?? false }
   func isLocalToken(secret: Secret) -> Bool { state.aclTokenRow(secret: secret)?.value.local ?? false }
