@@ -16,6 +16,7 @@ package enum MatchedPhrase {
   package static let noPathToDatacenter = "No path to datacenter"
   /// Sent by servers that lack an RPC method; our DNS server treats it as an empty result.
   package static let unknownMethod = "can't find method"
+  package static let unknownEntryKind = "invalid config entry kind"
 
   // MARK: Rate limits
 

@@ -137,6 +137,10 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
         state.answer = nil
         state.isAnswered = true
         return (isNew ? Array(state.dependents.values) : [], Self.interval)
+      case .failure(let error) where error.description.contains(MatchedPhrase.unknownEntryKind):
+        // Servers of an older Consul have no entry of this kind.
+        defer { state.isAnswered = true }
+        return (state.isAnswered ? [] : Array(state.dependents.values), Self.interval)
       case .failure:
         // This includes a deleted token: its proxies' streams close soon, and Envoy keeps its configuration.
         state.failures += 1

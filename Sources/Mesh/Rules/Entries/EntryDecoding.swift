@@ -40,7 +40,7 @@ extension ConfigEntry {
     guard let name = value.string else { throw ConfigEntryError("Kind must be a string, such as \"service-defaults\"") }
     guard let kind = ConfigEntryKind(rawValue: name) else {
       // Clients match this phrase to detect servers that do not know a kind.
-      let text = "invalid config entry kind: \(name)"
+      let text = "\(MatchedPhrase.unknownEntryKind): \(name)"
       throw ConfigEntryError(EnterpriseMesh.refusal(ofKind: name).map { "\(text): \($0)" } ?? text)
     }
     return kind

@@ -54,7 +54,9 @@ package struct ConfigEntryQuery: RPCReadRequest {
   }
 
   fileprivate func knownKind() throws(ServerError) -> ConfigEntryKind {
-    guard let known = ConfigEntryKind(rawValue: kind) else { throw .invalid("invalid config entry kind: \(kind)") }
+    guard let known = ConfigEntryKind(rawValue: kind) else {
+      throw .invalid("\(MatchedPhrase.unknownEntryKind): \(kind)")
+    }
     return known
   }
 

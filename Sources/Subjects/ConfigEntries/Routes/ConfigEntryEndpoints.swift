@@ -38,7 +38,7 @@ enum ConfigEntries {
     let options = request.readOptions(exchange)
     if kindName.isEmpty { return listAll(options, exchange) }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
-      return exchange.failRead(HTTPError.server("invalid config entry kind: \(kindName)"))
+      return exchange.failRead(HTTPError.server("\(MatchedPhrase.unknownEntryKind): \(kindName)"))
     }
     guard let name else {
       let filter = request.query["filter"] ?? ""
@@ -85,7 +85,7 @@ enum ConfigEntries {
     let (kindName, name) = target(request)
     guard let name else { throw .notFound("The path names no config entry; use /v1/config/KIND/NAME") }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
-      throw .badRequest("invalid config entry kind: \(kindName)")
+      throw .badRequest("\(MatchedPhrase.unknownEntryKind): \(kindName)")
     }
     let expected = try request.unsignedParameter("cas")
     exchange.write(ConfigEntryDelete(kind, name, expectedIndex: expected), datacenter: "") { isDeleted in
