@@ -111,7 +111,13 @@ extension Translation {
     let namespace = ServiceName(caller.name).namespace
     let pattern = "spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)"
     guard readsRequests, !caller.peer.isEmpty else { return authenticated(as: pattern) }
-    return ["header": .header("x-forwarded-client-cert", .textMatch(regex: "^[^,]+;URI=\(pattern)(?:,.*)?$"))]
+    // The gateway verifies only the first URI of a certificate, and a peer's CA chooses the text around it. With Consul's
+    // pattern, which takes any URI, one peer could pass as another.
+    let regex =
+      callers.peers.count > 1
+      ? #"^(?:(?:By|Hash)=[^;,"]*;|(?:Cert|Chain|Subject)="(?:[^"\\]|\\.)*";)*URI=\#(pattern)(?:[;,].*)?$"#
+      : "^[^,]+;URI=\(pattern)(?:,.*)?$"
+    return ["header": .header("x-forwarded-client-cert", .textMatch(regex: regex))]
   }
 
   private func authenticated(as pattern: String) -> Dynamic {
