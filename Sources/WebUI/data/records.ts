@@ -1,5 +1,7 @@
 // The records of the API that several views show, with the fields that they use.
 
+import { hostPort } from "./text";
+
 export type Health = "passing" | "warning" | "critical";
 export type Metadata = Record<string, string> | null;
 
@@ -11,7 +13,7 @@ export interface Check {
 export interface CatalogNode { ID: string; Node: string; Address: string; Meta: Metadata; TaggedAddresses: Metadata }
 
 export interface Upstream {
-  DestinationType?: string; DestinationName: string; DestinationPort?: string; Datacenter?: string;
+  DestinationType?: string; DestinationName: string; DestinationPort?: string; DestinationPeer?: string; Datacenter?: string;
   LocalBindAddress?: string; LocalBindPort?: number; LocalBindSocketPath?: string;
 }
 
@@ -25,6 +27,9 @@ export interface Service {
 export const defaultPort = ({ Port, Ports }: Service): number | undefined => Port || Ports?.find((one) => one.Default)?.Port;
 
 export interface Instance { Node: CatalogNode; Service: Service; Checks: Check[] }
+
+export const instanceAddress = ({ Node, Service }: Instance): string => hostPort(Service.Address || Node.Address, defaultPort(Service));
+export const instanceIdentity = ({ Node, Service }: Instance): string => `${Node.Node}/${Service.ID}`;
 
 export interface ServiceSummary {
   /** Set for services imported from a peer. */

@@ -3,7 +3,7 @@ import { goneSince, hasACLs, send, token } from "./agent";
 import { useStore } from "./store";
 
 /** What a token has to be allowed to write. */
-export type Right = [resource: "key" | "service" | "node" | "intention" | "session" | "acl" | "mesh", name?: string];
+export type Right = [resource: "key" | "service" | "node" | "intention" | "session" | "acl" | "mesh" | "peering", name?: string];
 
 /** Undefined until the agent has answered. */
 export function useMayWrite([resource, name]: Right): boolean | undefined {

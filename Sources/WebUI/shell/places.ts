@@ -1,12 +1,12 @@
 import { Access } from "../views/access/Access";
 import { Cluster } from "../views/cluster/Cluster";
-import { Peers } from "../views/cluster/Peers";
 import { Sessions } from "../views/cluster/Sessions";
 import { ConfigEntries } from "../views/config/ConfigEntries";
 import { Intentions } from "../views/intentions/Intentions";
 import { Keys } from "../views/keys/Keys";
 import { Nodes } from "../views/nodes/Nodes";
 import { Overview } from "../views/Overview";
+import { Peers } from "../views/peers/Peers";
 import { Services } from "../views/services/Services";
 
 interface Place {

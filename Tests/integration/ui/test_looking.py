@@ -4,7 +4,7 @@ import urllib.parse
 
 import pytest
 from axe_playwright_python.base import AXE_SCRIPT
-from harness import Agent, get
+from harness import Agent, get, wait_until
 from playwright.sync_api import expect
 
 from .datacenter import MANAGEMENT
@@ -175,3 +175,18 @@ def test_the_page_says_that_its_agent_is_gone_and_recovers(browser, binary):
         agent.register("after", "after", agent.ip, 80)
         browser.sees("after")
         browser.misses("has not answered")
+
+
+def test_a_peering_shows_its_imports_and_its_problem(browser, dc):
+    with Agent(dc.agent.binary, "127.79.0.2", {"datacenter": "east", "ports": {"grpc_tls": 8503}}) as east:
+        east.register("ledger", "ledger-1", "192.0.2.77", 80)
+        token = wait_until("a token", lambda: east.cli("peering", "generate-token", "-name=shop", check=False).stdout.strip())
+        dc.agent.cli("peering", "establish", "-name=east", f"-peering-token={token}", token=MANAGEMENT)
+        east.cli("services", "export", "-name=ledger", "-consumer-peers=shop")
+        browser.open("peers/east", "active")
+        browser.page.get_by_text("ledger", exact=True).click()
+        browser.sees("192.0.2.77:80")
+    browser.open("peers/east")
+    browser.sees("127.79.0.2:8503", ".banner.critical")
+    browser.press("Delete…", "Delete")
+    browser.sees("No peerings")

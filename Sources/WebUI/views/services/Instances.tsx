@@ -1,7 +1,7 @@
 import { agent, Call, datacenter, url } from "../../data/agent";
 import { healthOf, reason, worstCheck } from "../../data/health";
-import { defaultPort, Instance } from "../../data/records";
-import { dotted, hostPort } from "../../data/text";
+import { Instance, instanceAddress, instanceIdentity } from "../../data/records";
+import { dotted } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
 import { SearchedList } from "../../parts/List";
 import { Notice } from "../../parts/Loaded";
@@ -9,9 +9,6 @@ import { Facts, Section, Split } from "../../parts/Page";
 import { Checks, Status } from "../../parts/Status";
 import { go, page } from "../../shell/route";
 import { instancePage } from "./links";
-
-const address = ({ Node, Service }: Instance) => hostPort(Service.Address || Node.Address, defaultPort(Service));
-const identity = ({ Node, Service }: Instance) => `${Node.Node}/${Service.ID}`;
 
 function Deregistration({ instance: { Node, Service, Checks } }: { instance: Instance }): JSX.Element {
   const isOwn = Node.Node === agent.node && datacenter.value === agent.datacenter;
@@ -35,7 +32,7 @@ function Detail({ instance }: { instance: Instance }): JSX.Element {
     <div className="bar"><h2 className="gap">{Service.ID}</h2>{Service.ID !== "consul" && <Deregistration instance={instance} />}</div>
     <Checks checks={instance.Checks} />
     <Facts facts={{
-      Address: <code>{address(instance)}</code>, Node: <a href={page("nodes", Node.Node)}>{Node.Node}</a>, Tags: dotted(...(Service.Tags ?? [])),
+      Address: <code>{instanceAddress(instance)}</code>, Node: <a href={page("nodes", Node.Node)}>{Node.Node}</a>, Tags: dotted(...(Service.Tags ?? [])),
       ...(Service.Ports && { Ports: dotted(...Service.Ports.map((one) => `${one.Name} ${one.Port}${one.Default ? " (default)" : ""}`)) }),
     }} />
     <Section title="Metadata"><Facts facts={Service.Meta} /></Section>
@@ -45,12 +42,12 @@ function Detail({ instance }: { instance: Instance }): JSX.Element {
 /** Unless the address names an instance, the one that is worst off is open. */
 export function Instances({ name, instances, node, id }: { name: string; instances: Instance[]; node?: string; id?: string }): JSX.Element {
   const open = id ? instances.find(({ Node, Service }) => Node.Node === node && Service.ID === id) : instances[0];
-  return <Split detail={open ? <Detail key={identity(open)} instance={open} /> : id && <Notice title="No such instance">It may have been deregistered.</Notice>}>
-    <SearchedList label="instances" items={instances} id={identity} reorders empty="Nothing is registered under this name."
-      text={(one) => dotted(identity(one), address(one), ...(one.Service.Tags ?? []))}
+  return <Split detail={open ? <Detail key={instanceIdentity(open)} instance={open} /> : id && <Notice title="No such instance">It may have been deregistered.</Notice>}>
+    <SearchedList label="instances" items={instances} id={instanceIdentity} reorders empty="Nothing is registered under this name."
+      text={(one) => dotted(instanceIdentity(one), instanceAddress(one), ...(one.Service.Tags ?? []))}
       row={(one) => ({
         to: instancePage(name, one.Node.Node, one.Service.ID) + location.search, name: one.Service.ID,
-        state: <Status health={healthOf(one.Checks)} />, detail: dotted(one.Node.Node, reason(worstCheck(one.Checks)) || address(one)),
+        state: <Status health={healthOf(one.Checks)} />, detail: dotted(one.Node.Node, reason(worstCheck(one.Checks)) || instanceAddress(one)),
         version: healthOf(one.Checks), isCurrent: one === open,
       })} />
   </Split>;

@@ -12,9 +12,12 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
   return <List label="upstreams" items={[...upstreams]} id={([id]) => id}
     empty={<Notice title="No upstreams">List them under <code>proxy.upstreams</code> of the sidecar. Transparent proxies need none.</Notice>}
     row={([, upstream]) => ({
-      to: agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`, name: upstream.DestinationName,
+      to: upstream.DestinationPeer ? page("peers", upstream.DestinationPeer, upstream.DestinationName)
+        : agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`,
+      name: upstream.DestinationName,
       detail: upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
-      aside: dotted(upstream.DestinationType === "prepared_query" && "prepared query", upstream.DestinationPort && `port ${upstream.DestinationPort}`, upstream.Datacenter),
+      aside: dotted(upstream.DestinationType === "prepared_query" && "prepared query", upstream.DestinationPort && `port ${upstream.DestinationPort}`,
+        upstream.Datacenter, upstream.DestinationPeer && `peer ${upstream.DestinationPeer}`),
     })} />;
 }
 
