@@ -1,9 +1,10 @@
 """The examples of the tutorial and the guides work as they are printed. `pages.py` says how to write them."""
 import os
+import subprocess
 import sys
 
 import pytest
-from harness import Agent, program
+from harness import PROJECT, Agent, program
 
 from .pages import Example, Shell, examples
 from .tools import blocks
@@ -39,6 +40,19 @@ def test_the_examples_of_a_guide_print_what_it_shows(shell, binary, guide):
     fragments = [f"-hcl={block}" for block in blocks(page, "hcl")]
     with Agent(binary, name="n1", arguments=fragments, tuned=False):
         shell.follow(page)
+
+
+@pytest.mark.duration(20)
+@pytest.mark.parametrize("proxy", ["envoy", "builtin"])
+def test_one_command_starts_two_peered_clusters(shell, programs, binary, tmp_path, proxy):
+    (programs / "envoy").symlink_to(program("envoy", "Tests/integration/requirements.txt"))
+    variables = {"PROXY": proxy, "PATH": f"{programs}:{os.environ['PATH']}", "TMPDIR": str(tmp_path)}
+    with subprocess.Popen([PROJECT / "examples/start", f"--binary={binary}", "peering"], env=variables, stdout=subprocess.PIPE) as example:
+        try:
+            assert example.stdout.readline().startswith(b"Running.")
+            shell.follow("examples/peering/README.md")
+        finally:
+            example.terminate()
 
 
 def test_a_page_is_split_into_commands_and_their_output():
