@@ -143,7 +143,7 @@ let support: [Target] = [
   module("ProconsulCertificates", at: "Sources/Support/Certificates", ["Crypto", "CryptoExtras", "SwiftASN1", "X509"]),
   module(
     "TransportSecurity", at: "Sources/Support/TransportSecurity",
-    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "SwiftASN1"]),
+    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "SwiftASN1", "X509"]),
   module("ProconsulJWT", at: "Sources/Support/JWT", ["Crypto", "CryptoExtras", "ProconsulCodec", "X509"]),
   module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Basics", "Logging", "NIOCore"]),
   module(
@@ -314,7 +314,7 @@ let client: [Target] = [
   module(
     "ConsulClient", at: "Sources/Client/ConsulClient",
     ["Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulFiles"],
-    optional: dependencies(["NIOSSL", "SwiftASN1", "TransportSecurity", "X509"], trait: "TLS")),
+    optional: dependencies(["NIOSSL", "TransportSecurity"], trait: "TLS")),
   module(
     "ConsulLifecycle", at: "Sources/Client/ConsulLifecycle", ["ConsulClient", "Logging", "Model", "ServiceLifecycle"]),
   module(
@@ -345,7 +345,10 @@ let commandLine: [Target] = [
 let testSupport: [Target] = [
   module(
     "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
-    ["Model", "ProconsulKernel", "ProconsulStore", "ProconsulSubjects"]),
+    [
+      "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGRPC", "ProconsulKernel", "ProconsulRaft",
+      "ProconsulStore", "ProconsulSubjects",
+    ]),
   module(
     "ProconsulTestSupport", at: "Tests/Support/Common",
     ["Basics", "Logging", "Model", "NIOCore", "ProconsulRPCFraming"]),
@@ -379,7 +382,7 @@ let unitTests: [Target] = [
     ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1"]),
   tests(
     "TransportSecurityTests", at: "Tests/Unit/Support/TransportSecurity",
-    ["NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCertificates", "TransportSecurity"]),
+    ["Basics", "NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCertificates", "TransportSecurity"]),
   tests(
     "ProconsulFileDescriptorsTests", at: "Tests/Unit/Support/FileDescriptors",
     ["Logging", "NIOCore", "NIOEmbedded", "ProconsulFileDescriptors"]),
@@ -395,7 +398,7 @@ let unitTests: [Target] = [
     "ProconsulRaftTests", at: "Tests/Unit/Cluster/Raft", ["Basics", "Logging", "ProconsulRaft", "ProconsulSimulation"]),
   tests(
     "ProconsulGossipTests", at: "Tests/Unit/Cluster/Gossip",
-    ["Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulGossip", "ProconsulTestSupport"]),
+    ["Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulGossip", "ProconsulTestSupport"]),
   tests(
     "ProconsulRPCFramingTests", at: "Tests/Unit/Cluster/RPCFraming",
     ["Basics", "Model", "NIOCore", "ProconsulRPCFraming", "ProconsulTestSupport"]),

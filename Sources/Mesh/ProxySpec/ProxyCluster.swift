@@ -206,4 +206,6 @@ package struct EndpointSource: Record, Hashable {
 package enum GatewaySide: String, FieldChoice {
   case none = ""
   case local, remote
+  /// Those in the target's datacenter that lead to its servers.
+  case exposingServers
 }

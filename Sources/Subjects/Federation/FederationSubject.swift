@@ -24,6 +24,9 @@ enum FederationSubject: Subject {
 
   static func addLeaderTasks(to leader: inout LeaderContext) {
     guard leader.components[AuthoritySettings.self] != nil else { return }
+    if leader.secondary == nil, let datacenters = leader.components[FederatedDatacenters.self] {
+      leader.add(FederationPruner(datacenters, leader))
+    }
     leader.add(
       FederationTasks(
         datacenter: leader.datacenter, leader.secondary, store: leader.store, loop: leader.loop, logger: leader.logger,

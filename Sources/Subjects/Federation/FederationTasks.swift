@@ -59,12 +59,15 @@ final class FederationTasks: LeaderTask {
     while !Task.isCancelled {
       let current = store.current
       let gateways = current.meshGateways()
+      let stored = current.federationState(of: datacenter)
+      // The primary forgets a datacenter that was away for long.
+      if stored.value == nil { known = nil }
       do throws(ServerError) {
         let nodes = gateways.value.map { CheckServiceNode($0) }
         if known != nodes { try await publish(nodes) }
         known = nodes
         failures = 0
-        try await change(of: gateways.watch, since: current)
+        try await change(of: gateways.watch + stored.watch, since: current)
       } catch {
         if Task.isCancelled { return }
         failures += 1

@@ -8,6 +8,8 @@ struct InterfaceCredentials: Sendable {
   /// For clients that have no certificate yet.
   let anonymousContext: NIOSSLContext?
   let rpcClientContext: NIOSSLContext?
+  /// For connections through mesh gateways, by the one ALPN protocol that each offers.
+  let gatewayContexts: [String: NIOSSLContext]
   /// For the servers of peered clusters, which trust only the mesh's roots and have no certificate.
   let peeringContext: NIOSSLContext?
   private let certificate: CertificatePair?
@@ -36,6 +38,7 @@ struct InterfaceCredentials: Sendable {
     if found == nil { found = try mesh?.loadCertificate() }
     certificate = found
     rpcClientContext = try Self.rpcClientContext(interface, settings, authorities, certificate, automatic)
+    gatewayContexts = try Self.gatewayContexts(settings, ownAuthorities, found)
     peeringContext = try Self.peeringContext(settings, try mesh?.loadCertificate())
     guard let certificate else {
       serverContext = nil
@@ -82,6 +85,20 @@ struct InterfaceCredentials: Sendable {
     return configuration
   }
 
+  private static func gatewayContexts(
+    _ settings: TLSSettings, _ authorities: [NIOSSLCertificate], _ certificate: CertificatePair?
+  ) throws(TLSError) -> [String: NIOSSLContext] {
+    var configuration = clientConfiguration(settings, authorities, certificate)
+    configuration.certificateVerification = .noHostnameVerification
+    configuration.shutdownTimeout = .seconds(1)
+    var contexts: [String: NIOSSLContext] = [:]
+    for name in settings.gatewayProtocols {
+      configuration.applicationProtocols = [name]
+      contexts[name] = try context(.internalRPC, configuration)
+    }
+    return contexts
+  }
+
   private static func peeringContext(
     _ settings: TLSSettings, _ certificate: CertificatePair?
   ) throws(TLSError) -> NIOSSLContext? {
@@ -120,6 +137,8 @@ struct InterfaceCredentials: Sendable {
       throw .unusable(interface: interface, reason: "\(error)")
     }
   }
+
+  var names: CertificateNames? { certificate?.chain.first.map { CertificateNames($0) } }
 
   var clientConfiguration: TLSConfiguration { Self.clientConfiguration(settings, authorities, certificate) }
 

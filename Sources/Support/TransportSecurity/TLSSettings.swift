@@ -43,6 +43,8 @@ public struct TLSSettings: Sendable, Equatable {
   public var usesAutomaticCertificate = false
   /// The ALPN protocols accepted when a connection begins with the handshake; internal RPC only.
   public var nativeProtocols: [String] = []
+  /// The ALPN protocols of connections through mesh gateways; internal RPC only.
+  package var gatewayProtocols: [String] = []
   /// The agent requests a certificate from the servers (`auto_encrypt.tls`, `auto_config`).
   public var awaitsAutomaticCertificate = false
   /// Without any configured CA, the first request trusts any server (`auto_encrypt.tls`). With `auto_config`, which sends a

@@ -195,6 +195,14 @@ public final class TransportSecurity: Sendable {
   /// The context for connecting to another agent's server port; nil if TLS is not configured.
   public var rpcClientContext: NIOSSLContext? { state.withLock { $0.interfaces[.internalRPC]?.rpcClientContext } }
 
+  /// The context for connecting to a server through a mesh gateway. It verifies the chain, and the caller must verify the name.
+  package func gatewayContext(for protocolName: String) -> NIOSSLContext? {
+    state.withLock { $0.interfaces[.internalRPC]?.gatewayContexts[protocolName] }
+  }
+
+  /// The names in this agent's certificate for internal RPC; nil without one.
+  package var rpcCertificateNames: CertificateNames? { state.withLock { $0.interfaces[.internalRPC] }?.names }
+
   /// Whether servers must present a certificate from a trusted CA, which rules out cleartext connections.
   public func verifiesOutgoing(_ interface: Interface) -> Bool {
     state.withLock { $0.settings[interface].verifiesOutgoing }

@@ -163,7 +163,7 @@ final class SimulatedPool: @unchecked Sendable {
   private func join(_ host: Host, life: Int) {
     guard host.isUp, host.life == life, !host.hasJoined else { return }
     // As from a name service, without the agent's own address.
-    let others = hosts.filter { $0.isServer && $0.address != host.address }.map(\.address)
+    let others = hosts.filter { $0.isServer && $0.address != host.address }.map { GossipRecipient(address: $0.address) }
     change(host) { $0.join(1, others, ignoresOldEvents: true, self.now) }
     carriage.later(Self.joinInterval) { [self] in join(host, life: life) }
   }
@@ -239,7 +239,8 @@ final class SimulatedPool: @unchecked Sendable {
   private func carryOut(_ effect: NetworkEffect, _ host: Host) {
     guard let codec = host.core?.swim.codec else { return }
     switch effect {
-    case .send(let message, let address, let checksum):
+    case .send(let message, let recipient, let checksum):
+      let address = recipient.address
       guard let to = self.host(at: address), let packet = try? codec.seal(message, checksum: checksum, using: &random)
       else {
         return
@@ -247,7 +248,8 @@ final class SimulatedPool: @unchecked Sendable {
       for delay in carriage.datagram(from: host.name, to: to.name) {
         carriage.later(delay) { [self] in receive(packet, at: to, from: host.address) }
       }
-    case .open(let stream, let address, let message, let timeout):
+    case .open(let stream, let recipient, let message, let timeout):
+      let address = recipient.address
       let life = host.life
       guard let to = self.host(at: address),
         let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random),

@@ -1,4 +1,5 @@
 """Two peered clusters with ACLs and TLS, used through their client agents."""
+import base64
 import contextlib
 import json
 
@@ -22,7 +23,9 @@ def peered(binary, folder, servers):
         clusters = []
         for name, prefix in ("east", "127.1"), ("west", "127.2"):
             (folder / name).mkdir()
-            clusters.append(stack.enter_context(secured_cluster(binary, folder / name, prefix, CONFIG, servers=servers)))
+            audit = {"enabled": True, "rpc_enabled": True, "sink": {"main": {"path": "audit.json"}}}
+            cluster = secured_cluster(binary, folder / name, prefix, CONFIG | {"audit": audit}, servers=servers)
+            clusters.append(stack.enter_context(cluster))
         east, west = (cluster.clients[0] for cluster in clusters)
         wait_until("all servers in the catalog", lambda: len(east.get("/v1/catalog/service/consul")) == servers)
         token = wait_until("a token", lambda: east.cli("peering", "generate-token", "-name=west", check=False).stdout.strip())
@@ -48,6 +51,11 @@ def state(cluster, peer):
 
 def diagnosis(cluster):
     return cluster.clients[0].cli("operator", "diagnose", check=False).stdout
+
+
+def decisions(log):
+    events = [json.loads(line)["payload"] for line in log.read_text().split("\n")[:-1]]
+    return {(event["request"]["operation"], event.get("response", {}).get("decision")) for event in events}
 
 
 @pytest.mark.duration(30)
@@ -79,6 +87,11 @@ def test_a_peering_from_its_token_to_its_deletion(binary, tmp_path):
         replayed = client.request("POST", "/v1/peering/establish", {"PeerName": "east", "PeeringToken": token})
         assert replayed.status == 403 and "a new peering token must be generated" in replayed.text
         assert state(west, "east") == "ACTIVE"
+        log = east.servers[0].folder / "audit.json"
+        wait_until("the audit events", lambda: decisions(log) >= {
+            ("PeeringService.GenerateToken", "allowed"), ("PeerStreamService.ExchangeSecret", "allowed"),
+            ("PeerStreamService.ExchangeSecret", "denied"), ("PeerStreamService.StreamResources", "allowed")})
+        assert token not in log.read_text() and json.loads(base64.b64decode(token))["EstablishmentSecret"] not in log.read_text()
 
         # The next stream has to accept the certificate under the new root.
         east.clients[0].put("/v1/connect/ca/configuration",

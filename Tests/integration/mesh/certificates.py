@@ -3,6 +3,7 @@ import datetime
 import json
 import ssl
 import subprocess
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -39,7 +40,7 @@ class OwnAuthority:
         self.config = {"connect": {"ca_provider": "consul", "ca_config": {"private_key": pem(self.root_key)}}}
 
     def context(self, agent: Agent, *uris: str, signer: ec.EllipticCurvePrivateKey | None = None, seconds: int = 3600,
-                is_server: bool = False) -> ssl.SSLContext:
+                is_server: bool = False, subject: x509.Name | None = None, hosts: Sequence[str] = ()) -> ssl.SSLContext:
         """With a certificate that expires in `seconds`; without URIs, with none."""
         made = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER if is_server else ssl.PROTOCOL_TLS_CLIENT)
         made.check_hostname = False
@@ -47,8 +48,11 @@ class OwnAuthority:
         if uris:
             issuer = x509.load_pem_x509_certificate(agent.get("/v1/agent/connect/ca/leaf/web")["CertPEM"].encode()).issuer
             end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)
-            builder = x509.CertificateBuilder(issuer, x509.Name([]), self.leaf_key.public_key(), 7, end - datetime.timedelta(2), end)
-            builder = builder.add_extension(x509.SubjectAlternativeName(map(x509.UniformResourceIdentifier, uris)), True)
+            builder = x509.CertificateBuilder(issuer, subject or x509.Name([]), self.leaf_key.public_key(), 7, end - datetime.timedelta(2), end)
+            names = [*map(x509.UniformResourceIdentifier, uris), *map(x509.DNSName, hosts)]
+            builder = builder.add_extension(x509.SubjectAlternativeName(names), True)
+            # Envoy takes a certificate without this extension for one that may sign others.
+            builder = builder.add_extension(x509.KeyUsage(True, *[False] * 8), True)
             certificate = builder.sign(signer or self.root_key, hashes.SHA256())
             made.load_cert_chain(agent.write("own.pem", pem(self.leaf_key) + certificate.public_bytes(serialization.Encoding.PEM).decode()))
         return made
@@ -75,15 +79,15 @@ def rotate_root(mesh: Mesh) -> None:
     wait_until("there is a new root", lambda: active_root(mesh) != before)
 
 
+def shown_leaf(mesh: Mesh, service: str) -> bytes | None:
+    """The certificate of a service's sidecar, as DER. Each token has its own, so this is `Mesh.leaf` only without ACLs."""
+    address = mesh.at(mesh.agent.get(f"/v1/agent/service/{service}-sidecar-proxy")["Port"])
+    with context_of(mesh, service).wrap_socket(connect(address)) as connection:
+        return connection.getpeercert(binary_form=True)
+
+
 def wait_for_new_leaf(mesh: Mesh, service: str, former: Any) -> None:
     """Until the sidecar of a service shows another certificate than the leaf `former`."""
     wait_until(f"{service} has a new certificate", lambda: mesh.leaf(service)["SerialNumber"] != former["SerialNumber"])
     renewed = x509.load_pem_x509_certificate(mesh.leaf(service)["CertPEM"].encode()).public_bytes(serialization.Encoding.DER)
-    address = mesh.at(mesh.agent.get(f"/v1/agent/service/{service}-sidecar-proxy")["Port"])
-    context = context_of(mesh, service)
-
-    def is_shown() -> bool:
-        with context.wrap_socket(connect(address)) as connection:
-            return connection.getpeercert(binary_form=True) == renewed
-
-    wait_until("its sidecar shows it", is_shown)
+    wait_until("its sidecar shows it", lambda: shown_leaf(mesh, service) == renewed)

@@ -1,13 +1,11 @@
 """Two peered clusters: west calls the services of east through mesh gateways."""
-import ssl
-
 import pytest
+from cryptography import x509
 from harness import wait_until
 
 from .calls import Traffic, ask, connect, greeting, who
-from .certificates import rotate_root
+from .certificates import OwnAuthority, context_of, rotate_root
 from .marks import envoy_only
-from .mesh import Mesh
 from .services import Greeting
 
 GATEWAY = ("-gateway=mesh",)
@@ -15,16 +13,15 @@ GATEWAY = ("-gateway=mesh",)
 
 @pytest.fixture
 def clusters(start_mesh):
-    """East always runs Envoy, since the built-in proxy accepts no calls from peers."""
-    east = Mesh(start_mesh({"datacenter": "east"}).agent, "envoy")
+    east = start_mesh({"datacenter": "east"})
     west = start_mesh({"datacenter": "west"}, "127.77.0.2")
     for mesh in east, west:
         mesh.agent.register("mesh-gateway", "mesh-gateway", mesh.ip, 8443, Kind="mesh-gateway")
     return east, west
 
 
-def peer(east, west):
-    token = wait_until("a token", lambda: east.agent.cli("peering", "generate-token", "-name=west", check=False).stdout.strip())
+def peer(east, west, name="west"):
+    token = wait_until("a token", lambda: east.agent.cli("peering", "generate-token", f"-name={name}", check=False).stdout.strip())
     west.consul("peering", "establish", "-name=east", f"-peering-token={token}")
 
 
@@ -52,16 +49,18 @@ def start_services(east, west):
     return west.at(9191), west.at(9192)
 
 
-def status_for_db(east, server_name):
-    """What a request with the certificate of db gets at the gateway."""
-    leaf = east.leaf("db")
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE
-    context.load_cert_chain(east.agent.write("db.pem", leaf["CertPEM"]), east.agent.write("db.key", leaf["PrivateKeyPEM"]))
-    with context.wrap_socket(connect(east.at(8443)), server_hostname=server_name) as connection:
-        connection.sendall(b"GET / HTTP/1.1\r\nHost: api\r\n\r\n")
-        return int(connection.makefile("rb").readline().split()[1])
+def trust_domain(mesh):
+    return mesh.agent.get("/v1/connect/ca/roots")["TrustDomain"]
+
+
+def status_at_gateway(east, context):
+    """What a request for api gets with this certificate; 0 if the connection is refused."""
+    try:
+        with context.wrap_socket(connect(east.at(8443)), server_hostname=f"api.default.default.west.external.{trust_domain(east)}") as tls:
+            tls.sendall(b"GET / HTTP/1.1\r\nHost: api\r\n\r\n")
+            return int(tls.makefile("rb").readline().split()[1])
+    except (OSError, IndexError):
+        return 0
 
 
 @pytest.mark.duration(15)
@@ -82,12 +81,46 @@ def test_intentions_decide_what_a_peer_may_call(clusters):
 
     # A local service that is denied must not pass as the gateway.
     east.configure({"Kind": "service-intentions", "Name": "api", "Sources": [{"Name": "db", "Action": "deny"}]})
-    domain = east.agent.get("/v1/connect/ca/roots")["TrustDomain"]
-    wait_until("the detour is denied", lambda: status_for_db(east, f"api.default.default.west.external.{domain}") == 403)
+    wait_until("the detour is denied", lambda: status_at_gateway(east, context_of(east, "db")) == 403)
     assert who(api) == "api"
 
     east.consul("peering", "delete", "-name=west")
     wait_until("api is out of reach", lambda: who(api) != "api")
+
+
+@pytest.mark.duration(10)
+def test_a_peer_cannot_pass_as_another(start_mesh):
+    authority = OwnAuthority()
+    east = start_mesh({"datacenter": "east"})
+    west = start_mesh({"datacenter": "west", **authority.config}, "127.77.0.2")
+    north = start_mesh({"datacenter": "north"}, "127.77.0.3")
+    peer(east, west)
+    peer(east, north, "north")
+    east.agent.register("mesh-gateway", "mesh-gateway", east.ip, 8443, Kind="mesh-gateway")
+    east.speak("api")
+    east.service("api", 9090)
+    east.consul("services", "export", "-name=api", "-consumer-peers=west,north")
+    east.configure({"Kind": "service-intentions", "Name": "api", "Sources": [
+        {"Name": "web", "Peer": "north", "Action": "allow"}, {"Name": "guest", "Peer": "west", "Action": "allow"},
+        {"Name": "*", "Peer": "west", "Action": "deny"}]})
+    east.proxies(GATEWAY, ("-sidecar-for", "api"))
+    guest, own = (f"spiffe://{trust_domain(west)}/ns/default/dc/west/svc/{name}" for name in ("guest", "web"))
+    other = f"spiffe://{trust_domain(north)}/ns/default/dc/north/svc/web"
+    wait_until("north is let in", lambda: status_at_gateway(east, context_of(north, "web")) == 200)
+    wait_until("the guest is let in", lambda: status_at_gateway(east, authority.context(west.agent, guest)) == 200)
+
+    # Whatever is not recognised is denied, as with `default_policy = "deny"`.
+    east.configure({"Kind": "service-intentions", "Name": "*", "Sources": [{"Name": "*", "Action": "deny"}]})
+    wait_until("web of west is denied", lambda: status_at_gateway(east, authority.context(west.agent, own)) == 403)
+    subject = x509.Name([x509.NameAttribute(x509.OID_ORGANIZATION_NAME, text) for text in ("west", f"x;URI={other}")])
+    forgeries = {
+        "the other's URI": authority.context(west.agent, other),
+        "a second URI": authority.context(west.agent, own, other),
+        "text behind the URI": authority.context(west.agent, f"{own};URI={other}"),
+        "the subject": authority.context(west.agent, own, subject=subject),
+        "a DNS name": authority.context(west.agent, own, hosts=[f"x;URI={other}"]),
+    }
+    assert [name for name, context in forgeries.items() if status_at_gateway(east, context) == 200] == []
 
 
 @envoy_only

@@ -179,7 +179,7 @@ def test_of_the_recorded_datacenter_nothing_blocks(binary, recorded):
 def test_enterprise_and_newer_releases_are_explained(binary, recorded):
     first, second, third = (member["Tags"] for member in recorded["/v1/agent/members"])
     first |= {"build": "1.21.4+ent:abc", "read_replica": "1"}
-    second |= {"wanfed": "1", "raft_vsn": "2"}
+    second |= {"raft_vsn": "2"}
     third |= {"build": "3.0.0:abc"}
     recorded["/v1/agent/members"].append({"Name": "d", "Status": 1, "Tags": {"role": "node", "segment": "dmz", "build": "1.21.4:abc"}})
     recorded["/v1/agent/self"]["DebugConfig"] |= {"SegmentName": "dmz", "AutopilotRedundancyZoneTag": "zone"}
@@ -197,7 +197,7 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
     assert status == 2
     assert_findings(
         blockers(lines), ("enterprise", "cannot share", "[a]"), ("no namespaces", "[billing]"), ("no admin partitions", "[eu]"),
-        ("no network areas", "[dc9]"), ("Read replicas", "[a]"), ("mesh gateways", "[b]"), ("Raft protocol 2", "[b]"),
+        ("no network areas", "[dc9]"), ("Read replicas", "[a]"), ("Raft protocol 2", "[b]"),
         ("members", "segments", "[d]"), ("agent", "segments"), ("blocker ca", "pan-distributed-issuer"), ("auth method jwt1",),
         ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",),
         ("unchecked queries", "status 500"))

@@ -16,7 +16,6 @@ package enum Inert: Sendable, Equatable {
   // MARK: Shared reasons
 
   static let noReleaseSearch = unnecessary("the agent never checks for updates")
-  static let noMeshGateways = unsupported("servers connect to other datacenters directly")
   static let noProviderScripts = unsupported("the web UI reads metrics from Prometheus only")
   static let noCirconus = unsupported("Circonus is not supported")
   static let noCloud = unsupported("hosted control planes are not supported")

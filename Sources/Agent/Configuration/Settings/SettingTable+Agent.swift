@@ -176,13 +176,14 @@ extension SettingTable {
       "retry_max_wan", .int, default: 0, debug: "RetryJoinMaxAttemptsWAN",
       "Maximum number of attempts to join other datacenters before the agent exits with an error; 0: unlimited."),
     Setting(
-      "primary_gateways", .strings, default: [], inert: .noMeshGateways, debug: "PrimaryGateways",
+      "primary_gateways", .strings, default: [], debug: "PrimaryGateways",
       "Mesh gateways of the primary datacenter, for servers in secondary ones."),
     Setting(
-      "primary_gateways_interval", .duration, default: "30s", inert: .noMeshGateways, debug: "PrimaryGatewaysInterval",
-      "Interval between attempts to discover the primary's mesh gateways."),
+      "primary_gateways_interval", .duration, default: "30s", debug: "PrimaryGatewaysInterval",
+      "Interval between the queries of `primary_gateways` while the primary datacenter cannot be reached."),
     Setting(
-      "federation_state_anti_entropy_sync_interval", .duration, inert: .noMeshGateways,
+      "federation_state_anti_entropy_sync_interval", .duration,
+      inert: .unnecessary("changes are reported as they happen"),
       "Interval between reports of this datacenter's mesh gateways to the primary."),
     Setting(
       "feature_gates.bootstrap", .stringMap,

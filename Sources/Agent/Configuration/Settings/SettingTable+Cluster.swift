@@ -10,7 +10,7 @@ extension SettingTable {
       "Options of the CA provider of a new cluster, and the files that may be sent to Vault."),
     Setting(
       "connect.enable_mesh_gateway_wan_federation", .bool, default: false,
-      inert: .noMeshGateways, debug: "ConnectMeshGatewayWANFederationEnabled",
+      debug: "ConnectMeshGatewayWANFederationEnabled",
       "Routes traffic between servers in federated datacenters through mesh gateways."),
     Setting(
       "connect.enable_serverless_plugin", .bool, default: false,

@@ -28,6 +28,11 @@ extension Validation {
           "primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter")
       }
     }
+    if configuration.connect.meshGatewayWANFederation, let obstacle = configuration.obstacleToGateways {
+      warnings.append("Servers connect to other datacenters directly, not through mesh gateways: \(obstacle).")
+    } else if !configuration.connect.meshGatewayWANFederation, !configuration.join.primaryGateways.isEmpty {
+      warnings.append("The 'primary_gateways' option has no effect without connect.enable_mesh_gateway_wan_federation.")
+    }
     try checkBootstrap(configuration, &warnings)
     if configuration.addresses.advertiseReconnectTimeout > .zero, isServer {
       throw .invalid("advertise_reconnect_timeout does not apply to servers: remove it")

@@ -65,6 +65,18 @@ extension Endpoints {
           "Lists exported services for the web interface.", needs: "service:read, or mesh:read without a peer",
           parameters: ["peer"]))),
     Endpoint(
+      "/v1/internal/federation-states", .metaOnFailure,
+      Route(
+        .get, .servers, FederationEndpoints.list,
+        doc: .init("Lists what each datacenter has published about its mesh gateways.", needs: "operator:read"))),
+    Endpoint(
+      "/v1/internal/federation-state/", .metaOnFailure,
+      Route(
+        .get, .servers, FederationEndpoints.read,
+        doc: .init(
+          "Shows what one datacenter has published about its mesh gateways.", suffix: ":datacenter",
+          needs: "operator:read"))),
+    Endpoint(
       "/v1/internal/federation-states/mesh-gateways", .metaOnFailure,
       Route(
         .get, .servers, InternalUI.meshGateways,

@@ -23,6 +23,7 @@ final class GossipPools: Sendable {
 
   private let setup: GossipSetup
   let members: MemberTable
+  private let gateways: GatewayFederation?
   private let events: UserEvents
   private let leaderElected: @Sendable () -> Void
   private let shutDown: @Sendable () -> Void
@@ -36,12 +37,14 @@ final class GossipPools: Sendable {
   ///   - shutDown: Called when the agent has to shut down, because another node owns its name, or because `retry_max` attempts
   ///     to join failed.
   init(
-    _ setup: GossipSetup, members: MemberTable, events: UserEvents, leaderElected: @escaping @Sendable () -> Void,
+    _ setup: GossipSetup, members: MemberTable, gateways: GatewayFederation?, events: UserEvents,
+    leaderElected: @escaping @Sendable () -> Void,
     shutDown: @escaping @Sendable () -> Void
   ) {
     self.leaderElected = leaderElected
     self.setup = setup
     self.members = members
+    self.gateways = gateways
     self.events = events
     self.shutDown = shutDown
     lanDiscovery = ServerDiscovery("retry_join", setup.configuration.join.lan)
@@ -62,7 +65,8 @@ final class GossipPools: Sendable {
   func start(on group: any EventLoopGroup) async throws(AgentError) {
     let lan = try await open(try setup.lan(), .lan, group)
     var wan: GossipPool?
-    if let options = try setup.wan() {
+    if var options = try setup.wan() {
+      options.tunnel = gateways
       do throws(AgentError) {
         wan = try await open(options, .wan, group)
       } catch {
@@ -85,8 +89,12 @@ final class GossipPools: Sendable {
     if let wan {
       loops.append(
         RetryJoin(
-          pool: wan, network: "WAN", discovery: wanDiscovery, interval: join.wanInterval, attempts: join.wanMaxAttempts)
-      )
+          pool: wan, network: "WAN", discovery: wanDiscovery, interval: join.wanInterval, attempts: join.wanMaxAttempts,
+          gateways: gateways))
+      if let gateways {
+        gateways.serve(wan)
+        tasks.append(Task { await gateways.keepDiscovering() })
+      }
       tasks.append(Task { await self.flood(wan) })
       tasks.append(Task { await self.measureDistances() })
     }
@@ -175,6 +183,7 @@ final class GossipPools: Sendable {
     else { return }
     for join in was.joins { join.cancel() }
     for task in was.tasks { task.cancel() }
+    gateways?.serve(nil)
     await was.wan?.stop()
     await was.lan.stop()
   }
@@ -187,6 +196,9 @@ final class GossipPools: Sendable {
       throw .configuration(
         configuration.isServer
           ? "WAN gossip is not enabled" : "only servers take part in the WAN pool: send this request to a server")
+    }
+    if isWAN, gateways != nil {
+      throw .configuration("datacenters that are federated through mesh gateways join by primary_gateways")
     }
     let result = await pool.join([address], ignoresOldEvents: true)
     guard result.joinedCount == 0 else { return }

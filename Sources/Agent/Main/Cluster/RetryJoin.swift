@@ -13,6 +13,8 @@ struct RetryJoin: Sendable {
   let interval: GoDuration
   /// 0: unlimited.
   let attempts: Int
+  /// If set, the primary datacenter is joined through them instead.
+  var gateways: GatewayFederation?
   private let logger = LogOutput.logger("agent")
 
   private var pause: Duration { .nanoseconds(max(interval.nanoseconds, 1_000_000)) }
@@ -24,10 +26,11 @@ struct RetryJoin: Sendable {
 
   /// - Returns: false if it gave up or was cancelled.
   func run() async -> Bool {
-    guard !discovery.isEmpty else { return true }
+    guard !(gateways?.joinAddresses.isEmpty ?? discovery.isEmpty) else { return true }
     var attempt = 0
     while !Task.isCancelled {
-      let addresses = await discovery.addresses()
+      await gateways?.discoverPrimaryGateways()
+      let addresses = if let gateways { gateways.joinAddresses } else { await discovery.addresses() }
       if Task.isCancelled { break }
       let result = await pool.join(addresses, ignoresOldEvents: true)
       if result.joinedCount > 0 {

@@ -122,7 +122,7 @@ package final class Agent: Sendable {
     loops = EventLoops(isServer: configuration.isServer)
     let group = loops.clients
     let loop = group.next()
-    members = MemberTable(datacenter: configuration.datacenter)
+    members = MemberTable(datacenter: configuration.datacenter, usesGateways: configuration.federatesThroughGateways)
     let usesTLS = security.usesTLSForRPC
     members.put(ClusterMember(configuration, nodeID: nodeID, usesTLS: usesTLS))
     if configuration.isServer {
@@ -157,7 +157,8 @@ package final class Agent: Sendable {
       GossipSetup(
         configuration: configuration, nodeID: nodeID, usesTLS: usesTLS, keyrings: keyrings, dataDirectory: dataDirectory
       ),
-      members: members, events: local.events, leaderElected: { [local] in local.serversAvailable() },
+      members: members, gateways: cluster.gateways, events: local.events,
+      leaderElected: { [local] in local.serversAvailable() },
       shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
       configuration, backend: backend, cache: cache, credentials: credentials, group: group)

@@ -22,6 +22,8 @@ struct ClusterConnections: Sendable {
   let views: HealthViews?
   /// What peered clusters call; nil on client agents, and if peering is disabled.
   let peerStreams: PeerStreamService?
+  /// Nil unless this server reaches other datacenters through mesh gateways.
+  let gateways: GatewayFederation?
   /// Operator requests to the leader.
   let operators: OperatorService
   private let members: MemberTable
@@ -52,6 +54,8 @@ struct ClusterConnections: Sendable {
     bind = ListenPlace(host: configuration.addresses.bind.description, port: configuration.ports.server)
     var calls = Self.clientSettings(configuration, upgrade)
     calls.refusal = { outgoing.refusal }
+    gateways = GatewayFederation(configuration, security: security, localAddress: Self.localAddress(configuration))
+    calls.gateways = gateways?.dialer
     let client = RPCClient(
       group: group, settings: calls, logger: LogOutput.logger("agent.server.rpc"))
     let hold = TimeAmount.nanoseconds(configuration.performance.rpcHoldTimeout.nanoseconds)
@@ -99,6 +103,7 @@ struct ClusterConnections: Sendable {
         configuration, security: security, keyrings: keyrings, members: members),
       overload: overload, peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },
       transport: connections, loop: group.next())
+    gateways?.dialer.read(from: server.store)
     backend = ClusterBackend(server, client: client, holdTimeout: hold)
     Self.observeConsul(in: members, for: backend.servers)
     var settings = ServerListener.Settings()
@@ -126,11 +131,12 @@ struct ClusterConnections: Sendable {
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
     methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members) }
+    var protocols = ServerProtocols(
+      methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
+      grpc: grpc)
+    if let gateways { protocols.gossip = { gateways.handlers(of: $0, on: $1) } }
     listener = ServerListener(
-      ServerProtocols(
-        methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
-        grpc: grpc),
-      group: serverPort, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
+      protocols, group: serverPort, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
   }
 
   /// Settings for `auto_encrypt`: any agent that can reach the servers gets a certificate.

@@ -14,6 +14,7 @@ extension AgentTLSSettings {
     internalRPC.awaitsAutomaticCertificate = configuration.autoEncrypt.tls || configuration.autoConfig.enabled
     internalRPC.trustsFirstServer = configuration.autoEncrypt.tls
     internalRPC.nativeProtocols = ServerProtocols.applicationProtocols
+    if configuration.federatesThroughGateways { internalRPC.gatewayProtocols = GatewayDialer.applicationProtocols }
     domain = configuration.dns.domain
   }
 }

@@ -31,8 +31,11 @@ extension Agent {
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
         reports: reports.sorted { $0.name < $1.name }, members: members.members(),
-        discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports, now: own.time, proxies: proxies,
-        peerings: await peerings
+        discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports
+          + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
+        peerings: await peerings,
+        remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
+        gatewayProblems: cluster.gateways?.dialer.problems ?? [:]
       ).diagnosis
     }
   }

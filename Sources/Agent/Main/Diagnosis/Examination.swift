@@ -29,11 +29,15 @@ struct Examination {
   var proxies: [ConnectedProxy] = []
   /// None if there is no leader, or the caller may not read them.
   var peerings: [Peering] = []
+  /// The members of the WAN pool in other datacenters; none on a client agent.
+  var remoteServers: [ClusterMember] = []
+  /// By datacenter: why the last connection through mesh gateways failed.
+  var gatewayProblems: [String: String] = [:]
 
   var diagnosis: Diagnosis {
     Diagnosis(
       consensus + discovery + deadMembers + versions + disks + clocks + certificates + descriptors + load
-        + proxyFindings + peeringFindings)
+        + proxyFindings + peeringFindings + federationFindings)
   }
 
   /// `problems`, or one passing finding if there are none.

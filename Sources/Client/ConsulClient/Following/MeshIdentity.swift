@@ -3,6 +3,7 @@
   import NIOCore
   import NIOSSL
   import Synchronization
+  import TransportSecurity
 
   /// Mutual TLS for a service that is part of the mesh without a proxy (`connect { native = true }`). It watches the service's
   /// certificate and the roots, so new connections always use current ones.

@@ -21,6 +21,8 @@ package final class GossipPool: Sendable {
     package var persistKeys: (@Sendable ([String]) -> String?)?
     /// Why nodes may not join; nil: they may. Called for every new or changed node.
     package var refusal: @Sendable ([Member]) -> String? = { _ in nil }
+    /// Nil: all members are reached at their addresses.
+    package var tunnel: (any GossipTunnel)?
 
     package init(_ settings: GossipSettings, bind: NodeAddress) {
       self.settings = settings
@@ -37,8 +39,8 @@ package final class GossipPool: Sendable {
   }
 
   package let settings: GossipSettings
-  private let loop: any EventLoop
-  private let reactor: NIOLoopBoundBox<GossipReactor?>
+  let loop: any EventLoop
+  let reactor: NIOLoopBoundBox<GossipReactor?>
   private let files: GossipFiles
   private let published: SharedState
 
@@ -96,7 +98,7 @@ package final class GossipPool: Sendable {
     let bind = options.bind
     let starting = loop.flatSubmit { () -> EventLoopFuture<Void> in
       let reactor = GossipReactor(
-        core, network: options.network, loop: loop, logger: logger, files: files,
+        core, network: options.network, loop: loop, logger: logger, files: files, tunnel: options.tunnel,
         publish: { core, membersChanged in
           let members = membersChanged ? core.members : nil
           let statistics = core.statistics
@@ -140,7 +142,9 @@ package final class GossipPool: Sendable {
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .agents))
       .childChannelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture { try bound.value.accept(channel) }
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(GossipStreamHandler(on: loop) { bound.value.serve(channel) })
+        }
       }
       .bind(to: socketAddress)
     return server.flatMap { server -> EventLoopFuture<(any Channel, any Channel)> in
@@ -228,7 +232,7 @@ package final class GossipPool: Sendable {
   /// - Parameter ignoresOldEvents: user events from before are not delivered.
   package func join(_ addresses: [String], ignoresOldEvents: Bool = true) async -> JoinResult {
     var result = JoinResult()
-    var resolved: [NodeAddress] = []
+    var resolved: [GossipRecipient] = []
     for text in addresses {
       // Its credentials must reach neither a name server nor the log.
       if let provider = JoinAddress.cloudProvider(in: text) {
@@ -241,7 +245,7 @@ package final class GossipPool: Sendable {
         do throws(GossipError) { return .success(try address.resolve()) } catch { return .failure(error) }
       }
       switch found {
-      case .success(let all): resolved += all
+      case .success(let all): resolved += all.map { GossipRecipient(name: address.node, address: $0) }
       case .failure(let error): result.failures.append(.init(address: text, error: error))
       case nil: result.failures.append(.init(address: text, error: .notRunning))
       }
@@ -257,7 +261,7 @@ package final class GossipPool: Sendable {
       result.joinedCount = joined
       result.failures += failures.map { .init(address: "\($0.0)", error: $0.1) }
     } catch {
-      result.failures += targets.map { .init(address: "\($0)", error: .notRunning) }
+      result.failures += targets.map { .init(address: "\($0.address)", error: .notRunning) }
     }
     return result
   }

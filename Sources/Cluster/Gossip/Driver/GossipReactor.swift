@@ -22,6 +22,8 @@ final class GossipReactor {
   private let listener: @Sendable (GossipEvent) -> Void
   private let publish: (SerfCore, _ membersChanged: Bool) -> Void
   private let files: GossipFiles
+  /// Nil without a tunnel.
+  private let tunneled: OutgoingPackets?
 
   private var datagrams: (any Channel)?
   private var server: (any Channel)?
@@ -50,6 +52,7 @@ final class GossipReactor {
 
   init(
     _ core: SerfCore, network: String, loop: any EventLoop, logger: Logger, files: GossipFiles,
+    tunnel: (any GossipTunnel)?,
     publish: @escaping (SerfCore, Bool) -> Void, listener: @escaping @Sendable (GossipEvent) -> Void
   ) {
     self.core = core
@@ -57,6 +60,7 @@ final class GossipReactor {
     self.loop = loop
     self.logger = logger
     self.files = files
+    tunneled = tunnel.map { OutgoingPackets($0, on: loop) }
     self.publish = publish
     self.listener = listener
   }
@@ -80,6 +84,7 @@ final class GossipReactor {
     isStopped = true
     timer?.task.cancel()
     pushPullTimer?.cancel()
+    tunneled?.stop()
     for channel in asked.values { channel.close(promise: nil) }
     for channel in served.values { channel.close(promise: nil) }
     for promise in joins.values { promise.fail(GossipError.notRunning) }
@@ -211,8 +216,8 @@ final class GossipReactor {
 
   private func carryOut(_ effect: NetworkEffect) {
     switch effect {
-    case .send(let message, let address, let checksum): send(message, address, checksum: checksum)
-    case .open(let stream, let address, let message, let timeout): open(stream, address, message, timeout)
+    case .send(let message, let recipient, let checksum): send(message, to: recipient, checksum: checksum)
+    case .open(let stream, let recipient, let message, let timeout): open(stream, to: recipient, message, timeout)
     case .answer(let streams, let message): answer(streams, message)
     case .close(let stream):
       asked.removeValue(forKey: stream)?.close(promise: nil)
@@ -220,11 +225,13 @@ final class GossipReactor {
     }
   }
 
-  private func send(_ message: [UInt8], _ address: NodeAddress, checksum: Bool) {
-    guard let datagrams, let remote = address.socketAddress(asVersion6: isVersion6),
-      let packet = try? codec.seal(message, checksum: checksum, using: &random)
-    else { return }
+  private func send(_ message: [UInt8], to recipient: GossipRecipient, checksum: Bool) {
+    guard let packet = try? codec.seal(message, checksum: checksum, using: &random) else { return }
     metrics.packetBytesSent.increment(by: packet.count)
+    if let tunneled, tunneled.tunnel.isNeeded(for: recipient.name) {
+      return tunneled.send(packet, to: recipient.name) { [self] in note("gossip packet not sent", ["error": "\($0)"]) }
+    }
+    guard let datagrams, let remote = recipient.address.socketAddress(asVersion6: isVersion6) else { return }
     // No promise is needed: packets may get lost anyway.
     datagrams.write(
       AddressedEnvelope(remoteAddress: remote, data: datagrams.allocator.buffer(bytes: packet)), promise: nil)
@@ -232,31 +239,39 @@ final class GossipReactor {
 
   // MARK: Outgoing streams
 
-  private func open(_ stream: StreamID, _ address: NodeAddress, _ message: StreamMessage, _ timeout: GoDuration) {
+  private func open(_ stream: StreamID, to recipient: GossipRecipient, _ message: StreamMessage, _ timeout: GoDuration)
+  {
     let timeout = TimeAmount.nanoseconds(max(1_000_000, timeout.nanoseconds))
-    guard let remote = address.socketAddress(),
-      let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random)
-    else { return failed(stream, .invalidAddress) }
+    guard let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random) else {
+      return failed(stream, .invalidAddress)
+    }
+    // A stream carries a ping when packets have gone unanswered.
+    if case .ping = message { tunneled?.renew(recipient.name) }
     let bound = NIOLoopBound(self, eventLoop: loop)
-    ClientBootstrap(group: loop)
-      .connectTimeout(timeout)
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(
-            GossipStreamHandler(bound.value, stream, .asking, timeout: timeout))
-        }
+    connect(to: recipient, timeout: timeout).assumeIsolated().whenComplete { [self] result in
+      do {
+        let channel = try result.get()
+        try channel.pipeline.syncOperations.addHandler(
+          GossipStreamHandler(on: loop) { GossipStream(bound.value, stream, .asking, on: channel, timeout: timeout) })
+        asked[stream] = channel
+        count(message, size: bytes.count, sentOn: channel)
+        channel.writeAndFlush(channel.allocator.buffer(bytes: bytes), promise: nil)
+      } catch {
+        failed(stream, error as? GossipError ?? .connection("\(error)"))
       }
-      .connect(to: remote)
-      .whenComplete { result in
-        switch result {
-        case .success(let channel):
-          bound.value.asked[stream] = channel
-          bound.value.count(message, size: bytes.count, sentOn: channel)
-          channel.writeAndFlush(channel.allocator.buffer(bytes: bytes), promise: nil)
-        case .failure(let error):
-          bound.value.failed(stream, .connection("dial tcp \(address): \(Self.text(error))"))
-        }
-      }
+    }
+  }
+
+  private func connect(to recipient: GossipRecipient, timeout: TimeAmount) -> EventLoopFuture<any Channel> {
+    if let tunnel = tunneled?.tunnel, tunnel.isNeeded(for: recipient.name) {
+      return tunnel.connect(to: recipient.name, carrying: .stream, on: loop)
+    }
+    guard let remote = recipient.address.socketAddress() else {
+      return loop.makeFailedFuture(GossipError.invalidAddress)
+    }
+    return ClientBootstrap(group: loop).connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing {
+      throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
+    }
   }
 
   private func count(_ message: StreamMessage, size: Int, sentOn channel: any Channel) {
@@ -284,7 +299,7 @@ final class GossipReactor {
     step { core, now in core.streamFailed(stream, error, now) }
   }
 
-  func closed(_ stream: StreamID, _ role: GossipStreamHandler.Role) {
+  func closed(_ stream: StreamID, _ role: GossipStream.Role) {
     switch role {
     case .asking: asked[stream] = nil
     case .serving:
@@ -296,17 +311,17 @@ final class GossipReactor {
   // MARK: Incoming streams
 
   /// Accepts a connection, or closes it if there are too many.
-  func accept(_ channel: any Channel) throws {
+  func serve(_ channel: any Channel) -> GossipStream? {
     guard served.count < Self.servedStreamsMaximum, !isStopped else {
       note("too many gossip streams", ["limit": "\(Self.servedStreamsMaximum)"])
-      throw GossipError.tooLarge(part: "number of streams", limit: Self.servedStreamsMaximum)
+      channel.close(promise: nil)
+      return nil
     }
     metrics.streamsAccepted.increment()
     lastServed &+= 1
     served[lastServed] = channel
-    try channel.pipeline.syncOperations.addHandler(
-      GossipStreamHandler(
-        self, lastServed, .serving, timeout: .nanoseconds(core.settings.streamTimeout.nanoseconds * 2)))
+    return GossipStream(
+      self, lastServed, .serving, on: channel, timeout: .nanoseconds(core.settings.streamTimeout.nanoseconds * 2))
   }
 
   /// Whether an incoming stream may hold so many bytes of its request.
@@ -365,13 +380,13 @@ final class GossipReactor {
   }
 
   func join(
-    _ addresses: [NodeAddress], ignoresOldEvents: Bool
+    _ nodes: [GossipRecipient], ignoresOldEvents: Bool
   ) -> EventLoopFuture<(Int, [(NodeAddress, GossipError)])> {
     guard !isStopped else { return loop.makeFailedFuture(GossipError.notRunning) }
     let promise = loop.makePromise(of: (Int, [(NodeAddress, GossipError)]).self)
     let request = nextRequest()
     joins[request] = promise
-    step { core, now in core.join(request, addresses, ignoresOldEvents: ignoresOldEvents, now) }
+    step { core, now in core.join(request, nodes, ignoresOldEvents: ignoresOldEvents, now) }
     return promise.futureResult
   }
 

@@ -3,11 +3,14 @@ import Glibc
 
 /// An address as users write it: `host`, `host:port` or `[ip6]:port`, optionally with the node name (`name/host`).
 struct JoinAddress: Sendable, Equatable {
+  /// "" if none is given.
+  var node: String
   var host: String
   var port: UInt16
 
   init(_ text: String, defaultPort: UInt16) {
     let rest = text.lastIndex(of: "/").map { text[text.index(after: $0)...] } ?? Substring(text)
+    node = String(text[..<rest.startIndex].dropLast())
     let parts = HostAndPort(rest)
     let number = parts?.port.flatMap { UInt16($0) }
     // What does not end in a port is looked up as it is, and the error then shows all of it.

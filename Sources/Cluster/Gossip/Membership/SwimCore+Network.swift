@@ -36,18 +36,18 @@ extension SwimCore {
     guard !hasLeft else { return }
     let own = settings.name
     guard let partner = randomNodes(1, where: { $0.state == .alive && $0.name != own }).first else { return }
-    notices.append(.exchangeDue(partner.address))
+    notices.append(.exchangeDue(partner.recipient))
   }
 
   /// Starts a push/pull with a node.
   ///
   /// - Parameter ticket: identifies a join attempt, to be reported by `joinFinished`.
-  mutating func startExchange(_ address: NodeAddress, ticket: JoinTicket?, userState: [UInt8]) {
+  mutating func startExchange(_ partner: GossipRecipient, ticket: JoinTicket?, userState: [UInt8]) {
     lastStream &+= 1
-    streams[lastStream] = .exchange(address, ticket)
+    streams[lastStream] = .exchange(partner.address, ticket)
     let state = PushPull(isJoin: ticket != nil, nodes: localNodes, userState: userState)
     effects.append(
-      .open(lastStream, to: address, .pushPull(state), timeout: settings.streamTimeout))
+      .open(lastStream, to: partner, .pushPull(state), timeout: settings.streamTimeout))
   }
 
   private var localNodes: [RemoteNode] { probeOrder.compactMap { nodes[$0]?.remote } }

@@ -18,7 +18,7 @@ struct Probe: Sendable {
 
 /// An indirect probe on behalf of another node.
 struct Relay: Sendable {
-  let asker: NodeAddress
+  let asker: GossipRecipient
   /// The sequence number of the requesting node.
   let sequence: UInt32
   let wantsNack: Bool
@@ -74,10 +74,10 @@ extension SwimCore {
       let accusation = Accusation(incarnation: node.incarnation, node: node.name, from: settings.name)
       effects.append(
         .send(
-          CompoundMessage.encode([ping.encoded, SwimMessage.suspect(accusation).encoded]), to: node.address,
+          CompoundMessage.encode([ping.encoded, SwimMessage.suspect(accusation).encoded]), to: node.recipient,
           checksum: node.versions.maximum >= ProtocolVersions.checksum))
     } else {
-      send(ping, to: node.address)
+      send(ping, to: node.recipient)
     }
     timers.schedule(.probeTimeout(sequence: probe.sequence), at: min(now + settings.probeTimeout, probe.end))
     timers.schedule(.probeEnd(sequence: probe.sequence), at: probe.end)
@@ -103,7 +103,7 @@ extension SwimCore {
         sequence: sequence, target: Bytes(target.address.ip.bytes), port: target.address.port, node: target.name,
         wantsNack: wantsNack, sourceAddress: Bytes(settings.advertised.ip.bytes),
         sourcePort: settings.advertised.port, sourceNode: own)
-      send(.indirectPing(message), to: peer.address)
+      send(.indirectPing(message), to: peer.recipient)
     }
     if settings.usesStreamPings, target.versions.maximum >= ProtocolVersions.streamPing {
       lastStream &+= 1
@@ -111,7 +111,7 @@ extension SwimCore {
       streams[lastStream] = .ping(sequence: sequence)
       effects.append(
         .open(
-          lastStream, to: target.address, .ping(ping(target.name, sequence)), timeout: probe.end - now))
+          lastStream, to: target.recipient, .ping(ping(target.name, sequence)), timeout: probe.end - now))
     }
     self.probe = probe
   }
@@ -175,18 +175,21 @@ extension SwimCore {
       return log(.warning, "got ping for unexpected node \"\(ping.node)\" from \(sender)")
     }
     let address = Self.source(ping.sourceAddress, ping.sourcePort) ?? sender
-    send(.ack(Ack(sequence: ping.sequence, payload: Bytes(ackPayload))), to: address)
+    send(
+      .ack(Ack(sequence: ping.sequence, payload: Bytes(ackPayload))),
+      to: GossipRecipient(name: ping.sourceNode, address: address))
   }
 
   mutating func askedToPing(_ request: IndirectPing, from sender: NodeAddress, _ now: GossipInstant) {
     guard let ip = IPAddress(bytes: request.target.bytes) else { return }
     let sequence = nextSequence()
+    let asker = Self.source(request.sourceAddress, request.sourcePort) ?? sender
     relays[sequence] = Relay(
-      asker: Self.source(request.sourceAddress, request.sourcePort) ?? sender, sequence: request.sequence,
+      asker: GossipRecipient(name: request.sourceNode, address: asker), sequence: request.sequence,
       wantsNack: request.wantsNack)
     timers.schedule(.relayTimeout(sequence: sequence), at: now + settings.probeTimeout)
     let port = request.port == 0 ? settings.advertised.port : request.port
-    send(.ping(ping(request.node, sequence)), to: NodeAddress(ip, port))
+    send(.ping(ping(request.node, sequence)), to: GossipRecipient(name: request.node, address: NodeAddress(ip, port)))
   }
 
   mutating func relayTimedOut(_ sequence: UInt32) {

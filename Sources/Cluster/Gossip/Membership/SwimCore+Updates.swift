@@ -98,7 +98,7 @@ extension SwimCore {
     guard let node = nodes[name], isReplaceable(node, now), let claim = claims.removeValue(forKey: name),
       now - claim.heardAt <= Self.claimTimeout
     else { return }
-    notices.append(.exchangeDue(claim.address))
+    notices.append(.exchangeDue(GossipRecipient(name: name, address: claim.address)))
   }
 
   private func isSameNode(_ node: Node, _ message: Alive) -> Bool {

@@ -212,18 +212,18 @@ struct SwimCore: Sendable {
   // MARK: Sending
 
   /// Sends a message and fills the packet with broadcasts.
-  mutating func send(_ message: SwimMessage, to address: NodeAddress) {
+  mutating func send(_ message: SwimMessage, to recipient: GossipRecipient) {
     let encoded = message.encoded
     let free = settings.datagramBytes - encoded.count - CompoundMessage.overhead - codec.overhead
     let news = takeBroadcasts(limit: free)
     for packet in CompoundMessage.packets([encoded] + news) {
-      effects.append(.send(packet, to: address, checksum: false))
+      effects.append(.send(packet, to: recipient, checksum: false))
     }
   }
 
   /// Sends a message of the Serf layer in its own packet.
-  mutating func sendUser(_ message: [UInt8], to address: NodeAddress) {
-    effects.append(.send([MessageType.user.rawValue] + message, to: address, checksum: false))
+  mutating func sendUser(_ message: [UInt8], to recipient: GossipRecipient) {
+    effects.append(.send([MessageType.user.rawValue] + message, to: recipient, checksum: false))
   }
 
   private mutating func gossip(_ now: GossipInstant) {
@@ -243,7 +243,7 @@ struct SwimCore: Sendable {
       guard !news.isEmpty else { return }
       for packet in CompoundMessage.packets(news) {
         effects.append(
-          .send(packet, to: node.address, checksum: node.versions.maximum >= ProtocolVersions.checksum))
+          .send(packet, to: node.recipient, checksum: node.versions.maximum >= ProtocolVersions.checksum))
       }
     }
   }

@@ -11,9 +11,9 @@ package enum GossipLogLevel: Sendable {
 /// Network operations requested by a core, in order.
 enum NetworkEffect: Sendable {
   /// One datagram.
-  case send([UInt8], to: NodeAddress, checksum: Bool)
+  case send([UInt8], to: GossipRecipient, checksum: Bool)
   /// Connect, send, and report the response with `answered` or `streamFailed`.
-  case open(StreamID, to: NodeAddress, StreamMessage, timeout: GoDuration)
+  case open(StreamID, to: GossipRecipient, StreamMessage, timeout: GoDuration)
   /// Send the same response on each of these incoming streams, and close them.
   case answer([StreamID], StreamMessage)
   case close(StreamID)
@@ -33,7 +33,7 @@ enum SwimNotice: Sendable {
   /// A node acknowledged a direct probe.
   case pinged(String, roundTrip: GoDuration, payload: [UInt8])
   /// A push/pull with this node is due: call `startExchange`.
-  case exchangeDue(NodeAddress)
+  case exchangeDue(GossipRecipient)
   case joinFinished(JoinTicket, NodeAddress, GossipError?)
   case log(GossipLogLevel, String)
 }

@@ -22,13 +22,13 @@ extension SerfCore {
   // MARK: Joining
 
   /// Starts push/pulls with all of these nodes; `joinFinished` reports the result.
-  mutating func join(_ request: UInt64, _ addresses: [NodeAddress], ignoresOldEvents: Bool, _ now: GossipInstant) {
-    guard !addresses.isEmpty else {
+  mutating func join(_ request: UInt64, _ nodes: [GossipRecipient], ignoresOldEvents: Bool, _ now: GossipInstant) {
+    guard !nodes.isEmpty else {
       return emit(.joinFinished(request: request, joined: 0, failures: []))
     }
-    joins[request] = JoinAttempts(pending: addresses.count)
+    joins[request] = JoinAttempts(pending: nodes.count)
     let ticket = JoinTicket(request: request, ignoresOldEvents: ignoresOldEvents)
-    for address in addresses { exchange(address, ticket: ticket) }
+    for node in nodes { exchange(node, ticket: ticket) }
     settle(now)
   }
 
@@ -66,7 +66,7 @@ extension SerfCore {
     isRejoining = true
     log(.info, "rejoining through \(peer.name) at \(peer.address), known from before the restart")
     let ticket = JoinTicket(request: Self.ownRequest, ignoresOldEvents: false)
-    exchange(peer.address, ticket: ticket)
+    exchange(GossipRecipient(name: peer.name, address: peer.address), ticket: ticket)
     settle(now)
   }
 
@@ -101,7 +101,7 @@ extension SerfCore {
     if isFirst { reconnectErrors[member.name] = "" }
     log(isFirst ? .info : .debug, "attempting reconnect to \(member.name) \(member.address)")
     let ticket = JoinTicket(request: Self.ownRequest, ignoresOldEvents: false)
-    exchange(member.address, ticket: ticket)
+    exchange(GossipRecipient(name: member.name, address: member.address), ticket: ticket)
   }
 
   // MARK: Leaving

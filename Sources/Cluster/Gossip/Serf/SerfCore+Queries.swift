@@ -152,10 +152,10 @@ extension SerfCore {
   /// Sends a response directly and, if requested, through relays.
   mutating func send(_ response: QueryResponseMessage, _ incoming: IncomingQuery, _ now: GossipInstant) {
     let message = response.message(.queryResponse)
-    if incoming.source == settings.advertised {
+    if incoming.source == settings.advertised, ["", settings.name].contains(incoming.sourceName) {
       handle(response, now)
     } else {
-      swim.sendUser(message, to: incoming.source)
+      swim.sendUser(message, to: GossipRecipient(name: incoming.sourceName, address: incoming.source))
     }
     guard incoming.relayFactor > 0, members.count >= Int(incoming.relayFactor) + 1 else { return }
     let header = RelayHeader(
@@ -165,7 +165,7 @@ extension SerfCore {
     let peers = swim.randomNodes(
       Int(incoming.relayFactor),
       where: { $0.state == .alive && $0.name != own && $0.versions.maximum >= ProtocolVersions.checksum })
-    for peer in peers { swim.sendUser(relayed, to: peer.address) }
+    for peer in peers { swim.sendUser(relayed, to: peer.recipient) }
   }
 
   /// Forwards a message for another node.
@@ -173,7 +173,7 @@ extension SerfCore {
     guard let ip = IPAddress(bytes: header.address.ip.bytes), let port = UInt16(exactly: header.address.port) else {
       return log(.warning, "ignoring relay to an invalid address")
     }
-    swim.sendUser(message, to: NodeAddress(ip, port))
+    swim.sendUser(message, to: GossipRecipient(name: header.name, address: NodeAddress(ip, port)))
   }
 
   // MARK: Responses

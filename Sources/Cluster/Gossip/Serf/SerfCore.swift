@@ -265,15 +265,15 @@ struct SerfCore: Sendable {
     case .user(let bytes, let sender): message(bytes, from: sender, now)
     case .remoteState(let bytes, let ticket): merge(bytes, ticket, now)
     case .pinged(let name, let roundTrip, let payload): pinged(name, roundTrip, payload)
-    case .exchangeDue(let address): exchange(address, ticket: nil)
+    case .exchangeDue(let partner): exchange(partner, ticket: nil)
     case .joinFinished(let ticket, let address, let failure): joinFinished(ticket, address, failure, now)
     case .log(let level, let text): log(level, text)
     }
   }
 
-  mutating func exchange(_ address: NodeAddress, ticket: JoinTicket?) {
+  mutating func exchange(_ partner: GossipRecipient, ticket: JoinTicket?) {
     let userState = state.encoded
-    swim.startExchange(address, ticket: ticket, userState: userState)
+    swim.startExchange(partner, ticket: ticket, userState: userState)
   }
 
   /// A Serf message from another node, from a packet or a stream.

@@ -32,6 +32,8 @@ package final class RPCClient: Sendable {
     package var localAddress: String?
     /// How connections to an address are secured; nil for plaintext.
     package var upgrade: @Sendable (_ address: String) -> Upgrade? = { _ in nil }
+    /// Nil unless datacenters are federated through mesh gateways.
+    package var gateways: GatewayDialer?
     /// Why connecting is impossible at present; nil if it is possible. Calls then fail with this reason immediately.
     package var refusal: @Sendable () -> String? = { nil }
     package var yamux = YamuxSettings()

@@ -144,18 +144,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private func connect() {
     guard case .new = state else { return }
     state = .connecting
-    guard let (host, port) = Self.split(address) else {
-      return end(.connecting("address \(address): missing port in address"))
-    }
-    var bootstrap = ClientBootstrap(group: loop).connectTimeout(client.settings.dialTimeout)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let local = client.settings.localAddress, let bound = try? SocketAddress(ipAddress: local, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
-    bootstrap.connect(host: host, port: port)
-      .flatMap { [client, address] channel in Self.announce(.multiplex, on: channel, client.settings.upgrade(address))
-      }
+    client.settings.dialer.open(.multiplex, to: address, on: loop)
       .whenComplete { result in
         switch result {
         case .success(let channel): self.connected(channel)
@@ -164,24 +153,6 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
           self.end(.connecting(Self.failure(error, dialling: path)))
         }
       }
-  }
-
-  /// Sends the byte that selects the protocol, in plaintext or inside TLS. A gRPC server starts sending at once, so its channel
-  /// reads nothing until the receiver sets `autoRead`.
-  static func announce(
-    _ protocol: ServerProtocol, on channel: any Channel,
-    _ upgrade: (@Sendable (any Channel) -> EventLoopFuture<Void>)?
-  ) -> EventLoopFuture<any Channel> {
-    let first = ByteBuffer(bytes: [`protocol`.rawValue])
-    let speaksFirst = `protocol` == .grpc
-    guard let upgrade else {
-      return channel.setOption(.autoRead, value: !speaksFirst).flatMap { channel.writeAndFlush(first) }.map { channel }
-    }
-    return channel.writeAndFlush(ByteBuffer(bytes: [ServerProtocol.tls.rawValue]))
-      .flatMap { upgrade(channel) }
-      .flatMap { channel.setOption(.autoRead, value: !speaksFirst) }
-      .flatMap { channel.writeAndFlush(first) }
-      .map { channel }
   }
 
   private func connected(_ channel: any Channel) {
@@ -240,7 +211,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   /// Describes why connecting to an address failed.
   static func failure(_ error: any Error, dialling address: String) -> String {
-    if let error = error as? SecuringError { return error.description }
+    if let error = error as? DialFailure { return error.description }
     return "dial tcp \(address): \(reason(error))"
   }
 

@@ -1,6 +1,5 @@
 import Model
 import NIOCore
-import NIOPosix
 import ProconsulRPCFraming
 import ProconsulSubjects
 
@@ -41,17 +40,10 @@ package struct UncertifiedCall: Sendable {
   }
 
   private func call(_ method: String, _ argument: RPCArgument, at address: String) async throws -> ByteBuffer {
-    guard let (host, port) = RPCConnection.split(address) else {
-      throw RPCError.connecting("address \(address): missing port in address")
-    }
-    var bootstrap = ClientBootstrap(group: group).connectTimeout(.seconds(10))
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let localAddress, let bound = try? SocketAddress(ipAddress: localAddress, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
+    let dialer = ServerDialer(timeout: .seconds(10), localAddress: localAddress)
     let channel: any Channel
     do {
-      channel = try await bootstrap.connect(host: host, port: port).get()
+      channel = try await dialer.connect(to: address, on: group.next()).get()
     } catch {
       throw RPCError.connecting(RPCConnection.failure(error, dialling: address))
     }

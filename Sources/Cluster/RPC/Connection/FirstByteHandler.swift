@@ -136,6 +136,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler, @u
       do {
         switch state {
         case .native:
+          if let gossip = name.flatMap(WANGossipProtocol.init(rawValue:)) { return try begin(gossip, context) }
           let named = name.flatMap { ServerProtocol(applicationProtocolName: $0) }
           guard let named else { return reject(context, "tls: no application protocol") }
           try begin(named, context, ByteBuffer())
@@ -170,6 +171,15 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler, @u
       try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: false)
     }
     try install(handlers, context, rest)
+  }
+
+  private func begin(_ gossip: WANGossipProtocol, _ context: ChannelHandlerContext) throws {
+    guard settings.security?.isServer(tls) == true else { return reject(context, "tls: not a server certificate") }
+    guard let handlers = protocols.gossip(gossip, context.channel) else {
+      return reject(context, "gossip through a mesh gateway, but connect.enable_mesh_gateway_wan_federation is not set")
+    }
+    try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: false)
+    try install(handlers, context, ByteBuffer())
   }
 
   private func install(_ handlers: [any ChannelHandler], _ context: ChannelHandlerContext, _ rest: ByteBuffer) throws {

@@ -44,7 +44,7 @@ package struct OutgoingSecurity: Sendable {
   /// Completes when the handshake is done.
   private func secure(_ channel: any Channel, expecting name: String?) -> EventLoopFuture<Void> {
     guard let context = security.rpcClientContext else {
-      return channel.eventLoop.makeFailedFuture(SecuringError(description: "tls: no CA is configured"))
+      return channel.eventLoop.makeFailedFuture(DialFailure(description: "tls: no CA is configured"))
     }
     return Self.handshake(on: channel, context, expecting: name, timeout: timeout)
   }
@@ -64,11 +64,6 @@ package struct OutgoingSecurity: Sendable {
     }
     return done.futureResult
   }
-}
-
-/// A TLS failure, described for users.
-struct SecuringError: Error, CustomStringConvertible {
-  var description: String
 }
 
 /// Waits for the handshake and then removes itself.
@@ -129,6 +124,6 @@ private final class HandshakeWaiter: ChannelInboundHandler, RemovableChannelHand
     deadline?.cancel()
     let done = done
     self.done = nil
-    done?.fail(SecuringError(description: reason))
+    done?.fail(DialFailure(description: reason))
   }
 }

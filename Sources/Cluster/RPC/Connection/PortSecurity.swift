@@ -2,6 +2,7 @@ import Basics
 import NIOCore
 import NIOSSL
 import ProconsulRPCFraming
+import ProconsulSubjects
 import TransportSecurity
 
 /// TLS on the server port. Settings are read for each connection, so reloaded certificates apply to the next one.
@@ -28,6 +29,14 @@ package struct PortSecurity: Sendable {
   /// Whether the peer may use this protocol: Raft requires a server certificate if certificates are verified.
   func allows(_ named: ServerProtocol, _ tls: NIOSSLServerHandler?) -> Bool {
     named != .raft || security.mayBeServer(tls?.peerCertificate, datacenter: datacenter)
+  }
+
+  /// Whether the peer's certificate is that of a server, in any datacenter.
+  func isServer(_ tls: NIOSSLServerHandler?) -> Bool {
+    guard let names = tls?.peerCertificate.map({ CertificateNames($0) }), !names.hasWorkloadIdentity else {
+      return false
+    }
+    return names.dnsNames.contains(where: ServerNames(domain: security.settings.domain).areCovered)
   }
 
   /// Describes a failed handshake.

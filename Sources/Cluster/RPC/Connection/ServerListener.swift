@@ -18,6 +18,8 @@ package struct ServerProtocols: Sendable {
   package var uncertified: RPCMethods?
   /// The gRPC services; nil without any.
   package var grpc: GRPCServer?
+  /// The handlers for WAN gossip; nil unless datacenters are federated through mesh gateways.
+  package var gossip: @Sendable (WANGossipProtocol, any Channel) -> [any ChannelHandler]? = { _, _ in nil }
 
   package init(
     methods: RPCMethods, raft: RaftConnections? = nil, uncertified: RPCMethods? = nil, grpc: GRPCServer? = nil
@@ -29,8 +31,8 @@ package struct ServerProtocols: Sendable {
   }
 
   /// The protocols for TLS handshakes (ALPN).
-  package static let applicationProtocols = [ServerProtocol.rpc, .raft, .multiplex, .snapshot, .grpc]
-    .compactMap(\.applicationProtocolName)
+  package static let applicationProtocols =
+    [ServerProtocol.rpc, .raft].compactMap(\.applicationProtocolName) + GatewayDialer.applicationProtocols
 
   /// The handlers for a protocol; nil if it is not supported.
   func handlers(of named: ServerProtocol, _ channel: any Channel) throws -> [any ChannelHandler]? {

@@ -66,7 +66,7 @@ package struct PeerDialer: PeerTransport {
       .flatMap { $0 }
       .whenComplete { result in
         completion(
-          result.mapError { GRPCStatus(.unavailable, ($0 as? SecuringError)?.description ?? RPCConnection.reason($0)) })
+          result.mapError { GRPCStatus(.unavailable, ($0 as? DialFailure)?.description ?? RPCConnection.reason($0)) })
       }
   }
 

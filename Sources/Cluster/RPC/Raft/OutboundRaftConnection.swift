@@ -1,6 +1,5 @@
 import Dispatch
 import NIOCore
-import NIOPosix
 import ProconsulRaft
 
 /// A Raft connection to another server, opened on demand and reopened after a failure. Requests are sent in order, and
@@ -60,16 +59,9 @@ final class OutboundRaftConnection: ChannelInboundHandler, @unchecked Sendable {
   }
 
   private func connect() {
-    guard let (host, port) = RPCConnection.split(address) else { return fail("invalid address \(address)") }
     state = .connecting
-    var bootstrap = ClientBootstrap(group: loop).connectTimeout(settings.timeout)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let local = settings.localAddress, let bound = try? SocketAddress(ipAddress: local, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
-    bootstrap.connect(host: host, port: port)
-      .flatMap { [settings, address] in RPCConnection.announce(.raft, on: $0, settings.upgrade(address)) }
+    ServerDialer(timeout: settings.timeout, localAddress: settings.localAddress, upgrade: settings.upgrade)
+      .open(.raft, to: address, on: loop)
       .whenComplete { result in
         switch result {
         case .success(let channel): self.connected(channel)

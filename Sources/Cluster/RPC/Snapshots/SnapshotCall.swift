@@ -1,6 +1,5 @@
 import Model
 import NIOCore
-import NIOPosix
 import ProconsulKernel
 import ProconsulRPCFraming
 import ProconsulServer
@@ -38,18 +37,8 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, @uncheck
     _ argument: RPCArgument, archive: SpoolFile?, to address: String, _ settings: RPCClient.Settings,
     on loop: any EventLoop, _ completion: @escaping Completion
   ) {
-    guard let (host, port) = RPCConnection.split(address) else {
-      return completion(.failure(.connecting("address \(address): missing port in address")))
-    }
     let call = SnapshotCall(on: loop, completion)
-    var bootstrap = ClientBootstrap(group: loop).connectTimeout(settings.dialTimeout)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
-      .channelOption(.allowRemoteHalfClosure, value: true)
-    if let local = settings.localAddress, let bound = try? SocketAddress(ipAddress: local, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
-    bootstrap.connect(host: host, port: port)
-      .flatMap { RPCConnection.announce(.snapshot, on: $0, settings.upgrade(address)) }
+    settings.dialer.open(.snapshot, to: address, on: loop)
       .whenComplete { result in
         switch result {
         case .failure(let error):

@@ -1,5 +1,4 @@
 import NIOCore
-import NIOPosix
 import ProconsulGRPC
 import Synchronization
 
@@ -54,17 +53,7 @@ package final class StreamConnections: Sendable {
   }
 
   private func dial(_ address: String) {
-    guard let (host, port) = RPCConnection.split(address) else {
-      return dialled(address, .failure(GRPCStatus(.unavailable, "address \(address): missing port in address")))
-    }
-    var bootstrap = ClientBootstrap(group: group.next()).connectTimeout(settings.dialTimeout)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let local = settings.localAddress, let bound = try? SocketAddress(ipAddress: local, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
-    bootstrap.connect(host: host, port: port)
-      .flatMap { [settings] channel in RPCConnection.announce(.grpc, on: channel, settings.upgrade(address)) }
+    settings.dialer.open(.grpc, to: address, on: group.next())
       .flatMap { [grpc] channel in
         channel.eventLoop.submit { try GRPCConnection(on: channel, authority: address, settings: grpc) }
           .flatMap { connection in channel.setOption(.autoRead, value: true).map { connection } }

@@ -47,7 +47,8 @@ package struct ServerMember: Sendable, Equatable {
   /// The gossip name; in the WAN pool it ends in the datacenter.
   package var name: String
   package var datacenter: String
-  /// `ip:port` for server RPC, which also identifies the server in the Raft configuration.
+  /// `ip:port` for server RPC, which also identifies the server in the Raft configuration. For a server behind mesh gateways it is
+  /// `name/ip:port`: datacenters that are federated in this way may use the same IP addresses.
   package var rpcAddress: String
   package var rpcPort: Int
   /// The server's `bootstrap_expect`; 0 if not set.
@@ -103,6 +104,18 @@ package struct ServerMember: Sendable, Equatable {
     grpcPort = grpc
     grpcTLSPort = grpcTLS
     status = member.status
+  }
+
+  /// The server as one that is reached through mesh gateways.
+  var behindGateways: ServerMember {
+    var server = self
+    server.rpcAddress = "\(name)/\(rpcAddress)"
+    return server
+  }
+
+  /// The name of the server with this `rpcAddress`; nil if it is reached directly.
+  package static func name(inGatewayAddress address: String) -> String? {
+    address.lastIndex(of: "/").map { String(address[..<$0]) }
   }
 
   private static func number(_ text: String?) -> Int? { text.flatMap { Int($0) } }

@@ -35,13 +35,18 @@ package final class MemberTable: Sendable {
   }
 
   package let datacenter: String
+  private let usesGateways: Bool
   private let state = Mutex(State())
   /// Whether any Raft peer is outdated. Outside the lock, because every write checks it.
   private let mayHaveOutdatedPeers = Atomic<Bool>(false)
   /// Outside the lock for the same reason.
   private let includesConsul = Atomic<Bool>(false)
 
-  package init(datacenter: String) { self.datacenter = datacenter }
+  /// - Parameter usesGateways: whether the servers of other datacenters are reached through mesh gateways.
+  package init(datacenter: String, usesGateways: Bool = false) {
+    self.datacenter = datacenter
+    self.usesGateways = usesGateways
+  }
 
   // MARK: writing
 
@@ -58,7 +63,9 @@ package final class MemberTable: Sendable {
         return (state.observers, concernsServer ? state.serverObservers : [])
       case .wan:
         if state.wan.apply(change) {
-          state.wanServers = Dictionary(grouping: state.wan.servers.filter { $0.status != .left }, by: \.datacenter)
+          let servers = state.wan.servers.filter { $0.status != .left }
+            .map { usesGateways && $0.datacenter != datacenter ? $0.behindGateways : $0 }
+          state.wanServers = Dictionary(grouping: servers, by: \.datacenter)
         }
         return ([], [])
       }

@@ -22,11 +22,12 @@ final class LeaderTasks: Sendable {
   init(
     settings: ServerNode.Settings, store: StateStore, secondary: SecondaryDatacenter? = nil, proposals: LeaderProposals,
     loop: any EventLoop, now: @escaping @Sendable () -> UInt64 = MonotonicClock.now,
-    holdsLease: @escaping @Sendable () -> Bool = { true }
+    holdsLease: @escaping @Sendable () -> Bool = { true }, datacenters: FederatedDatacenters? = nil
   ) {
     var context = LeaderContext(
       datacenter: settings.datacenter, store: store, proposals: proposals, secondary: secondary, loop: loop,
       logger: settings.logger, now: now, holdsLease: holdsLease, components: settings.makeComponents())
+    context.components[FederatedDatacenters.self] = datacenters
     for subject in Subjects.all { subject.addLeaderTasks(to: &context) }
     components = context.components
     tasks = context.tasks

@@ -119,7 +119,7 @@ package final class ServerNode: Sendable {
     let proposals = LeaderProposals(logger: settings.logger) { members.outdatedPeers(for: $0)?.description }
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
-      holdsLease: { leadership.isLeading })
+      holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters })
     let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
       proposals.propose($0)
     }

@@ -21,11 +21,6 @@ extension ProxySnapshot {
         closures.listeners[listener.id] = "certificates from SDS need Envoy"
       }
     }
-    if listeners.flatMap(\.allChains).contains(where: { $0.tls?.peerRoots.isEmpty == false }) {
-      problems.append("accepting calls from peers needs Envoy")
-    }
-    // Local callers could reach these chains, and would pass as the gateway.
-    for place in listeners.indices { listeners[place].chains.removeAll { $0.http?.forwardedCaller == .replaced } }
     for table in routeTables { closures.routeTables[table.name] = table.invalidRouteReason }
     close(closures)
   }

@@ -10,6 +10,8 @@ struct TLSParameters: Hashable, Sendable {
   private var privateKey: Secret
   /// PEM; nil if the peer is not verified.
   private var roots: String?
+  /// `CallerVerifier` applies them. They are here so that no session is resumed that other roots have verified.
+  private var peerRoots: [String: [String]] = [:]
   private let minimumVersion: String
   private let maximumVersion: String
   private let cipherSuites: [String]
@@ -59,6 +61,7 @@ struct TLSParameters: Hashable, Sendable {
     guard tls.secret == nil else { throw ProxyError("certificates from SDS need Envoy") }
     self.init(snapshot.identity, tls.versions, isServer: true)
     if !tls.requiresCaller { roots = nil }
+    peerRoots = tls.peerRoots
     if let name = tls.certificates.first {
       guard let named = snapshot.certificates.first(where: { $0.name == name }) else {
         throw ProxyError("there is no certificate \(name)")

@@ -21,6 +21,8 @@ final class ConnectionInfo {
     sourceIP = remoteAddress?.ipAddress.flatMap { IPAddress($0) }
   }
 
+  var isFromMeshGateway: Bool { peer.map { $0.service == nil } ?? false }
+
   /// The client's service, or else its address.
   var clientName: String { peer?.service ?? remoteAddress?.hostAndPort ?? "" }
 }

@@ -116,7 +116,7 @@ final class DownstreamConnection {
   private func startHandshake(_ chain: FilterChain) {
     state = .handshaking(chain)
     connection.onHandshake = { self.handshakeCompleted(negotiated: $0) }
-    guard let context = chain.tls, (try? connection.startTLS(NIOSSLServerHandler(context: context))) != nil else {
+    guard let handler = chain.makeTLSHandler(), (try? connection.startTLS(handler)) != nil else {
       reject(.handshake, "the listener has no usable certificate")
       return
     }
@@ -129,7 +129,7 @@ final class DownstreamConnection {
       return
     }
     guard let certificate = connection.peerCertificate, let peer = PeerIdentity(uris: certificate.uris),
-      peer.uri.isVisible
+      peer.uri.isVisible, peer.service != nil || chain.acceptsMeshGateway
     else {
       reject(.wrongIdentity, "the client certificate does not identify a service")
       return
@@ -245,6 +245,10 @@ final class DownstreamConnection {
       return
     }
     let next = worker.listeners[address]?.filterChain(for: connectionInfo)
+    if let peer = connectionInfo.peer, current.isOfPeer(peer), next?.isOfPeer(peer) != true {
+      reject(.denied, "the caller's cluster is no longer trusted")
+      return
+    }
     if isSubjectToIntentions {
       // If the listener has moved to another port, its connections drain under the intentions that apply there.
       let candidates = next.map { [$0] } ?? worker.listeners.values.flatMap(\.filterChains)

@@ -5,6 +5,9 @@ import ProconsulProxySpec
 
 /// What a listener does with the connections that match: TLS, intentions, and then either TCP proxying or HTTP filters.
 final class FilterChain {
+  /// A peered cluster can make up any number of identities.
+  private static let policiesMaximum = 16_384
+
   let settings: ListenerChain
   let direction: TrafficDirection
   let matcher: FilterChainMatcher
@@ -13,6 +16,8 @@ final class FilterChain {
   /// Nil for TCP.
   let http: HTTPFilterChain?
   private let worker: Worker
+  /// Nil if no peers may call.
+  private let verifier: CallerVerifier?
   /// Compiled intentions, by the SPIFFE ID of the client.
   private var policies: [String: RBACPolicy] = [:]
 
@@ -21,12 +26,30 @@ final class FilterChain {
     self.direction = direction
     self.tls = tls
     self.worker = worker
+    verifier = settings.tls.flatMap {
+      $0.peerRoots.isEmpty ? nil : CallerVerifier($0, in: worker.configuration.snapshot)
+    }
     matcher = FilterChainMatcher(settings.match)
     http = HTTPFilterChain(settings, isTLS: tls != nil, worker: worker)
   }
 
   var isTCP: Bool { http == nil }
   var requiresClientCertificate: Bool { settings.tls?.requiresCaller == true }
+
+  /// The requests of peers come through a local mesh gateway.
+  var acceptsMeshGateway: Bool { settings.http?.forwardedCaller == .kept }
+
+  /// Whether the client belongs to a peered cluster that may call.
+  func isOfPeer(_ client: PeerIdentity) -> Bool {
+    settings.tls?.peerRoots.keys.contains { $0.asciiLowercased == client.trustDomain } ?? false
+  }
+
+  /// Nil if the certificate is unusable.
+  func makeTLSHandler() -> NIOSSLServerHandler? {
+    guard let tls else { return nil }
+    guard let verifier else { return NIOSSLServerHandler(context: tls) }
+    return NIOSSLServerHandler(context: tls, customVerificationCallback: verifier.verification)
+  }
 
   /// The limit on a request's headers, in bytes.
   var maxHeadSize: Int {
@@ -38,9 +61,19 @@ final class FilterChain {
   func policy(for peer: PeerIdentity?) -> RBACPolicy? {
     guard let intentions = settings.callers else { return nil }
     guard let peer else { return .denyAll }
+    if peer.service == nil {
+      guard acceptsMeshGateway, !isOfPeer(peer) else { return .denyAll }
+      return RBACPolicy { [self] caller in isOfPeer(caller) ? compiled(intentions, for: caller) : .denyAll }
+    }
+    // A peer's service that came directly has bypassed the routes of the mesh gateway.
+    return isOfPeer(peer) && !isTCP ? .denyAll : compiled(intentions, for: peer)
+  }
+
+  private func compiled(_ intentions: CallerPolicy, for peer: PeerIdentity) -> RBACPolicy {
     if let cached = policies[peer.uri] { return cached }
     do throws(Pattern.Invalid) {
       let policy = try RBACPolicy(intentions, for: peer, trustDomain: worker.configuration.snapshot.trustDomain)
+      if policies.count >= Self.policiesMaximum { policies.removeAll() }
       policies[peer.uri] = policy
       return policy
     } catch {

@@ -17,7 +17,7 @@ final class HTTPFilterChain {
       // First, so that intentions, routes and the service all see the same path.
       NormalizationFilter(chain, worker: worker),
       // Before RBAC, so that a permission cannot match a forged x-forwarded-client-cert.
-      ForwardedHeadersFilter(forwardsClientCert: http.tellsCaller, scheme: isTLS ? "https" : "http"),
+      ForwardedHeadersFilter(http, isTLS: isTLS),
       // Before RBAC, so that denied requests can be found in logs and traces.
       RequestIDFilter(worker: worker),
       TracingFilter(worker: worker),

@@ -19,6 +19,8 @@ final class RBACPolicy {
   private let permissions: [Permission]
   /// The decision if no permission matches.
   private let allowsByDefault: Bool
+  /// For a mesh gateway: the policy of the caller that a request names.
+  private var ofCaller: ((PeerIdentity) -> RBACPolicy)?
 
   private init(allowsByDefault: Bool, jwt: IntentionJWTRequirement? = nil, permissions: [Permission] = []) {
     self.allowsByDefault = allowsByDefault
@@ -26,14 +28,20 @@ final class RBACPolicy {
     self.permissions = permissions
   }
 
+  /// For a mesh gateway, which calls on behalf of the services of peers.
+  convenience init(ofCaller: @escaping (PeerIdentity) -> RBACPolicy) {
+    self.init(allowsByDefault: false)
+    self.ofCaller = ofCaller
+  }
+
   /// The first intention whose source matches the client decides. A default of allow covers only the proxy's own trust
-  /// domain.
+  /// domain and those of the peers that may call.
   ///
   /// - Throws: if a permission has an invalid regular expression. The client must then be denied.
   convenience init(_ rules: CallerPolicy, for peer: PeerIdentity, trustDomain: String) throws(Pattern.Invalid) {
     guard let intention = rules.intention(for: peer, trustDomain: trustDomain) else {
-      let isLocal = peer.trustDomain == trustDomain.asciiLowercased
-      self.init(allowsByDefault: rules.allowsByDefault && isLocal)
+      let isKnown = ([trustDomain] + rules.peers.map(\.value)).contains { $0.asciiLowercased == peer.trustDomain }
+      self.init(allowsByDefault: rules.allowsByDefault && isKnown && peer.service != nil)
       return
     }
     var permissions: [Permission] = []
@@ -51,6 +59,10 @@ final class RBACPolicy {
   var deniesEverything: Bool { !allowsByDefault && permissions.isEmpty }
 
   func allows(_ request: Head, claims: VerifiedClaims) -> Bool {
+    if let ofCaller {
+      let caller = request.headers[ForwardedHeadersFilter.callerHeader].flatMap(PeerIdentity.init(forwardedIn:))
+      return caller.map { ofCaller($0).allows(request, claims: claims) } ?? false
+    }
     if let jwt, !jwt.isSatisfied(by: claims) { return false }
     for permission in permissions where permission.match.matches(request) {
       if let jwt = permission.jwt, !jwt.isSatisfied(by: claims) { continue }
@@ -71,10 +83,11 @@ final class RBACPolicy {
 
 extension CallerPolicy {
   fileprivate func intention(for peer: PeerIdentity, trustDomain: String) -> Intention? {
-    intentions.first { intention in
+    guard let service = peer.service else { return nil }
+    return intentions.first { intention in
       let sourceDomain = intention.sourcePeer.isEmpty ? trustDomain : peers[intention.sourcePeer]
       guard sourceDomain?.asciiLowercased == peer.trustDomain else { return false }
-      return intention.sourceName == "*" || intention.sourceName.isExactly(peer.service)
+      return intention.sourceName == "*" || intention.sourceName.isExactly(service)
     }
   }
 }

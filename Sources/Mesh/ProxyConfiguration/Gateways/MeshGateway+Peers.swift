@@ -111,10 +111,6 @@ extension ProxySnapshot {
     _ name: String, label: String, _ endpoints: [ProxyEndpoint], _ gateway: Gateway
   ) -> ListenerChain {
     clusters.append(gateway.cluster(name, EndpointSource(), fixedAt: endpoints))
-    var chain = ListenerChain()
-    chain.match.serverNames = [name]
-    chain.label = label
-    chain.cluster = name
-    return chain
+    return ListenerChain(passing: name, to: name, label: label)
   }
 }

@@ -23,18 +23,16 @@ extension ProxySnapshot {
     }
     let gateways = inputs.answer(FederationGateways(), in: "", isRequired: false) ?? [:]
     var chains = addPeers(of: gateway, from: &inputs)
-    for place in gateways.keys.sorted(by: bytewiseLess) where place != datacenter {
+    let places = gateways.keys.filter { $0 != datacenter }.sorted(by: bytewiseLess)
+    for place in places {
       var source = EndpointSource()
       source.datacenter = place
       source.gateways = .remote
       let name = gateway.scope.names.serverNameSuffix(datacenter: place)
       clusters.append(gateway.cluster(name, source, source.endpoints(from: &inputs) ?? []))
-      var chain = ListenerChain()
-      chain.match.serverNames = ["*.\(name)"]
-      chain.label = "mesh_gateway_remote.\(place)"
-      chain.cluster = name
-      chains.append(chain)
+      chains.append(ListenerChain(passing: "*.\(name)", to: name, label: "mesh_gateway_remote.\(place)"))
     }
+    if gateway.registration.service.exposesServers { chains += addServers(of: gateway, and: places, from: &inputs) }
     listeners = gateway.listeners(.unspecified, label: "mesh_gateway_local", chains)
   }
 }

@@ -14,18 +14,29 @@ extension EndpointSource {
       return found?.map { endpoint(of: $0) } ?? (isInLocalDatacenter ? nil : [])
     }
     let isLocal = gateways == .local || isInLocalDatacenter
-    let dump = inputs.answer(
-      ServiceDump(kind: ServiceKind.meshGateway), in: isLocal ? "" : datacenter, isRequired: isLocal)
+    let all = meshGateways(areLocal: isLocal, from: &inputs)
     // A healthy gateway is useless if no instance behind it is healthy.
     let isDown = found.map {
       !$0.contains { ProxyEndpoint($0, onlyPassing: onlyPassing, isInLocalDatacenter: true).isHealthy }
     }
-    let endpoints = dump?.instances.map { gateway in
+    let endpoints = all?.map { gateway in
       var endpoint = ProxyEndpoint(gateway, onlyPassing: false, isInLocalDatacenter: isLocal)
       if isDown == true { endpoint.isHealthy = false }
       return endpoint
     }
     return endpoints ?? (isLocal ? nil : [])
+  }
+
+  private func meshGateways(areLocal: Bool, from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
+    // A datacenter that is federated through its gateways cannot be asked for them.
+    let states = areLocal ? nil : inputs.answer(FederationGateways(), in: "", isRequired: false)
+    let published = states?[datacenter]?.compactMap(\.instance) ?? []
+    let exposing = published.filter(\.service.value.exposesServers)
+    if gateways == .exposingServers { return exposing }
+    if !exposing.isEmpty { return published }
+    return inputs.answer(
+      ServiceDump(kind: ServiceKind.meshGateway), in: areLocal ? "" : datacenter, isRequired: areLocal)?
+      .instances
   }
 
   private func endpoint(of instance: ServiceInstance) -> ProxyEndpoint {
@@ -79,25 +90,5 @@ extension ProxyEndpoint {
     let isHealthy = weight > 0 && (status == .passing || !onlyPassing)
     self.init(address.address, address.port, isHealthy: isHealthy, weight: max(weight, 1))
     locality = instance.service.value.locality ?? instance.node.value.locality
-  }
-}
-
-extension ServiceInstance {
-  /// The address within its own datacenter.
-  var address: ServiceAddress {
-    let own = service.value.address
-    return ServiceAddress(address: own.isEmpty ? node.value.address : own, port: service.value.defaultPort)
-  }
-
-  /// The address for other datacenters.
-  var wanAddress: ServiceAddress {
-    if let given = service.value.taggedAddresses["wan"], !given.address.isEmpty {
-      return ServiceAddress(address: given.address, port: given.port == 0 ? service.value.defaultPort : given.port)
-    }
-    var address = address
-    if service.value.address.isEmpty, let given = node.value.taggedAddresses["wan"], !given.isEmpty {
-      address.address = given
-    }
-    return address
   }
 }

@@ -52,7 +52,7 @@ extension ServiceIntentions {
 }
 
 extension Intention {
-  init(_ source: SourceIntention, of entry: ServiceIntentions) {
+  package init(_ source: SourceIntention, of entry: ServiceIntentions) {
     self.init()
     id = source.legacyID
     description = source.description
@@ -91,12 +91,12 @@ extension Intention {
 }
 
 extension [Intention] {
-  /// In order of precedence, highest first, then by name.
+  /// In order of precedence, highest first, then by peer and by name.
   package func inOrder() -> [Intention] {
     sorted { a, b in
       if a.precedence != b.precedence { return a.precedence > b.precedence }
-      if a.sourceName != b.sourceName { return bytewiseLess(a.sourceName, b.sourceName) }
       if a.sourcePeer != b.sourcePeer { return bytewiseLess(a.sourcePeer, b.sourcePeer) }
+      if a.sourceName != b.sourceName { return bytewiseLess(a.sourceName, b.sourceName) }
       return bytewiseLess(a.destinationName, b.destinationName)
     }
   }

@@ -90,7 +90,9 @@ enum Intentions {
     let services = names
     exchange.readCached(IntentionMatch(services, as: side), options) { answer in
       let found = Dictionary(zip(services, answer.value), uniquingKeysWith: { first, _ in first })
-      exchange.json(exchange.head(answer, options)) { found.encodeJSON(&$0, []) }
+      exchange.json(exchange.head(answer, options)) {
+        found.mapValues { $0.isEmpty && side == .source ? nil : $0 }.encodeJSON(&$0, [])
+      }
     }
   }
 
@@ -115,8 +117,18 @@ enum Intentions {
 
   static func readExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    let (source, destination) = try ends(request)
-    read(IntentionGet(.ends(source: source, destination: destination)), options, exchange)
+    // `peer:PEER/SERVICE`
+    var source = request.query["source"]
+    var peer = ""
+    if let text = source, text.hasPrefix("peer:") {
+      let parts = text.dropFirst("peer:".count).split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+      guard parts.count == 2, !parts[0].isEmpty else {
+        throw .server("source \"\(text)\" is invalid: use peer:PEER/SERVICE")
+      }
+      (peer, source) = (String(parts[0]), String(parts[1]))
+    }
+    let ends = try ends(source, request.query["destination"])
+    read(IntentionGet(.ends(source: ends.source, peer: peer, destination: ends.destination)), options, exchange)
   }
 
   static func upsert(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -181,8 +193,14 @@ enum Intentions {
   // MARK: Names
 
   private static func ends(_ request: borrowing Request) throws(HTTPError) -> (source: String, destination: String) {
-    guard let source = request.query["source"] else { throw .server("?source is missing; add source=SERVICE") }
-    guard let destination = request.query["destination"] else {
+    try ends(request.query["source"], request.query["destination"])
+  }
+
+  private static func ends(_ source: String?, _ destination: String?) throws(HTTPError) -> (
+    source: String, destination: String
+  ) {
+    guard let source else { throw .server("?source is missing; add source=SERVICE") }
+    guard let destination else {
       throw .server("?destination is missing; add destination=SERVICE")
     }
     return (try end(source, of: "source"), try end(destination, of: "destination"))
@@ -191,7 +209,9 @@ enum Intentions {
   /// The service in `[[partition/]namespace/]service`. The partition and namespace are ignored.
   private static func end(_ text: String, of parameter: String) throws(HTTPError) -> String {
     let problem = "\(parameter) \"\(text)\" is invalid: "
-    if text.hasPrefix("peer:") { throw .server(problem + "peers are not supported; name a local service") }
+    if text.hasPrefix("peer:") {
+      throw .server(problem + "a peer cannot be named here; use the service-intentions config entry")
+    }
     let parts = text.split(separator: "/", omittingEmptySubsequences: false)
     if parts.count > 3 { throw .server(problem + "it has too many slashes; use SERVICE or NAMESPACE/SERVICE") }
     return String(parts.last ?? "")

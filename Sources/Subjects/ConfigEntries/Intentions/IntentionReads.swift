@@ -60,7 +60,7 @@ package struct IntentionGet: ReadQuery {
   package static var needsMesh: Bool { true }
 
   package enum Name: Sendable, Hashable {
-    case ends(source: String, destination: String)
+    case ends(source: String, peer: String = "", destination: String)
     /// The id of an intention created through the legacy API.
     case id(String)
   }
@@ -71,7 +71,8 @@ package struct IntentionGet: ReadQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Intention?> {
     switch name {
-    case .ends(let source, let destination): state.intention(source: source, destination: destination)
+    case .ends(let source, let peer, let destination):
+      state.intention(source: source, peer: peer, destination: destination)
     case .id(let id): state.intention(id: id)
     }
   }
@@ -85,15 +86,15 @@ package struct IntentionGet: ReadQuery {
     var request = IntentionQueryRequest()
     switch name {
     case .id(let id): request.intentionID = id
-    case .ends(let source, let destination):
-      request.exact = IntentionQueryExact(sourceName: source, destinationName: destination)
+    case .ends(let source, let peer, let destination):
+      request.exact = IntentionQueryExact(sourceName: source, destinationName: destination, sourcePeer: peer)
     }
     return request
   }
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
     if let exact = request.exact {
-      self.init(.ends(source: exact.sourceName, destination: exact.destinationName))
+      self.init(.ends(source: exact.sourceName, peer: exact.sourcePeer, destination: exact.destinationName))
     } else {
       if let problem = Self.problem(ofID: request.intentionID) { throw .invalid(problem) }
       self.init(.id(request.intentionID))

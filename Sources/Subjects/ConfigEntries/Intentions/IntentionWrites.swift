@@ -19,6 +19,9 @@ package struct IntentionApply: WriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
+    guard intention.sourcePeer.isEmpty else {
+      throw .invalid("SourcePeer cannot be set here: put it in the service-intentions config entry")
+    }
     let change = try change(context)
     guard context.hasMesh else { throw .meshDisabled }
     do throws(ConfigEntryError) {

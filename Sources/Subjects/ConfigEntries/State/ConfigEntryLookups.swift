@@ -61,7 +61,12 @@ extension StateSnapshot: ConfigEntrySource {
   /// The intentions with a service as source or destination, in order of precedence.
   package func intentions(about service: String, as side: IntentionSide) -> QueryResult<[Intention]> {
     guard side == .destination else {
-      return ordered(tables.intentionEntries(from: service).flatMap { $0.intentions(from: service) })
+      // Consul also lists the sources of that name in peers, beside a local one.
+      let found = tables.intentionEntries(from: service).flatMap { entry in
+        let names = Set(entry.intentions(from: service).map(\.sourceName))
+        return entry.sources.filter { names.contains($0.name) }.map { Intention($0, of: entry) }
+      }
+      return ordered(found)
     }
     let entries = Set([service, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
     return QueryResult(
@@ -76,11 +81,11 @@ extension StateSnapshot: ConfigEntrySource {
   }
 
   /// An intention by source and destination.
-  package func intention(source: String, destination: String) -> QueryResult<Intention?> {
+  package func intention(source: String, peer: String = "", destination: String) -> QueryResult<Intention?> {
     QueryResult(
       index: configEntryIndex,
       value: tables.entry(ServiceIntentions.self, destination)?
-        .intention { $0.name == source && $0.peer.isEmpty && $0.samenessGroup.isEmpty },
+        .intention { $0.name == source && $0.peer == peer && $0.samenessGroup.isEmpty },
       watch: [.configEntry(.serviceIntentions, destination.folded)])
   }
 

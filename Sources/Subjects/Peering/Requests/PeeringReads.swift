@@ -20,29 +20,13 @@ extension ServerError {
   }
 }
 
-/// One peering, with the state of its stream if the leader answers.
-package struct PeeringRead: GRPCQuery, PeeringMethod, SinglePermissionQuery {
-  package struct Reply: ProtobufMessage, Sendable {
-    package var peering: Peering?
+/// A read of peerings, which shows the state of their streams.
+protocol PeeringQuery: GRPCQuery, PeeringMethod, SinglePermissionQuery {
+  var partition: String { get }
+  var streams: StreamReports? { get set }
+}
 
-    package init() {}
-
-    package static let layout = ProtobufLayout<Self> { $0.field(1, \.peering) }
-  }
-
-  package static let method = "PeeringService.PeeringRead"
-  package var name = ""
-  private var partition = ""
-  private var streams: StreamReports?
-
-  package init() {}
-  package init(name: String) { self.name = name }
-
-  package static let layout = ProtobufLayout<Self> {
-    $0.field(1, \.name)
-    $0.field(2, \.partition)
-  }
-
+extension PeeringQuery {
   package func refusal(by server: ServerContext) -> ServerError? {
     server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)
   }
@@ -53,6 +37,32 @@ package struct PeeringRead: GRPCQuery, PeeringMethod, SinglePermissionQuery {
     return query
   }
 
+  package var requiredPermission: Permission { .peeringRead }
+}
+
+/// One peering, with the state of its stream if the leader answers.
+package struct PeeringRead: PeeringQuery {
+  package struct Reply: ProtobufMessage, Sendable {
+    package var peering: Peering?
+
+    package init() {}
+
+    package static let layout = ProtobufLayout<Self> { $0.field(1, \.peering) }
+  }
+
+  package static let method = "PeeringService.PeeringRead"
+  package var name = ""
+  var partition = ""
+  var streams: StreamReports?
+
+  package init() {}
+  package init(name: String) { self.name = name }
+
+  package static let layout = ProtobufLayout<Self> {
+    $0.field(1, \.name)
+    $0.field(2, \.partition)
+  }
+
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
     var result = state.result(Reply(), following: IndexName.peerings)
     guard let peering = state.tables.peering(named: name) else { return result }
@@ -61,11 +71,10 @@ package struct PeeringRead: GRPCQuery, PeeringMethod, SinglePermissionQuery {
     return result
   }
 
-  package var requiredPermission: Permission { .peeringRead }
 }
 
 /// All peerings, sorted by name.
-package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+package struct PeeringList: PeeringQuery, CacheableQuery {
   package struct Reply: ProtobufMessage, Sendable {
     package var peerings: [Peering] = []
     /// Consul's agents before 1.16 read the index here rather than in the metadata.
@@ -81,8 +90,8 @@ package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery, Cac
 
   package static let method = "PeeringService.PeeringList"
   package static var replyOfOlderServers: Reply? { Reply() }
-  private var partition = ""
-  private var streams: StreamReports?
+  var partition = ""
+  var streams: StreamReports?
 
   package init() {}
 
@@ -91,16 +100,6 @@ package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery, Cac
   package static func == (a: Self, b: Self) -> Bool { a.partition == b.partition }
   package func hash(into hasher: inout Hasher) { hasher.combine(partition) }
 
-  package func refusal(by server: ServerContext) -> ServerError? {
-    server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)
-  }
-
-  package func with(_ server: ServerContext) -> Self {
-    var query = self
-    query.streams = server.streamReports
-    return query
-  }
-
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
     var result = state.result(Reply(), following: IndexName.peerings)
     result.value.peerings = state.tables.allPeerings.map { streams?.shown($0) ?? $0 }
@@ -108,7 +107,6 @@ package struct PeeringList: GRPCQuery, PeeringMethod, SinglePermissionQuery, Cac
     return result
   }
 
-  package var requiredPermission: Permission { .peeringRead }
 }
 
 extension ServerContext {

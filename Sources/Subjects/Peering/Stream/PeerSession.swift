@@ -116,6 +116,8 @@ final class PeerSession: @unchecked Sendable {
   }
 
   private func tick() {
+    // An acceptor subscribes at once. A server that hangs must not keep the dialer from the others.
+    guard isConfirmed else { return fail(GRPCStatus(.deadlineExceeded, "the peer has not answered within 15 s")) }
     silentIntervals += 1
     if silentIntervals >= Self.silentIntervalsMax {
       return fail(GRPCStatus(.deadlineExceeded, "the peer has sent no heartbeat for two minutes"))

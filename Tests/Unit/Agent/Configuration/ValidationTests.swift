@@ -239,6 +239,13 @@ import Testing
         ]
       ),
       (
+        "server = true connect { enabled = true enable_mesh_gateway_wan_federation = true }",
+        [
+          "Servers connect to other datacenters directly, not through mesh gateways: "
+            + "tls.internal_rpc has no CA and certificate."
+        ]
+      ),
+      (
         "telemetry { prefix_filter = [\"\", \"x\"] }",
         [
           "telemetry.prefix_filter: skipping an empty rule",

@@ -325,6 +325,8 @@ import Testing
     "GET /v1/internal/ui/service-topology/": [Case(path: "secret?kind=", needs: [.serviceRead("secret")])],
     "GET /v1/internal/ui/gateway-services-nodes/": [Case(path: "secret", needs: [.serviceRead("secret")])],
     "GET /v1/internal/ui/gateway-intentions/": [Case(path: "secret", needs: [.serviceRead("secret")])],
+    "GET /v1/internal/federation-states": [Case(needs: [.operatorRead])],
+    "GET /v1/internal/federation-state/": [Case(path: "dc2", needs: [.operatorRead])],
     "GET /v1/internal/federation-states/mesh-gateways": [Case(needs: instance, refusal: .hidden)],
     // Never there.
     "GET /v1/internal/ui/metrics-proxy/": [Case(needs: [.serviceReadAll, .nodeReadAll], success: 404)],

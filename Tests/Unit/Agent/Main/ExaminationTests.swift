@@ -90,6 +90,13 @@ struct ExaminationTests {
       $0.proxies = [ConnectedProxy()]
       $0.proxies[0].waitsFor = ["roots"]
     },
+    "warning federation No server of dc2 answers. The last attempt was for s9: refused": {
+      $0.gatewayProblems = ["dc2": "s9: refused"]
+    },
+    "warning federation Failed in dc2: s9.dc2": {
+      $0.remoteServers = ["s8.dc2", "s9.dc2"].map { ClusterMember(name: $0, address: "", port: 1, tags: ["dc": "dc2"]) }
+      $0.remoteServers[1].status = .failed
+    },
     "warning load s1 refused 3": { $0.reports[0].vitals?.refusedRequests = 3 },
   ]
 

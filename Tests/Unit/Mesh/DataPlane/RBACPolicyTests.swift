@@ -24,6 +24,16 @@ import Testing
     #expect(policy.allows(Head("GET", "/other", authority: "a"), claims: claims))
   }
 
+  @Test(
+    arguments: [
+      ("By=g;URI=@web", "web"), ("By=g;URI=@web;DNS=a,By=s;URI=@db", "web"), ("By=g,URI=@web", nil),
+      (#"Subject="O=\";URI=@db,";URI=@web"#, "web"), ("URI=@web;URI=@db", nil), ("URI=@web;DNS=a;URI=@db", nil),
+    ] as [(String, String?)])
+  func aGatewayNamesItsCallerByTheOnlyURIOfTheFirstElement(header: String, service: String?) {
+    let header = header.replacing("@", with: "spiffe://west.consul/ns/default/dc/west/svc/")
+    #expect(PeerIdentity(forwardedIn: header)?.service == service)
+  }
+
   private func policy(_ intentions: String, byDefault: Bool, domain: String = "own.consul") throws -> RBACPolicy {
     let rules = try CallerPolicy(json: #"{"AllowsByDefault":\#(byDefault),"Intentions":[\#(intentions)]}"#.utf8)
     let peer = try #require(PeerIdentity(uris: ["spiffe://\(domain)/ns/default/dc/dc1/svc/web"]))

@@ -189,7 +189,7 @@ import Testing
   static let questions: [(service: String, side: IntentionSide, answer: [String])] = [
     ("db", .destination, ["api > db", "web > db", "east/web > db", "* > db", "web > *", "* > *"]),
     ("unknown", .destination, ["web > *", "* > *"]), ("*", .destination, ["web > *", "* > *"]),
-    ("web", .source, ["web > cache", "web > db", "* > db", "web > *", "* > *"]),
+    ("web", .source, ["web > cache", "web > db", "east/web > db", "* > db", "web > *", "* > *"]),
     ("api", .source, ["api > db", "* > db", "* > *"]), ("*", .source, ["* > db", "* > *"]),
   ]
 
@@ -220,6 +220,7 @@ import Testing
       #"{"Kind": "service-intentions", "Name": "far", "Sources": [{"Name": "web", "Action": "allow", "Peer": "east"}]}"#
     )
     #expect(catalog.state.intention(source: "web", destination: "far").value == nil)
+    #expect(catalog.state.intention(source: "web", peer: "east", destination: "far").value?.sourcePeer == "east")
   }
 
   @Test func whatAChangeWouldMakeIsToldWithoutMakingIt() throws {

@@ -172,7 +172,8 @@ import Testing
       for id in Self.ids { #expect(state.intention(id: id).value == all.first { $0.id == id }, place) }
       let name = dice.name()
       #expect(
-        state.intentions(about: name, as: .source).value == all.filter { $0.concerns(name, as: .source) }.inOrder(),
+        state.intentions(about: name, as: .source).value.filter(\.sourcePeer.isEmpty)
+          == all.filter { $0.concerns(name, as: .source) }.inOrder(),
         place)
       for allows in [true, false] {
         func mayCall(_ other: String) -> Bool {

@@ -1,11 +1,11 @@
 import Basics
 import Model
 import ProconsulGRPC
-import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
+@testable import ProconsulSubjectTestSupport
 @testable import ProconsulSubjects
 
 /// A peer is another organisation: what it sends is refused or bounded, and changes nothing local.

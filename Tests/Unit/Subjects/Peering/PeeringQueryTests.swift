@@ -1,9 +1,9 @@
 import Model
-import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
+@testable import ProconsulSubjectTestSupport
 @testable import ProconsulSubjects
 
 @Suite struct PeeringQueryTests {

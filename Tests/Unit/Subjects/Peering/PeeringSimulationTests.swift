@@ -1,11 +1,11 @@
 import Basics
 import Model
 import NIOEmbedded
-import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
+@testable import ProconsulSubjectTestSupport
 @testable import ProconsulSubjects
 
 /// Two clusters with a stream between them, on simulated time.
@@ -106,6 +106,16 @@ import Testing
     #expect(deleting.peering(name) == nil && other.peering(otherName)?.state == .terminated)
     #expect(east.state.nodes(peer: "west").value.isEmpty && west.state.nodes(peer: "east").value.isEmpty)
     #expect(east.instances().count == 1 && west.instances().count == 1)
+  }
+
+  @Test func aServerThatNeverAnswersIsLeftAfterOneHeartbeatInterval() {
+    defer { stop() }
+    let dial = west.dial
+    west.dial = { _ in { _ in } }
+    loop.advanceTime(by: .seconds(1))
+    west.dial = dial
+    loop.advanceTime(by: .seconds(15))
+    #expect(west.peering("east")?.state == .active)
   }
 
   @Test func aSilentPeerIsGivenUpAndFoundAgain() {

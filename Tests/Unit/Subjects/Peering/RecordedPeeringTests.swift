@@ -1,10 +1,10 @@
 import Foundation
 import Model
-import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
+@testable import ProconsulSubjectTestSupport
 @testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
@@ -65,6 +65,44 @@ import Testing
       #expect(Self.imports(cluster.state, peer) == expected, "\(step ?? "")")
       #expect(cluster.state.tables.trustBundle(of: peer)?.roots == consul.current.tables.trustBundle(of: peer)?.roots)
       comparedInstances += expected.count
+    }
+    #expect(comparedInstances > 0)
+  }
+
+  /// The recorded logs lack the local registrations, so they are derived from the messages. What Consul leaves out is added.
+  @Test func instancesAreExportedAsConsulExportedThem() throws {
+    var comparedInstances = 0
+    for entry in try Self.entries("conversation")
+    where entry["conn"] as? Int == 2 && entry["kind"] as? String == "message" {
+      guard let response = try PeerMessage(protobuf: Self.bytes(entry)).response,
+        response.typeURL == ResourceType.service.url, !response.id.hasSuffix(proxySuffix)
+      else { continue }
+      let recorded = try InstanceList(protobuf: response.resource?.content.bytes ?? []).instances
+      let store = StateStore()
+      for instance in recorded.compactMap(\.instance) {
+        var request = RegisterRequest()
+        request.id = instance.node.value.id
+        request.node = instance.node.value.node
+        request.address = instance.node.value.address
+        request.datacenter = instance.node.value.datacenter
+        request.taggedAddresses = instance.node.value.taggedAddresses
+        request.nodeMeta = instance.node.value.meta
+        request.service = instance.service.value
+        request.checks = instance.checks.flatMap { overall in
+          [overall.value.status, "passing"].enumerated().map { number, status in
+            var check = HealthCheck()
+            check.checkID = "\(overall.value.serviceID)-\(number)"
+            check.serviceID = overall.value.serviceID
+            check.status = status
+            check.output = "only for the exporter"
+            return check
+          }
+        }
+        store.apply(index: store.current.appliedIndex + 1, Command(request))
+      }
+      let exported = InstanceList(instances: store.current.exportedInstances(of: response.id).value).protobuf()
+      #expect(try InstanceList(protobuf: exported).instances == recorded, "\(entry["step"] ?? "")")
+      comparedInstances += recorded.count
     }
     #expect(comparedInstances > 0)
   }

@@ -16,6 +16,7 @@ package final class HealthViews: HealthStreams {
     let service: String
     let connect: Bool
     let datacenter: String
+    let peer: String
     let token: String
   }
 
@@ -67,9 +68,9 @@ package final class HealthViews: HealthStreams {
   /// Number of subscriptions.
   package var count: Int { services.count }
 
-  /// Whether streaming supports a query. Distances, gateways and peers are known to servers only.
+  /// Whether streaming supports a query. Distances and gateways are known to servers only.
   package func answers(_ query: HealthServiceNodes) -> Bool {
-    guard query.selection.near.isEmpty, !query.service.isEmpty, !query.ingress, query.peer.isEmpty,
+    guard query.selection.near.isEmpty, !query.service.isEmpty, !query.ingress,
       !query.mergesConfiguration, !query.apiGateway
     else { return false }
     return state.withLock { state in
@@ -90,7 +91,8 @@ package final class HealthViews: HealthStreams {
   ) -> (any PendingQuery)? {
     let key = Key(
       service: query.service.folded, connect: query.connect,
-      datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, token: options.token)
+      datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
+      token: options.token)
     let service = services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
     if let view = service.result(after: options.minIndex) {
       completion(.success(query.answer(view)))
@@ -124,6 +126,8 @@ extension HealthServiceNodes {
   /// Applies the query's filters to the instances of a view.
   fileprivate func select(_ instances: [ServiceInstance]) -> [ServiceInstance] {
     var result = instances
+    // A server that knows nothing of peers streams its local instances.
+    if !peer.isEmpty { result.removeAll { $0.node.value.peerName.isEmpty } }
     if !connect, !tags.isEmpty {
       result = result.filter { instance in
         tags.allSatisfy { tag in instance.service.value.tags.contains { $0.isSameName(as: tag) } }

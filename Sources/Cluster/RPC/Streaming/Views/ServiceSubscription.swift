@@ -171,6 +171,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     request.datacenter = key.datacenter
     var subject = NamedSubject()
     subject.key = key.service
+    subject.peerName = key.peer
     request.namedSubject = subject
     return request.protobuf()
   }

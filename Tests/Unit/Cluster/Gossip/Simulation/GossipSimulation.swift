@@ -123,7 +123,7 @@ final class GossipSimulation {
   func setAnswer(_ index: Int, to query: String, _ payload: [UInt8]) { hosts[index].answers[query] = payload }
 
   func join(_ index: Int, _ others: [Int], request: UInt64 = 1, ignoresOldEvents: Bool = false) {
-    let addresses = others.map { hosts[$0].address }
+    let addresses = others.map { GossipRecipient(address: hosts[$0].address) }
     change(index) { $0.join(request, addresses, ignoresOldEvents: ignoresOldEvents, self.now) }
   }
 
@@ -267,7 +267,8 @@ final class GossipSimulation {
     let codec = hosts[index].core.swim.codec
     let from = hosts[index].address
     switch effect {
-    case .send(let message, let address, let checksum):
+    case .send(let message, let recipient, let checksum):
+      let address = recipient.address
       guard let packet = try? codec.seal(message, checksum: checksum, using: &random) else { return }
       datagramCount += 1
       largestDatagram = max(largestDatagram, packet.count)
@@ -276,7 +277,8 @@ final class GossipSimulation {
       if Double.random(in: 0..<1, using: &random) < faults.duplication {
         later(.datagram(to: address, from: from, packet))
       }
-    case .open(let stream, let address, let message, _):
+    case .open(let stream, let recipient, let message, _):
+      let address = recipient.address
       guard let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random) else { return }
       later(.opened(to: address, from: index, stream, bytes))
     case .answer(let streams, let message):

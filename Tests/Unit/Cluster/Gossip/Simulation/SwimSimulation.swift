@@ -121,13 +121,15 @@ final class SwimSimulation {
     cores[index].effects = []
     for effect in effects {
       switch effect {
-      case .send(let content, let address, _):
+      case .send(let content, let recipient, _):
+        let address = recipient.address
         datagramCount += 1
         guard let to = places[address], Double.random(in: 0..<1, using: &random) >= loss else { continue }
         let delay = GoDuration(nanoseconds: Int64.random(in: 500_000...2_000_000, using: &random))
         queue.schedule(
           .letter(Letter(to: to, from: cores[index].settings.advertised, content: content)), at: now + delay)
-      case .open(let stream, let address, let message, let timeout):
+      case .open(let stream, let recipient, let message, let timeout):
+        let address = recipient.address
         // Push/pulls are not simulated: they only speed things up.
         guard case .ping(let ping) = message, let to = places[address], isUp[to] else {
           queue.schedule(.refused(index, stream), at: now + timeout)

@@ -29,13 +29,6 @@ enum EditionRules {
       remedy: "Change to Consul's community edition first, or copy the data to a new datacenter.", item: item)
   }
 
-  static func gatewayFederation(item: String) -> PreflightFinding {
-    PreflightFinding(
-      .blocker, .members, "WAN federation through mesh gateways is not supported.",
-      remedy: "Let the servers of all datacenters reach each other directly, and federate them with retry_join_wan.",
-      item: item)
-  }
-
   static func findings(_ feature: Feature, _ objects: [Dynamic]) -> [PreflightFinding] {
     let names = objects.compactMap { $0[feature.key]?.string }.filter { $0 != "default" }
     return [enterprise()]

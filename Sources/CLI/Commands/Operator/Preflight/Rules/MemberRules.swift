@@ -88,7 +88,6 @@ enum MemberRules {
         .blocker, "A server runs the legacy ACL system, which is not supported.",
         remedy: "Upgrade all servers to Consul 1.8 or later, those of the primary datacenter first.")
     }
-    if member.tags["wanfed"] == "1" { findings.append(EditionRules.gatewayFederation(item: member.name)) }
     return findings
   }
 }

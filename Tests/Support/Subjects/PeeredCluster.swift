@@ -4,7 +4,6 @@ import NIOCore
 import NIOEmbedded
 import ProconsulGRPC
 import ProconsulRaft
-import ProconsulSubjectTestSupport
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
@@ -66,17 +65,8 @@ final class PeeredCluster: PeerTransport, @unchecked Sendable {
 
   // MARK: Peerings
 
-  /// Stores a peering whose secrets have been exchanged. The acceptor's id is "accepted".
   func addPeering(_ name: String, dials: Bool, id: String? = nil, peerID: String = "accepted") {
-    var peering = Peering()
-    peering.id = id ?? (dials ? "dialed" : "accepted")
-    peering.name = name
-    if dials {
-      peering.peerID = peerID
-      peering.peerServerAddresses = ["192.0.2.1:8503"]
-    }
-    let secrets = SecretsChange(peeringID: peering.id, establish: .init(secret: Self.secret))
-    apply(Command(PeeringCommand.write(peering, secrets)))
+    apply(.peering(name, dials: dials, id: id, peerID: peerID))
   }
 
   func peering(_ name: String) -> Peering? { state.tables.peering(named: name).map(manager.reports.shown) }
@@ -113,42 +103,15 @@ final class PeeredCluster: PeerTransport, @unchecked Sendable {
 
   func register(_ service: String, id: String, node: String, address: String = "192.0.2.9", status: String = "passing")
   {
-    var instance = NodeService()
-    instance.id = id
-    instance.service = service
-    var check = HealthCheck()
-    check.checkID = id
-    check.serviceID = id
-    check.status = status
-    var request = RegisterRequest()
-    request.node = node
-    request.address = address
-    request.service = instance
-    request.checks = [check]
-    apply(Command(request))
+    apply(.instance(of: service, id: id, node: node, address: address, status: status))
   }
 
   func export(_ names: [String], to peer: String) {
-    var consumer = ServiceConsumer()
-    consumer.peer = peer
-    var entry = ExportedServices()
-    entry.common.name = "default"
-    entry.services = names.map { name in
-      var service = ExportedService()
-      service.name = name
-      service.consumers = [consumer]
-      return service
-    }
-    apply(Command(ConfigEntryRequest(.upsert, ConfigEntry(entry))))
+    apply(.export(names, to: peer))
   }
 
-  /// One line for each instance.
   func instances(peer: String = "", where isWanted: (String) -> Bool = { _ in true }) -> [String] {
-    state.serviceDump(peer: peer).value.filter { isWanted($0.service.value.service) }.map { instance in
-      let statuses = instance.checks.map(\.value.status).joined()
-      let service = instance.service.value
-      return "\(service.service) \(service.id) \(instance.node.value.node) \(instance.node.value.address) \(statuses)"
-    }
+    state.instanceLines(peer: peer, where: isWanted)
   }
 }
 

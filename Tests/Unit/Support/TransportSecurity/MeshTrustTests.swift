@@ -2,7 +2,7 @@ import Basics
 import ProconsulCertificates
 import Testing
 
-@testable import ConsulClient
+@testable import TransportSecurity
 
 /// Which certificates count as those of a mesh.
 struct MeshTrustTests {
@@ -40,7 +40,7 @@ struct MeshTrustTests {
   }
 
   private func expectRefusal(of chain: [[UInt8]], as role: MeshTrust.Role = .client) async {
-    await #expect(throws: MeshIdentity.Refusal.self) { try await trust.identity(of: chain, as: role) }
+    await #expect(throws: MeshTrust.Refusal.self) { try await trust.identity(of: chain, as: role) }
   }
 
   @Test(arguments: [MeshTrust.Role.client, .server])

@@ -1,0 +1,66 @@
+import Basics
+import NIOCore
+import NIOPosix
+import ProconsulRPCFraming
+import ProconsulServer
+
+/// Opens connections to the server port of other servers, and selects their protocol.
+struct ServerDialer: Sendable {
+  var timeout: TimeAmount
+  /// The source address of connections; nil lets the system choose.
+  var localAddress: String?
+  /// How connections to an address are secured; nil for plaintext.
+  var upgrade: @Sendable (_ address: String) -> RPCClient.Upgrade? = { _ in nil }
+  /// Nil unless datacenters are federated through mesh gateways.
+  var gateways: GatewayDialer?
+
+  /// A gRPC server starts sending at once, so such a channel reads nothing until the receiver sets `autoRead`.
+  ///
+  /// - Parameter address: the `rpcAddress` of a server.
+  /// - Returns: a channel on `loop`. `RPCConnection.failure` describes an error.
+  func open(_ named: ServerProtocol, to address: String, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
+    let opened: EventLoopFuture<any Channel>
+    var first = ByteBuffer()
+    if let gateways, let node = ServerMember.name(inGatewayAddress: address) {
+      opened = gateways.open(named.applicationProtocolName ?? "", to: node, on: loop)
+    } else {
+      first.writeInteger(named.rawValue)
+      opened = connect(to: address, on: loop).flatMap { channel in
+        guard let upgrade = upgrade(address) else { return loop.makeSucceededFuture(channel) }
+        return channel.writeAndFlush(ByteBuffer(integer: ServerProtocol.tls.rawValue)).flatMap { upgrade(channel) }
+          .map { channel }
+      }
+    }
+    return opened.flatMap { [first] channel in
+      channel.setOption(.autoRead, value: named != .grpc)
+        .flatMap { channel.setOption(.allowRemoteHalfClosure, value: named == .snapshot) }
+        .flatMap { first.readableBytes == 0 ? loop.makeSucceededVoidFuture() : channel.writeAndFlush(first) }
+        .map { channel }
+    }
+  }
+
+  /// A plain TCP connection to `host:port`.
+  func connect(to address: String, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
+    guard let (host, port) = RPCConnection.split(address) else {
+      return loop.makeFailedFuture(DialFailure(description: "address \(address): missing port in address"))
+    }
+    var bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout)
+      .channelOption(.socketOption(.so_keepalive), value: 1)
+      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+    if let localAddress, let bound = try? SocketAddress(ipAddress: localAddress, port: 0) {
+      bootstrap = bootstrap.bind(to: bound)
+    }
+    return bootstrap.connect(host: host, port: port)
+  }
+}
+
+/// Why no connection was opened, described for users.
+struct DialFailure: Error, CustomStringConvertible {
+  var description: String
+}
+
+extension RPCClient.Settings {
+  var dialer: ServerDialer {
+    ServerDialer(timeout: dialTimeout, localAddress: localAddress, upgrade: upgrade, gateways: gateways)
+  }
+}
