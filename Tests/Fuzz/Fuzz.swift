@@ -13,7 +13,8 @@ enum Fuzz {
       JSONTarget(), FilterTarget(), HCLTarget(), DNSTarget(), MessagePackTarget(), RequestTarget(), ArchiveTarget(),
       LogTarget(), GossipTarget(), RPCTarget(), RaftTarget(), TokenTarget(), KeySetTarget(), BearerTarget(),
       StreamTarget(), EnvoyTarget(), ProxyRequestTarget(isHTTP2: false), ProxyRequestTarget(isHTTP2: true),
-      ProxyIdentityTarget(), JoinQueryTarget(), HTTP2Target(),
+      ProxyIdentityTarget(), JoinQueryTarget(), HTTP2Target(), PeeringTokenTarget(), PeerStreamTarget(),
+      ForwardedCallerTarget(),
     ]
   }
 

@@ -27,8 +27,11 @@ extension DatacenterSimulation {
         entry.key = "marker"
         write(KVApply(.set, entry)) { outcome in if case .answered(true) = outcome { marker.index = 1 } }
       }
-      if marker.index != nil, openCount <= watchers.count, isSettled { return try checkAgreement() }
+      guard marker.index != nil, openCount <= watchers.count, isSettled else { continue }
+      if disagreementWithPeer == nil { return try checkAgreement() }
+      peer?.keepPeered(self)
     }
+    if let disagreementWithPeer { throw cluster.violation(disagreementWithPeer) }
     throw cluster.violation("not settled two minutes after all faults were healed: \(cluster.summary)")
   }
 
@@ -47,6 +50,10 @@ extension DatacenterSimulation {
     let state = leader.machine.store.current
     return state.sessions().value.isEmpty && watchers.allSatisfy { $0.hasSeen(state) }
       && members.allSatisfy { $0.machine.lastIndex == leader.replica?.core.log.lastIndex }
+  }
+
+  private var disagreementWithPeer: String? {
+    cluster.leaders.first.flatMap { peer?.disagreement(with: $0.machine.store.current) }
   }
 
   private func checkAgreement() throws {

@@ -36,6 +36,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     var reinstalls = false
     /// Whether an operator restores earlier states, and that of another datacenter.
     var restores = false
+    /// Whether another cluster is peered with this one.
+    var isPeered = false
     /// A fault that the checkers have to notice.
     var lie: Lie?
   }
@@ -59,6 +61,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     case frozenContact
     /// Client agents stay with their server as long as it runs.
     case loyalAgents
+    /// The peer keeps some of its services to itself.
+    case partialExports
   }
 
   typealias Server = SimulatedServer<SimulatedNode>
@@ -72,6 +76,7 @@ final class DatacenterSimulation: @unchecked Sendable {
   private(set) var watchers: [WatchingClient] = []
   var wallClocks: [SimulatedWallClock] = []
   var pool: SimulatedPool?
+  private(set) var peer: SimulatedPeer?
   let roamer = RoamingAgent()
   let judge = ElectorateJudge()
   /// Client agents, and until when stopped ones stay down.
@@ -124,6 +129,11 @@ final class DatacenterSimulation: @unchecked Sendable {
       WatchingClient(number: 8, key: LockBook.counter),
     ]
     clients += watchers as [any SimulatedClient]
+    if plan.isPeered {
+      let peer = SimulatedPeer(number: clients.count, self)
+      self.peer = peer
+      clients.append(peer)
+    }
     if hasPool {
       pool = SimulatedPool(servers: cluster.servers.map(\.name), clients: agents, carriage: self, seed: seed ^ 0x5e4f)
     }
@@ -142,6 +152,7 @@ final class DatacenterSimulation: @unchecked Sendable {
   // MARK: The run
 
   func run() throws {
+    defer { peer?.stop() }
     cluster.network.conditions = anyConditions()
     for position in cluster.servers.indices { try start(position) }
     for client in clients { resume(client) }
@@ -175,6 +186,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     clock.set(cluster.now.nanoseconds)
     takeAnswers()
     endAgents()
+    peer?.advance(to: clock.now)
     while let next = agenda.first, next.at <= clock.now {
       agenda.removeFirst()
       next.action()

@@ -17,6 +17,8 @@ enum Scenario: String, CaseIterable, Sendable {
   case restore
   /// Threads are stuck, disks hang and servers are cut off, with time enough for elections, leases and sessions to run out.
   case stalls
+  /// Another cluster is peered with this one. Servers are added and removed, or snapshots are restored.
+  case peering
 
   func plan(seed: UInt64) -> DatacenterSimulation.Plan {
     var plan = DatacenterSimulation.Plan()
@@ -34,6 +36,11 @@ enum Scenario: String, CaseIterable, Sendable {
       plan.founders = seed / 16 % 2 == 0 ? 3 : 5
       plan.duration = 30_000_000_000
       plan.pause = 20_000_000...200_000_000
+    case .peering:
+      plan.isPeered = true
+      plan.restores = seed / 16 % 2 == 0
+      plan.spares = plan.restores ? 0 : 2
+      plan.pause = 5_000_000...100_000_000
     case .agents, .addresses, .reinstalled:
       plan.moves = self == .addresses
       plan.reinstalls = self == .reinstalled
@@ -57,6 +64,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case 15: self = withAgents[Int(seed / 16 % 3)]
     case 7: self = .restore
     case 8: self = .stalls
+    case 9: self = .peering
     default: self = frequent[Int(seed % 4)]
     }
   }
@@ -82,6 +90,7 @@ struct Figures: Sendable, CustomStringConvertible {
   var moved = 0
   var reinstalled = 0
   var restored = 0
+  var dials = 0
 
   static func += (sum: inout Figures, figures: Figures) {
     sum.seeds += figures.seeds
@@ -96,13 +105,14 @@ struct Figures: Sendable, CustomStringConvertible {
     sum.moved += figures.moved
     sum.reinstalled += figures.reinstalled
     sum.restored += figures.restored
+    sum.dials += figures.dials
   }
 
   var description: String {
     "\(seeds) seeds: \(answered) requests answered, \(silent) not, \(counts) counts behind a lock, "
       + "\(watches) watches answered, \(expired) sessions expired, \(snapshots) snapshots installed, "
       + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
-      + "\(reinstalled) machines set up anew, \(restored) archives restored"
+      + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer"
   }
 }
 
@@ -111,6 +121,7 @@ extension DatacenterSimulation {
     Figures(
       seeds: 1, answered: answered, silent: silent, counts: locks.counts.count, watches: oversight.watchesAnswered,
       expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
-      removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count)
+      removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count,
+      dials: peer?.dials ?? 0)
   }
 }

@@ -64,6 +64,18 @@ import Testing
     #expect(caught >= 2)
   }
 
+  @Test func peersEndUpWithEachOthersServices() throws {
+    let figures = try run(.peering, defaultCount: 32)
+    #expect(figures.dials > figures.seeds)
+  }
+
+  @Test func missingImportsAreDetected() {
+    var plan = Scenario.peering.plan(seed: 1)
+    plan.lie = .partialExports
+    let violation = #expect(throws: Violation.self) { try DatacenterSimulation(seed: 1, plan: plan).run() }
+    #expect(violation?.what.contains("imports differ") == true)
+  }
+
   @Test func aBatchOfSeedsHasEveryScenario() {
     #expect(Set((UInt64(0)..<48).map { Scenario(seed: $0) }) == Set(Scenario.allCases))
   }
@@ -74,7 +86,9 @@ import Testing
     #expect(figures.removed > 2)
   }
 
-  @Test(arguments: [(Scenario.membership, UInt64(8)), (.disks, 4), (.agents, 3), (.restore, 8), (.reinstalled, 2)])
+  @Test(arguments: [
+    (Scenario.membership, UInt64(8)), (.disks, 4), (.agents, 3), (.restore, 8), (.reinstalled, 2), (.peering, 2),
+  ])
   func aSeedReplaysExactly(_ scenario: Scenario, count: UInt64) throws {
     for seed in 0..<count {
       let fingerprints = try (0..<2).map { _ in
