@@ -2,16 +2,6 @@ import Model
 
 // How the agent joins the cluster and stays in it.
 extension RuntimeConfiguration {
-  /// Whether this server reaches those of other datacenters through mesh gateways.
-  package var federatesThroughGateways: Bool { connect.meshGatewayWANFederation && obstacleToGateways == nil }
-
-  var obstacleToGateways: String? {
-    if !join.wan.isEmpty { return "retry_join_wan is set" }
-    let rpc = tls.internalRPC
-    let isEquipped = !rpc.certFile.isEmpty && !(rpc.caFile.isEmpty && rpc.caPath.isEmpty)
-    return isEquipped ? nil : "tls.internal_rpc has no CA and certificate"
-  }
-
   package struct Join: Sendable, Equatable {
     /// Addresses, names or queries (`JoinEntry`), with templates expanded.
     package var lan: [String]

@@ -16,6 +16,16 @@ extension RuntimeConfiguration {
     return entries
   }
 
+  /// Whether this server reaches those of other datacenters through mesh gateways.
+  package var federatesThroughGateways: Bool { connect.meshGatewayWANFederation && obstacleToGateways == nil }
+
+  var obstacleToGateways: String? {
+    if !join.wan.isEmpty { return "retry_join_wan is set" }
+    let rpc = tls.internalRPC
+    let isEquipped = !rpc.certFile.isEmpty && !(rpc.caFile.isEmpty && rpc.caPath.isEmpty)
+    return isEquipped ? nil : "tls.internal_rpc has no CA and certificate"
+  }
+
   /// Whether services may connect if no intention matches.
   package var allowsIntentionsByDefault: Bool {
     switch defaultIntentionPolicy {

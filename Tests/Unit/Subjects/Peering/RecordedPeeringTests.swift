@@ -91,7 +91,8 @@ import Testing
         request.checks = instance.checks.flatMap { overall in
           [overall.value.status, "passing"].enumerated().map { number, status in
             var check = HealthCheck()
-            check.checkID = "\(overall.value.serviceID)-\(number)"
+            let prefix = status == "maintenance" ? CheckID.serviceMaintenancePrefix : "\(number):"
+            check.checkID = prefix + overall.value.serviceID
             check.serviceID = overall.value.serviceID
             check.status = status
             check.output = "only for the exporter"

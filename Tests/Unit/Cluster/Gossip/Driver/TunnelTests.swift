@@ -19,8 +19,24 @@ import Testing
     }
   }
 
+  private final class Receiver: Sendable {
+    let channel = EmbeddedChannel()
+    let packets = Mutex<[[UInt8]]>([])
+
+    init() throws {
+      try channel.connect(to: SocketAddress(ipAddress: "192.0.2.1", port: 1)).wait()
+      try channel.pipeline.syncOperations.addHandlers(
+        ByteToMessageHandler(PacketFrameDecoder()),
+        IncomingPackets { [weak self, loop = channel.eventLoop] packet, _ in
+          self?.packets.withLock { $0.append(Array(packet.readableBytesView)) }
+          return loop.makeSucceededVoidFuture()
+        })
+    }
+  }
+
   @Test func theLatestPacketsWaitForTheConnectionAndArriveWhole() throws {
     let tunnel = ManualTunnel()
+    let receiver = try Receiver()
     let channel = EmbeddedChannel()
     let packets = OutgoingPackets(tunnel, on: channel.eventLoop)
     for number in 0..<20 { packets.send([UInt8(number), 0], to: "s1.dc2") { Issue.record($0) } }
@@ -28,15 +44,10 @@ import Testing
     #expect(attempts.count == 1)
     attempts[0].succeed(channel)
 
-    let receiver = EmbeddedChannel(handler: ByteToMessageHandler(PacketFrameDecoder()))
     while let frame = try channel.readOutbound(as: ByteBuffer.self) {
-      for byte in frame.readableBytesView { try receiver.writeInbound(ByteBuffer(integer: byte)) }
+      for byte in frame.readableBytesView { try receiver.channel.writeInbound(ByteBuffer(integer: byte)) }
     }
-    var received: [[UInt8]] = []
-    while let packet = try receiver.readInbound(as: ByteBuffer.self) {
-      received.append(Array(packet.readableBytesView))
-    }
-    #expect(received == (4..<20).map { [$0, 0] })
+    #expect(receiver.packets.withLock { $0 } == (4..<20).map { [$0, 0] })
     packets.stop()
   }
 
@@ -52,11 +63,7 @@ import Testing
   }
 
   @Test func aPacketLargerThanADatagramEndsTheConnection() throws {
-    let channel = EmbeddedChannel()
-    try channel.connect(to: SocketAddress(ipAddress: "192.0.2.1", port: 1)).wait()
-    try channel.pipeline.syncOperations.addHandlers(
-      ByteToMessageHandler(PacketFrameDecoder()),
-      IncomingPackets { [loop = channel.eventLoop] _, _ in loop.makeSucceededVoidFuture() })
+    let channel = try Receiver().channel
     try channel.writeInbound(ByteBuffer(integer: UInt32(65537)))
     #expect(!channel.isActive)
   }
