@@ -23,9 +23,9 @@ FIRST_SEED ?= 0
 
 SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swift examples/swift/Sources
 
-.PHONY: build quick run test sanitize fuzzer fuzz simulation integration integration-tests $(SUITES) library library-tests \
-  library-docs example bench fleet docs install dist dist-test test-dist package-tests package-programs format lint sources bundle \
-  programs python system clean
+.PHONY: build quick run test sanitize fuzzer fuzz simulation simulator simulation-runs integration integration-tests $(SUITES) \
+  library library-tests library-docs example bench fleet docs install dist dist-test test-dist package-tests package-programs format \
+  lint sources bundle programs python system clean
 
 # MARK: Building
 
@@ -88,8 +88,13 @@ fuzzer: system
 	.ci/swift sanitized --product fuzz
 
 # Whole datacenters in virtual time, while machines crash and lose each other. It takes the processor that builds leave idle.
-simulation: system
+simulation: simulator
+	$(MAKE) simulation-runs
+
+simulator: system
 	.ci/swift test --product simulate
+
+simulation-runs:
 	nice -n 19 $(TEST_PRODUCTS)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
