@@ -2,7 +2,7 @@ import NIOCore
 
 /// The connections that carry packets through a tunnel, one for each member. Runs on the pool's event loop.
 final class OutgoingPackets {
-  private enum Link {
+  private enum LinkState {
     case connecting(waiting: [ByteBuffer])
     case open(any Channel)
   }
@@ -15,7 +15,7 @@ final class OutgoingPackets {
 
   let tunnel: any GossipTunnel
   private let loop: any EventLoop
-  private var links: [String: Link] = [:]
+  private var links: [String: LinkState] = [:]
   private var isStopped = false
 
   init(_ tunnel: any GossipTunnel, on loop: any EventLoop) {

@@ -125,7 +125,8 @@ enum Intentions {
       guard parts.count == 2, !parts[0].isEmpty else {
         throw .server("source \"\(text)\" is invalid: use peer:PEER/SERVICE")
       }
-      (peer, source) = (String(parts[0]), String(parts[1]))
+      peer = String(parts[0])
+      source = String(parts[1])
     }
     let ends = try ends(source, request.query["destination"])
     read(IntentionGet(.ends(source: ends.source, peer: peer, destination: ends.destination)), options, exchange)
