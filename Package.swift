@@ -340,9 +340,11 @@ let commandLine: [Target] = [
   module(
     "ProconsulCLI", at: "Sources/CLI",
     [
-      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "ProconsulAgent", "ProconsulAgentConfiguration",
+      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOPosix", "ProconsulAgent",
+      "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulFiles", "ProconsulHCL", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes", "ProconsulMeshRules",
+      "ProconsulFiles", "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
+      "ProconsulMeshRules",
       "ProconsulProxySpec", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSubjects",
       "ProconsulTelemetry", "Subprocess", "SystemPackage",
     ]),

@@ -107,7 +107,7 @@ package final class LocalAgent: Sendable {
     events.setAudience { [weak self] in self?.eventAudience ?? UserEventAudience() }
   }
 
-  var checkEnvironment: CheckEnvironment? { parts.withLock { $0.checks } }
+  package var checkEnvironment: CheckEnvironment? { parts.withLock { $0.checks } }
   private var antiEntropy: AntiEntropy? { parts.withLock { $0.antiEntropy } }
 
   // MARK: Life

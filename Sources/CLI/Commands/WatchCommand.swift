@@ -3,6 +3,9 @@ import Model
 
 /// `consul watch`: shows a view of the cluster once, or runs a program whenever it changes.
 enum WatchCommand {
+  private static let changes = Flag.bool(
+    "changes", "Follow every change under -prefix instead of its latest state. Prints one line of JSON for each.")
+  private static let index = Flag<UInt64?>.optionalUInt("index", "Resume -changes after this index; by default now.")
   private static let filter = Flag.string("filter", "Filter expression for the results.")
   private static let key = Flag.string("key", "Key to watch; for the type key.")
   private static let name = Flag.string(
@@ -10,7 +13,7 @@ enum WatchCommand {
   private static let passingOnly = Flag.string(
     "passingonly", placeholder: "true|false",
     "Whether to omit instances with failing checks; for the type service.")
-  private static let prefix = Flag.string("prefix", "Key prefix to watch; for the type keyprefix.")
+  private static let prefix = Flag.string("prefix", "Key prefix to watch; for the type keyprefix, and for -changes.")
   private static let service = Flag.string(
     "service", "Service to watch; for the types service and checks.")
   private static let shell = Flag.bool(
@@ -35,11 +38,17 @@ enum WatchCommand {
             $ consul watch -type=key -key=app/settings
             $ consul watch -type=service -service=web ./update-balancer.sh
 
-        -type is required. The other options depend on the type.
+        With -changes, it misses no change of the keys under a prefix. A program receives them as a JSON list, and the
+        index to resume from in CONSUL_INDEX. If the servers no longer have the next change, the exit code is 2.
+
+            $ consul watch -changes -prefix=app/ -index=844
+
+        Otherwise -type is required. The other options depend on the type.
         """,
       clientFlags: ClientFlags.query,
       flags: [
-        filter.any, key.any, name.any, passingOnly.any, prefix.any, service.any, shell.any, state.any, tag.any,
+        changes.any, filter.any, index.any, key.any, name.any, passingOnly.any, prefix.any, service.any, shell.any,
+        state.any, tag.any,
         type.any,
       ],
       startsProgram: true,
@@ -48,6 +57,8 @@ enum WatchCommand {
 
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
+    if invocation[changes] { return try await Interrupts.cancelling { try await followChanges(invocation) } }
+    guard invocation[index] == nil else { throw CommandFailure("-index resumes -changes: add -changes") }
     let watch = try watch(invocation)
     let client = try invocation.client()
     _ = try await explaining("Error querying Consul agent") { try await client.status.leader() }
@@ -91,19 +102,55 @@ enum WatchCommand {
 
   private static func follow(_ watch: Watch, _ client: ConsulClient, _ invocation: Invocation) async throws -> Int32 {
     let console = invocation.console
-    let shell = invocation[shell] ? invocation.environment.shell : nil
     try await watch.follow(
       client,
       onFailure: { error, pause in
         console.err("Watch failed: \(describe(error)), next attempt in \(pause.components.seconds)s")
       },
-      onUpdate: { update in
-        let handler = ChildProcess(
-          words: invocation.arguments, shell: shell, environment: ["CONSUL_INDEX": String(update.index)])
-        let outcome = await handler.run(input: .bytes(update.json + [UInt8(ascii: "\n")]))
-        try Task.checkCancellation()
-        if let errorMessage = outcome.errorMessage { throw CommandFailure("Error executing handler: \(errorMessage)") }
-      })
+      onUpdate: { try await runHandler(with: $0.json, index: $0.index, invocation) })
+  }
+
+  private static func followChanges(_ invocation: Invocation) async throws -> Int32 {
+    let others = [filter, key, name, passingOnly, service, state].map { invocation[$0] } + invocation[tag]
+    guard others.allSatisfy(\.isEmpty), ["", "keyprefix"].contains(invocation[type]) else {
+      throw CommandFailure("-changes follows the keys under -prefix: remove the options of other types")
+    }
+    let kv = try invocation.client().kv
+    let options = invocation.queryOptions
+    let console = invocation.console
+    var start = invocation[index]
+    if start == nil {
+      start = try await explaining("Error querying Consul agent") {
+        try await kv.page(prefix: invocation[prefix], limit: 1, options).index
+      }
+    }
+    let pages = kv.changes(prefix: invocation[prefix], after: start ?? 0, options) {
+      console.err("Watch failed, and is retried: \(describe($0))")
+    }
+    do {
+      for try await page in pages {
+        let shown = page.elements.map(\.json)
+        if invocation.arguments.isEmpty {
+          console.write(.out, shown.flatMap { ($0.json + "\n").utf8 })
+        } else {
+          try await runHandler(with: Array(Dynamic.array(shown).json.utf8), index: page.index, invocation)
+        }
+      }
+    } catch let error as HistoryGone {
+      throw CommandFailure("Changes were missed: \(error). Read the keys again.", code: 2)
+    } catch is CancellationError {
+      return 0
+    }
+    return 0
+  }
+
+  private static func runHandler(with json: [UInt8], index: UInt64, _ invocation: Invocation) async throws {
+    let handler = ChildProcess(
+      words: invocation.arguments, shell: invocation[shell] ? invocation.environment.shell : nil,
+      environment: ["CONSUL_INDEX": String(index)])
+    let outcome = await handler.run(input: .bytes(json + [UInt8(ascii: "\n")]))
+    try Task.checkCancellation()
+    if let errorMessage = outcome.errorMessage { throw CommandFailure("Error executing handler: \(errorMessage)") }
   }
 
   private static func pretty(_ json: [UInt8]) -> String {

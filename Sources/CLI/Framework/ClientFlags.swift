@@ -63,8 +63,11 @@ extension Invocation {
     }
   }
 
-  func clientConfiguration() throws(ClientError) -> ClientConfiguration {
-    var configuration = try ClientConfiguration(environment: environment.all, address: self[ClientFlags.address]) {
+  /// - Parameter address: replaces that of the flags and the environment.
+  func clientConfiguration(address: String? = nil) throws(ClientError) -> ClientConfiguration {
+    var configuration = try ClientConfiguration(
+      environment: environment.all, address: address ?? self[ClientFlags.address]
+    ) {
       console.err("[WARN]  consul-api: \($0)")
     }
     if let token = self[ClientFlags.token] {

@@ -115,6 +115,8 @@ package struct ServerContext: Sendable {
   package var allowsByDefault: Bool
   /// The settings, services and leader tasks of the subjects.
   package var components: Components
+  /// Whether this server leads and its log has not reached an index, which therefore comes from another cluster.
+  package var isBeyondLog: @Sendable (_ index: UInt64) -> Bool = { _ in false }
 
   package init(datacenter: String, allowsByDefault: Bool, components: Components = Components()) {
     self.components = components

@@ -97,6 +97,11 @@ package struct WriteContext: Sendable {
   /// The caller's permissions, for filtering the result; nil without ACLs.
   package func reader() throws(ServerError) -> Reader? { try access?.reader() }
 
+  /// The caller, as the author of a command.
+  package func author(_ cause: CommandAuthor.Cause = .write) throws(ServerError) -> CommandAuthor {
+    CommandAuthor(cause, accessorID: try reader()?.accessorID ?? "")
+  }
+
   /// - Throws: `ServerError.denied` or `.tokenNotFound` unless the token has the permission.
   package func require(_ permission: @autoclosure () -> Permission) throws(ServerError) {
     try access?.require(permission())

@@ -21,6 +21,13 @@ package struct RestoredState: Sendable {
   /// The state for queries.
   package var snapshot: StateSnapshot { StateSnapshot(tables: tables, appliedIndex: lastIndex) }
 
+  /// The same state, with something that snapshots do not contain.
+  package func adding(_ change: (inout Tables) -> Void) -> RestoredState {
+    var tables = tables
+    change(&tables)
+    return RestoredState(tables: tables, lastIndex: lastIndex, unknownField: unknownField)
+  }
+
   /// The state as restored by a cluster at a log index, see `StateSnapshot.restoredAt`.
   package func restored(at index: UInt64) -> RestoredState {
     var transaction = StateTransaction(snapshot, recordsChanges: false)

@@ -7,6 +7,11 @@ package struct StateTransaction: ~Copyable {
   package var index: UInt64 = 0
   /// The origin of the command being applied.
   package private(set) var origin = CommandOrigin.current
+  /// When the leader logged the command being applied. It differs between servers for entries without a time, so it must stay
+  /// out of the replicated tables.
+  package var time = Timestamp()
+  /// Who asked for the command being applied, if the command says so.
+  package var author = CommandAuthor()
   package private(set) var owner = TransactionID.next()
   package private(set) var changes: [Change] = []
   /// Keys whose sessions were invalidated, with their lock delay.
@@ -36,6 +41,7 @@ package struct StateTransaction: ~Copyable {
   package mutating func beginCommand(index: UInt64, origin: CommandOrigin) {
     self.index = index
     self.origin = origin
+    author = CommandAuthor()
     appliedIndex = max(appliedIndex, index)
   }
 

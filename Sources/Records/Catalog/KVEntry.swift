@@ -10,6 +10,8 @@ public struct KVEntry: Record {
   public var session = ""
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
+  /// When the leader deletes the key; unset for a key without a TTL.
+  public var expirationTime = Timestamp()
 
   public init() {}
 
@@ -21,6 +23,7 @@ public struct KVEntry: Record {
     $0.field("Session", \.session, .omitEmpty)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
+    $0.field("ExpirationTime", \.expirationTime, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 

@@ -1,7 +1,7 @@
 extension NodeService {
   /// The rules of its kind that this instance violates; empty if it is valid.
   public var problems: [String] {
-    var problems = portProblems
+    var problems = portProblems + thresholdProblems
     switch proxyKind {
     case .sidecar: problems += proxyProblems
     case .meshGateway, .terminatingGateway:

@@ -15,6 +15,9 @@ extension KVSRequest: RecordCommand {
     [RequiredPermission(op == KVOp.deleteTree.rawValue ? .keyWritePrefix(dirEnt.key) : .keyWrite(dirEnt.key))]
   }
 
+  package var requiredFeatures: [LogFeature] { dirEnt.features }
+  package static var contentFeatures: [LogFeature] { [.expiringKeys] }
+
   /// The request has a fixed depth of three levels, and contains only strings, bytes and numbers.
   package static var alwaysDecodes: Bool { true }
 

@@ -24,7 +24,14 @@ extension Endpoints {
         .delete, .servers(KV.deletePermission), KV.delete,
         doc: .init(
           "Deletes a key, or with `recurse` everything under a prefix.", suffix: ":key", needs: "key:write",
-          parameters: ["recurse", "cas"])))
+          parameters: ["recurse", "cas"]))),
+    Endpoint(
+      "/v1/kv-ttl/", [],
+      Route(
+        .put, .servers { _, request in .keyWrite(request.suffix) }, bodyLimit: .value, KV.putExpiring,
+        doc: .init(
+          "Sets a key to the body, and deletes it after `ttl`.", suffix: ":key", needs: "key:write",
+          parameters: ["ttl", "flags", "cas"], isAddition: true))),
   ]
 }
 
@@ -48,21 +55,16 @@ enum KV {
     let raw = request.query.has("raw")
     exchange.read(KVGet(key: request.suffix), options) { answer in
       guard let entry = answer.value else { return exchange.empty(missing(answer, options, exchange)) }
-      if raw {
-        sendRaw(entry, answer, options, exchange)
-      } else {
-        exchange.json(exchange.head(answer, options)) { $0.array(CollectionOfOne(entry)) { $1.encodeAnswer(&$0) } }
-      }
+      send(entry, isRaw: raw, exchange.head(answer, options), exchange)
     }
   }
 
-  /// The raw value, with headers that stop browsers from executing it.
-  private static func sendRaw(
-    _ entry: Row<KVEntry>, _ answer: Answer<Row<KVEntry>?>, _ options: QueryOptions, _ exchange: Exchange
-  ) {
-    var head = exchange.head(answer, options)
+  /// A raw value has headers that stop browsers from executing it.
+  static func send(_ entry: Row<KVEntry>, isRaw: Bool, _ head: ResponseHead, _ exchange: Exchange) {
+    guard isRaw else { return exchange.json(head) { $0.array(CollectionOfOne(entry)) { $1.encodeAnswer(&$0) } } }
+    var head = head
     head.contentType = .plain
-    head.headers = [("X-Content-Type-Options", "nosniff"), ("Content-Security-Policy", "sandbox")]
+    head.headers += [("X-Content-Type-Options", "nosniff"), ("Content-Security-Policy", "sandbox")]
     entry.value.value.bytes.withUnsafeBytes { exchange.bytes(head, $0) }
   }
 
@@ -95,10 +97,7 @@ enum KV {
     try request.checkKeyName(api.settings)
     try requireKey(request)
     try refuseConflicts(request, ["cas", "acquire", "release"])
-    var entry = KVEntry()
-    entry.key = request.suffix
-    entry.flags = try request.unsignedParameter("flags") ?? 0
-    entry.value = Bytes(Array(request.body.readableBytesView))
+    var entry = try entry(of: request)
     var op = KVOp.set
     if let index = try request.unsignedParameter("cas") {
       op = .cas
@@ -113,6 +112,34 @@ enum KV {
       entry.session = session
     }
     exchange.write(KVApply(op, entry), datacenter: request.datacenter) { exchange.bool($0) }
+  }
+
+  static func putExpiring(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try request.checkKeyName(api.settings)
+    try requireKey(request)
+    if request.query.has("acquire") || request.query.has("release") {
+      throw .badRequest("A lock ends with its session; give the session a TTL, and use /v1/kv/")
+    }
+    let allowed = KVSetExpiring.timesToLive
+    guard let timeToLive = request.query["ttl"].flatMap({ GoDuration($0) }), allowed.contains(timeToLive) else {
+      throw .badRequest("?ttl must be a duration from \(allowed.lowerBound) to \(allowed.upperBound), such as 30s")
+    }
+    var write = KVSetExpiring()
+    write.entry = try entry(of: request)
+    write.timeToLive = timeToLive
+    if let index = try request.unsignedParameter("cas") {
+      write.isConditional = true
+      write.entry.modifyIndex = index
+    }
+    exchange.write(write, datacenter: request.datacenter) { exchange.bool($0) }
+  }
+
+  private static func entry(of request: borrowing Request) throws(HTTPError) -> KVEntry {
+    var entry = KVEntry()
+    entry.key = request.suffix
+    entry.flags = try request.unsignedParameter("flags") ?? 0
+    entry.value = Bytes(Array(request.body.readableBytesView))
+    return entry
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

@@ -4,6 +4,7 @@ import ProconsulStore
 
 extension StateTransaction {
   mutating func apply(_ request: KVSRequest) throws(StateError) -> CommandResult {
+    attribute(to: request.token)
     let entry = request.dirEnt
     switch KVOp(rawValue: request.op) {
     case .set: setKey(entry)
@@ -37,7 +38,9 @@ extension StateTransaction {
       if entry == old.value { return }
     }
     entry.modifyIndex = index
-    tables.kv.put(Row(entry), owner: owner)
+    let row = Row(entry)
+    tables.kv.put(row, owner: owner)
+    recordChange(of: entry.key, from: old, to: row)
     bumpIndex(IndexName.kvs)
     notifyWatchers(ofPath: entry.key)
   }
@@ -50,7 +53,8 @@ extension StateTransaction {
   }
 
   package mutating func deleteKey(_ key: String) {
-    guard tables.kv.remove(.exact(key), owner: owner) != nil else { return }
+    guard let old = tables.kv.remove(.exact(key), owner: owner) else { return }
+    recordChange(of: key, from: old, to: nil)
     tables.tombstones.put(Tombstone(key: key, index: index), owner: owner)
     bumpIndex(IndexName.kvs)
     bumpIndex(IndexName.tombstones)
@@ -70,6 +74,7 @@ extension StateTransaction {
   package mutating func deleteKeys(prefix: String) {
     let removed = tables.kv.remove(prefix: .exact(prefix), owner: owner)
     guard !removed.isEmpty else { return }
+    for row in removed.values { recordChange(of: row.value.key, from: row, to: nil) }
     // The list of all keys takes its index from the index table, not from tombstones.
     if !prefix.isEmpty {
       tables.tombstones.put(Tombstone(key: prefix, index: index), owner: owner)
@@ -116,6 +121,9 @@ extension StateTransaction {
   /// Releases or deletes the keys that an invalidated session holds.
   mutating func releaseLocks(of session: Session) {
     let held = tables.kv.index(Schemas.KVIndex.session).values(prefix: .of(session.id, closed: true))
+    let cause = author.cause
+    author.cause = .session
+    defer { author.cause = cause }
     for row in Array(held) {
       if session.behavior == SessionBehavior.delete {
         deleteKey(row.value.key)

@@ -96,8 +96,11 @@ extension Reader {
   /// Which keys under `prefix` the token may read; nil if it may read all of them.
   fileprivate func visibility(of prefix: String, in state: StateSnapshot) -> KeyVisibility? {
     if isUnlimited { return nil }
-    let visibility = KeyVisibility(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
-    return state.hidesKeys(prefix: prefix, from: visibility) ? visibility : nil
+    return state.hidesKeys(prefix: prefix, from: keyVisibility) ? keyVisibility : nil
+  }
+
+  var keyVisibility: KeyVisibility {
+    KeyVisibility(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
   }
 }
 

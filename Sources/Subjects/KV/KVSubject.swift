@@ -3,12 +3,14 @@ import ProconsulKernel
 import ProconsulRoutes
 import ProconsulStore
 
-/// The key-value store, with the tombstones of deleted keys.
+/// The key-value store, with the tombstones of deleted keys and the history of changes.
 enum KVSubject: Subject {
-  static let commands: [any LogCommand.Type] = [KVSRequest.self, TombstoneRequest.self]
-  static let queries: [any ReadQuery.Type] = [KVGet.self, KVList.self, KVKeys.self]
-  static let writes: [any WriteRequest.Type] = [KVApply.self]
-  static let endpoints = Endpoints.kv
+  static let commands: [any LogCommand.Type] = [KVSRequest.self, TombstoneRequest.self, KVPurge.self]
+  static let queries: [any ReadQuery.Type] = [
+    KVGet.self, KVList.self, KVKeys.self, KVListPage.self, KVListChanges.self, KVListVersions.self,
+  ]
+  static let writes: [any WriteRequest.Type] = [KVApply.self, KVSetExpiring.self, KVRollback.self, KVPurge.self]
+  static let endpoints = Endpoints.kv + Endpoints.keyHistory
 
   static let snapshotSections = [
     SnapshotSection(SnapshotRecord.kv, of: KVEntry.self, feature: nil, indexes: [IndexName.kvs]) { tables, writer in
@@ -26,6 +28,7 @@ enum KVSubject: Subject {
 
   static func addLeaderTasks(to leader: inout LeaderContext) {
     leader.add(TombstoneReaper(leader))
+    leader.add(KeyReaper(leader))
   }
 }
 

@@ -17,11 +17,15 @@ extension Schemas {
   enum KVIndex {
     /// Only locked keys.
     static let session = 0
+    /// Only keys with a TTL, the earliest first.
+    static let expiration = 1
   }
   static let kv = TableKey<Row<KVEntry>>(
     primary: { .exact($0.value.key) }, changed: { $0.value.modifyIndex },
-    indexes: [.init { $0.value.session.isEmpty ? [] : [Key.of($0.value.session, closed: true) + .exact($0.value.key)] }]
-  )
+    indexes: [
+      .init { $0.value.session.isEmpty ? [] : [Key.of($0.value.session, closed: true) + .exact($0.value.key)] },
+      .init { $0.value.expirationTime.isUnset ? [] : [$0.value.expirationTime.sortKey + .exact($0.value.key)] },
+    ])
 
   static let tombstones = TableKey<Tombstone>(primary: { .exact($0.key) }, changed: { $0.index })
 }
@@ -57,5 +61,12 @@ final class Tombstone: Sendable {
   init(key: String, index: UInt64) {
     self.key = key
     self.index = index
+  }
+}
+
+extension Timestamp {
+  /// Bytes in the order of the times.
+  fileprivate var sortKey: Key {
+    withUnsafeBytes(of: (seconds ^ .min).bigEndian, Array.init) + withUnsafeBytes(of: nanoseconds.bigEndian, Array.init)
   }
 }

@@ -26,6 +26,7 @@ package struct KVApply: WriteRequest {
     }
     var request = KVSRequest(op: op, entry: entry)
     request.datacenter = context.datacenter
+    request.token = try context.author().logged
     let returnsBool = returnsBool
     return .command(Command(request)) { (result) throws(ServerError) in
       if case .bool(let success) = result { return success }

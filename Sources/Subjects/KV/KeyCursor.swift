@@ -34,6 +34,11 @@ struct KeyCursor {
     return row
   }
 
+  /// Skips all keys up to this one, and this one.
+  mutating func skip(through key: Key) {
+    if !key.lexicographicallyPrecedes(prefix) { cursor = rows.values(from: key + [0]) }
+  }
+
   /// Skips all keys that start with `folder`.
   mutating func skip(_ folder: Key) {
     // The smallest key above all of them: increment the last byte that is not 0xFF.
@@ -71,6 +76,7 @@ struct VisibleKeyCursor {
   }
 
   mutating func skip(_ folder: Key) { keys.skip(folder) }
+  mutating func skip(through key: Key) { keys.skip(through: key) }
 
   /// Whether any key that starts with `prefix` is hidden. Visible folders are skipped as a whole.
   static func hidesSome(of rows: RadixTree<Row<KVEntry>>, prefix: Key, from visibility: KeyVisibility) -> Bool {
@@ -89,18 +95,26 @@ struct VisibleKeyCursor {
 /// Skips all other keys below such a name.
 struct KeyNameCursor {
   private var keys: VisibleKeyCursor
-  private let start: Int
+  private let prefix: Key
   private let separator: Key
 
   init(_ rows: RadixTree<Row<KVEntry>>, prefix: Key, separator: Key, visibility: KeyVisibility?) {
     keys = VisibleKeyCursor(rows, prefix: prefix, visibility: visibility)
-    start = prefix.count
+    self.prefix = prefix
     self.separator = separator
+  }
+
+  /// Skips all names up to this one, and this one.
+  mutating func skip(through name: String) {
+    keys.skip(through: .exact(name))
+    if name.withWireBytes({ $0.starts(with: prefix) }), let folder = name.folder(separator, behind: prefix.count) {
+      keys.skip(folder)
+    }
   }
 
   mutating func next() -> String? {
     guard let key = keys.next()?.value.key else { return nil }
-    guard let folder = key.folder(separator, behind: start) else { return key }
+    guard let folder = key.folder(separator, behind: prefix.count) else { return key }
     keys.skip(folder)
     return String(wire: folder)
   }

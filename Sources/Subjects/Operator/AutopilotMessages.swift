@@ -7,6 +7,8 @@ package struct AutopilotHealthReply: Record {
   private var isHealthy = false
   private var failureTolerance = 0
   fileprivate var servers: [AutopilotServerHealth] = []
+  fileprivate var upgradeStatus = ""
+  fileprivate var targetVersion = ""
 
   package init() {}
 
@@ -14,12 +16,16 @@ package struct AutopilotHealthReply: Record {
     isHealthy = state.isHealthy
     failureTolerance = state.failureTolerance
     servers = state.servers.map { AutopilotServerHealth($0) }
+    upgradeStatus = state.upgrade?.status.rawValue ?? ""
+    targetVersion = state.upgrade?.targetVersion ?? ""
   }
 
   package static let schema = Schema<AutopilotHealthReply>("structs.AutopilotHealthReply") {
     $0.field("Healthy", \.isHealthy)
     $0.field("FailureTolerance", \.failureTolerance)
     $0.field("Servers", \.servers)
+    $0.field("UpgradeStatus", \.upgradeStatus, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("TargetVersion", \.targetVersion, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
@@ -28,6 +34,9 @@ extension AutopilotState {
   package init(_ reply: AutopilotHealthReply) {
     let servers = reply.servers.map(\.known)
     self.init(leader: servers.first(where: \.isLeader)?.observation.id ?? "", servers: servers)
+    upgrade = UpgradeProgress.Status(rawValue: reply.upgradeStatus).map {
+      UpgradeProgress($0, targetVersion: reply.targetVersion)
+    }
   }
 }
 
@@ -37,6 +46,8 @@ private struct AutopilotServerHealth: Record {
 
   private var server = AutopilotState.Server()
   private var serfStatus = 0
+  /// "" for a plain voter.
+  private var role = ""
   private var lastContact = GoDuration.zero
 
   init() {}
@@ -45,6 +56,7 @@ private struct AutopilotServerHealth: Record {
     self.server = server
     serfStatus = Self.statuses.firstIndex(of: server.observation.nodeStatus) ?? 0
     lastContact = server.observation.contact
+    if server.role != .voter { role = server.role.rawValue }
   }
 
   var known: AutopilotState.Server {
@@ -52,6 +64,8 @@ private struct AutopilotServerHealth: Record {
     known.observation.nodeStatus = Self.statuses.indices.contains(serfStatus) ? Self.statuses[serfStatus] : "none"
     known.observation.meta = ["consul-version": server.observation.version]
     known.observation.lastContact = lastContact.nanoseconds < 0 ? nil : lastContact
+    known.role = ServerRole(rawValue: role) ?? .voter
+    known.observation.isReadReplica = known.role == .readReplica
     return known
   }
 
@@ -68,6 +82,9 @@ private struct AutopilotServerHealth: Record {
     $0.field("Healthy", \.server.isHealthy)
     $0.field("Voter", \.server.observation.isVoter)
     $0.field("StableSince", \.server.stableSince)
+    $0.field("NodeType", \.role, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("RedundancyZone", \.server.observation.zone, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("UpgradeVersion", \.server.observation.upgradeVersion, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 
@@ -151,7 +168,8 @@ private struct AutopilotServerState: Record {
 
   init(_ server: AutopilotState.Server) {
     let seen = server.observation
-    self.server = Identity(server: server, nodeType: seen.isVoter ? "voter" : "non-voter")
+    let isPlainNonVoter = server.role == .voter && !seen.isVoter
+    self.server = Identity(server: server, nodeType: isPlainNonVoter ? "non-voter" : server.role.rawValue)
     state = server.status
     stats = Stats(lastContact: seen.contact, lastTerm: seen.lastTerm, lastIndex: seen.lastIndex)
     health = Health(isHealthy: server.isHealthy, stableSince: server.stableSince)

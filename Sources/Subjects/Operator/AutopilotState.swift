@@ -12,6 +12,11 @@ package struct ServerObservation: Sendable, Equatable {
   package var version = ""
   package var meta = StringMap()
   package var isVoter = true
+  package var isReadReplica = false
+  /// From the metadata of its node; "" without redundancy zones.
+  package var zone = ""
+  /// What upgrades compare; "" unless autopilot manages them.
+  package var upgradeVersion = ""
   /// The time since the leader's last contact; nil if there was none.
   package var lastContact: GoDuration?
   package var lastTerm: UInt64 = 0
@@ -23,6 +28,35 @@ package struct ServerObservation: Sendable, Equatable {
   }
 }
 
+/// What autopilot wants a server to be. The raw values are the `NodeType` of the API.
+package enum ServerRole: String, Sendable {
+  case voter
+  case readReplica = "read-replica"
+  case zoneVoter = "zone-voter"
+  /// Votes besides the voter of its zone, because there are too few zones with a healthy server.
+  case zoneExtraVoter = "zone-extra-voter"
+  case zoneStandby = "zone-standby"
+}
+
+/// How far the servers of the newest version have taken over.
+package struct UpgradeProgress: Sendable, Equatable {
+  package enum Status: String, Sendable {
+    case disabled, idle, promoting, demoting
+    case awaitNewVoters = "await-new-voters"
+    case leaderTransfer = "leader-transfer"
+    case awaitNewServers = "await-new-servers"
+    case awaitServerRemoval = "await-server-removal"
+  }
+
+  package var status: Status
+  package var targetVersion: String
+
+  package init(_ status: Status, targetVersion: String) {
+    self.status = status
+    self.targetVersion = targetVersion
+  }
+}
+
 /// The health of the servers, as their leader sees it. A pure core: time is passed in.
 package struct AutopilotState: Sendable, Equatable {
   package struct Server: Sendable, Equatable {
@@ -31,6 +65,7 @@ package struct AutopilotState: Sendable, Equatable {
     package var isHealthy = false
     /// When `isHealthy` last changed.
     package var stableSince: Timestamp
+    package var role = ServerRole.voter
 
     package init(
       observation: ServerObservation, isLeader: Bool = false, isHealthy: Bool = false, stableSince: Timestamp
@@ -43,7 +78,9 @@ package struct AutopilotState: Sendable, Equatable {
   }
 
   /// In the order of the Raft configuration.
-  package private(set) var servers: [Server] = []
+  package var servers: [Server] = []
+  /// Nil unless autopilot manages upgrades.
+  package var upgrade: UpgradeProgress?
   package private(set) var leader = ""
 
   package init() {}
@@ -93,6 +130,12 @@ package struct AutopilotState: Sendable, Equatable {
   package var failureTolerance: Int {
     let voters = servers.filter(\.observation.isVoter)
     return max(voters.filter(\.isHealthy).count - (voters.count / 2 + 1), 0)
+  }
+
+  /// How many servers can fail one after the other, if a standby takes the place of each.
+  package var optimisticFailureTolerance: Int {
+    let able = servers.count { $0.isHealthy && ($0.observation.isVoter || $0.role == .zoneStandby) }
+    return max(able - (voters.count / 2 + 1), 0)
   }
 }
 

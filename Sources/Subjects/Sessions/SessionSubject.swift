@@ -32,7 +32,8 @@ extension SessionRequest: RecordCommand {
   package static let commandType = CommandType(3, feature: nil)
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
-    try transaction.apply(self)
+    transaction.attribute(to: token)
+    return try transaction.apply(self)
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {

@@ -1,5 +1,6 @@
 import Model
 import ProconsulKernel
+import ProconsulStore
 import ProconsulTelemetry
 
 /// Creates a session and returns its id.
@@ -67,13 +68,15 @@ package struct SessionDestroy: WriteRequest {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     if id.isEmpty { throw .invalid("the request has no session ID") }
     if context.state.session(id).value == nil { return .immediate(true) }
-    return .command(Self.command(id: id, datacenter: context.datacenter)) { (result) throws(ServerError) in
+    let command = Self.command(id: id, datacenter: context.datacenter, author: try context.author())
+    return .command(command) { (result) throws(ServerError) in
       try result.success(prefix: MatchedPhrase.sessionApplyFailed)
     }
   }
 
-  package static func command(id: String, datacenter: String) -> Command {
+  package static func command(id: String, datacenter: String, author: CommandAuthor = CommandAuthor()) -> Command {
     var request = SessionRequest()
+    request.token = author.logged
     request.datacenter = datacenter
     request.op = "destroy"
     request.session.id = id

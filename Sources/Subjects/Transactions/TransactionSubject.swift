@@ -16,7 +16,8 @@ extension TxnRequest: RecordCommand {
   package static let commandType = CommandType(8, feature: nil)
 
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
-    .value(transaction.apply(ops))
+    transaction.attribute(to: token)
+    return .value(transaction.apply(ops))
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
@@ -26,12 +27,13 @@ extension TxnRequest: RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     var features = ops.compactMap { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap(LogFeature.verb) }
+    features += ops.flatMap { $0.kv?.dirEnt.features ?? [] }
     if ops.contains(where: { $0.check?.value.check.followsSession == true }) { features.append(.sessionCheck) }
     return features + ops.flatMap { $0.service?.value.service.features ?? [] }
   }
 
   package static var contentFeatures: [LogFeature] {
-    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck] + NodeService.allFeatures
+    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expiringKeys] + NodeService.allFeatures
   }
 
   package var exceededLimit: String? {

@@ -11,7 +11,8 @@ extension Endpoints {
       "/v1/txn", .ignoresNamespace,
       Route(
         .put, .servers, bodyLimit: .transaction, Transactions.put,
-        doc: .init("Runs up to 128 KV and catalog operations atomically.", needs: "depends on the operations")))
+        doc: .init(
+          "Runs KV and catalog operations atomically, by default up to 128.", needs: "depends on the operations")))
   ]
 }
 
@@ -19,7 +20,7 @@ enum Transactions {
   static func put(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let body = try TransactionBody(
       try request.json(failure: TransactionBody.failure), valueLimit: api.settings.kvValueLimit,
-      checksKeyNames: api.settings.checksKeyNames)
+      operationLimit: api.settings.transactionOperationLimit, checksKeyNames: api.settings.checksKeyNames)
     if body.isWrite {
       exchange.write(TxnApply(body.ops), datacenter: request.datacenter) { outcome in
         TransactionResponse(outcome, to: body).send(exchange)
@@ -37,7 +38,6 @@ enum Transactions {
 
 /// The operations that a request names.
 struct TransactionBody: Sendable {
-  static let operationLimit = 128
   static let failure = "Failed to parse body: "
 
   private(set) var ops: [TxnOp] = []
@@ -51,7 +51,7 @@ struct TransactionBody: Sendable {
   ///   - valueLimit: the maximum size of a KV value, in bytes.
   ///   - checksKeyNames: whether to validate the names of written keys. Any key can be read or deleted.
   /// - Throws: 400 for a malformed body, 413 if a limit is exceeded.
-  init(_ value: Dynamic, valueLimit: Int, checksKeyNames: Bool = true) throws(HTTPError) {
+  init(_ value: Dynamic, valueLimit: Int, operationLimit: Int = 128, checksKeyNames: Bool = true) throws(HTTPError) {
     let elements: [Dynamic]
     switch value {
     case .array(let list): elements = list
@@ -61,10 +61,10 @@ struct TransactionBody: Sendable {
       throw .badRequest(Self.failure + mismatch.apiText("api.TxnOps"))
     }
     let operations = try Self.operations(elements)
-    if operations.count > Self.operationLimit {
+    if operations.count > operationLimit {
       throw HTTPError(
         .contentTooLarge,
-        "Transaction contains too many operations (\(operations.count) > \(Self.operationLimit))")
+        "Transaction contains too many operations (\(operations.count) > \(operationLimit))")
     }
     for (place, operation) in operations.enumerated() {
       if let kv = operation.kv, kv.value.count > valueLimit {

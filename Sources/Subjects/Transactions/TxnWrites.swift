@@ -38,6 +38,7 @@ package struct TxnApply: WriteRequest {
       state: context.state, datacenter: context.datacenter, refusal: refusal, isLockDelayed: context.isLockDelayed)
     var request = TxnRequest()
     request.datacenter = context.datacenter
+    request.token = try context.author().logged
     request.ops = ops
     rules.apply(to: &request.ops)
     if !rules.errors.isEmpty { return .immediate(TxnOutcome(refused: rules)) }

@@ -63,6 +63,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     case loyalAgents
     /// The peer keeps some of its services to itself.
     case partialExports
+    /// Pages of changes lack their last one.
+    case incompleteChanges
   }
 
   typealias Server = SimulatedServer<SimulatedNode>
@@ -77,6 +79,7 @@ final class DatacenterSimulation: @unchecked Sendable {
   var wallClocks: [SimulatedWallClock] = []
   var pool: SimulatedPool?
   private(set) var peer: SimulatedPeer?
+  private var changeReader: ChangeReader
   let roamer = RoamingAgent()
   let judge = ElectorateJudge()
   /// Client agents, and until when stopped ones stay down.
@@ -104,6 +107,7 @@ final class DatacenterSimulation: @unchecked Sendable {
 
   init(seed: UInt64, plan: Plan) {
     self.plan = plan
+    changeReader = ChangeReader(seed: seed, losesChanges: plan.lie == .incompleteChanges)
     agents = (0..<(plan.agents ?? 0)).map { "c\($0)" }
     let places = Places()
     self.places = places
@@ -186,6 +190,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     clock.set(cluster.now.nanoseconds)
     takeAnswers()
     endAgents()
+    if cluster.step % 64 == 0 { changeReader.turn(cluster.running, oversight) }
     peer?.advance(to: clock.now)
     while let next = agenda.first, next.at <= clock.now {
       agenda.removeFirst()

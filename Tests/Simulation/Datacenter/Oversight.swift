@@ -70,21 +70,39 @@ final class Oversight: @unchecked Sendable {
   /// The encoded state of all committed commands up to an index, since the last restore.
   ///
   /// - Parameter term: the term of the entry at the index, for a restore that may not be committed yet.
-  func state(at index: LogIndex, term: Term = 0) -> [UInt8] {
+  func state(at index: LogIndex, term: Term = 0) -> [UInt8] { store(at: index, term: term).current.bytes }
+
+  func store(at index: LogIndex, term: Term = 0) -> StateStore {
     let store = StateStore { 0 }
-    let (committed, base, content) = checker.state.withLock { state in
+    let (base, content) = checker.state.withLock { state in
       let place = SnapshotPlace(index: index, term: term)
       // The position of a failed restore is reused by an entry.
       let isRestore = state.restores[place] != nil && state.committed[index]?.term != term
       let base = isRestore ? place : state.bases.last { $0.index <= index }
-      return (state.committed, base?.index ?? 0, base.flatMap { state.restores[$0]?.first })
+      return (base?.index ?? 0, base.flatMap { state.restores[$0]?.first })
     }
     if let content, let restored = try? RestoredState(stream: content) { store.replace(with: restored) }
-    for position in stride(from: base + 1, through: index, by: 1) {
-      guard let entry = committed[position], entry.kind == .command, let command = try? Command(decoding: entry.data)
-      else { continue }
-      store.apply(index: position, command)
-    }
-    return store.current.bytes
+    for position in stride(from: base + 1, through: index, by: 1) { applyCommitted(position, to: store) }
+    return store
+  }
+
+  func applyCommitted(_ index: LogIndex, to store: StateStore) {
+    guard let entry = checker.state.withLock({ $0.committed[index] }), entry.kind == .command,
+      let command = try? Command(decoding: entry.data)
+    else { return }
+    store.apply(index: index, command)
+  }
+
+  // MARK: The history of keys
+
+  private var historyDisks: [ServerID: SimulatedDisk] = [:]
+
+  /// The disk for a server's history. It is apart from that of its log, and one write in twenty fails.
+  func historyDisk(of id: ServerID) -> SimulatedDisk {
+    if let disk = historyDisks[id] { return disk }
+    let disk = SimulatedDisk(seed: UInt64(historyDisks.count), faults: SimulatedDisk.Faults(writeFailure: 50))
+    try? disk.createDirectory("/data/raft")
+    historyDisks[id] = disk
+    return disk
   }
 }

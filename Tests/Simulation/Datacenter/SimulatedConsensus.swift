@@ -29,6 +29,11 @@ final class SimulatedConsensus: RaftControl, @unchecked Sendable {
     requests.append(Request(change: change, completion: completion))
   }
 
+  /// Only read replicas, zones and upgrades lead to a transfer, and simulated servers have none of them.
+  func transferLeadership(to target: ServerID?, completion: @escaping @Sendable (Result<Void, RaftError>) -> Void) {
+    preconditionFailure("autopilot transfers leadership among equal servers")
+  }
+
   func takeRequests() -> [Request] {
     defer { requests = [] }
     return requests

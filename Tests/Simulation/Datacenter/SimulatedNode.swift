@@ -99,7 +99,9 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     } else {
       memberReconciler = nil
     }
-    applier = CommandApplier(store: store, logger: Self.quiet, stop: { fatalError($0) }) { batch in
+    let file = HistoryFile(dataDirectory: "/data", disk: oversight.historyDisk(of: id), logger: Self.quiet)
+    let history = HistoryKeeper(store, rules: ChangeReader.rules, file: file)
+    applier = CommandApplier(store: store, history: history, logger: Self.quiet, stop: { fatalError($0) }) { batch in
       oversight.ended(batch.destroyedSessions, at: clock.now)
       leaderTasks.applied(batch)
     }

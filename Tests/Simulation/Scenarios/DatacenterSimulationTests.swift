@@ -103,7 +103,7 @@ import Testing
   /// Canaries: the checkers must notice these faults.
   @Test(arguments: [
     (DatacenterSimulation.Lie.unconfirmedReads, "linearizable"), (.queriesMissingChanges, "misses"),
-    (.shortSessions, "after it was renewed"),
+    (.shortSessions, "after it was renewed"), (.incompleteChanges, "do not lead to the keys"),
   ])
   func violationsAreDetected(_ lie: DatacenterSimulation.Lie, complaint: String) throws {
     var caught = 0

@@ -197,12 +197,12 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
     assert status == 2
     assert_findings(
         blockers(lines), ("enterprise", "cannot share", "[a]"), ("no namespaces", "[billing]"), ("no admin partitions", "[eu]"),
-        ("no network areas", "[dc9]"), ("Read replicas", "[a]"), ("Raft protocol 2", "[b]"),
+        ("no network areas", "[dc9]"), ("Raft protocol 2", "[b]"),
         ("members", "segments", "[d]"), ("agent", "segments"), ("blocker ca", "pan-distributed-issuer"), ("auth method jwt1",),
         ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",),
         ("unchecked queries", "status 500"))
     assert any("3.0.0 is newer" in line for line in lines)
-    assert any("autopilot.redundancy_zone_tag would have no effect" in line for line in lines)
+    assert not any("redundancy_zone_tag" in line or "replica" in line for line in lines)
 
 
 @pytest.mark.parametrize("address", ["provider=softlayer datacenter=dal06", "provider=aws tag_key=hidden tag_value=server", "10.0.0.1"])

@@ -22,7 +22,7 @@ def test_lintian_finds_no_error(package):
 
 
 def test_the_tarball_has_the_binary_and_man_pages(usr):
-    assert subprocess.check_output([usr / "bin/consul"], env={"COMP_LINE": "consul kv pu"}, text=True) == "put\n"
+    assert subprocess.check_output([usr / "bin/consul"], env={"COMP_LINE": "consul kv pu"}, text=True) == "purge\nput\n"
     assert "sidecar" in subprocess.check_output(["zcat", usr / "share/man/man1/consul-connect-proxy.1.gz"], text=True)
 
 

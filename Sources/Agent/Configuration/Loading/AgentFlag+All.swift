@@ -135,7 +135,7 @@ extension AgentFlag {
       "Metadata that describes the node in the catalog, for filters and DNS. May be given several times."),
     AgentFlag(
       "non-voting-server", .bool, "non_voting_server",
-      "Deprecated name of -read-replica; has no effect."),
+      "Deprecated name of -read-replica."),
     AgentFlag(
       "pid-file", .string, "pid_file",
       "File to which the agent writes its process id."),
@@ -151,7 +151,7 @@ extension AgentFlag {
       "Raft protocol version; only 3 is supported."),
     AgentFlag(
       "read-replica", .bool, "read_replica",
-      "Has no effect: read replicas are not supported, so the server becomes a voter like any other."
+      "The server receives the log and answers stale reads, but never votes."
     ),
     AgentFlag(
       "recursor", .strings, "recursors",

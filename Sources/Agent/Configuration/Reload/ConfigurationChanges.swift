@@ -75,6 +75,7 @@ extension RuntimeConfiguration {
       raft.snapshotThreshold = new.raft.snapshotThreshold
       raft.snapshotInterval = new.raft.snapshotInterval
       raft.trailingLogs = new.raft.trailingLogs
+    case .keyHistory: keyHistory = new.keyHistory
     case .configEntries: configEntriesToBootstrap = new.configEntriesToBootstrap
     case .definitions:
       services = new.services

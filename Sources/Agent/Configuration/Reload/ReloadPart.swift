@@ -26,6 +26,8 @@ package enum ReloadPart: String, Sendable, CaseIterable {
   case proxies
   /// Raft snapshots and log truncation.
   case snapshots
+  /// How long a server keeps the changes of keys.
+  case keyHistory
   case configEntries
   /// Services and checks.
   case definitions

@@ -189,6 +189,7 @@ extension RuntimeConfiguration {
     package var kvMaxValueSize: Int
     /// Bytes.
     package var transactionMaxRequestLength: Int
+    package var transactionMaxOperations: Int
     package var requestMode: RequestMode
     package var readRate: Double
     package var writeRate: Double
@@ -211,6 +212,10 @@ extension RuntimeConfiguration {
       rpcMaxBurst = reader.int("limits.rpc_max_burst")
       kvMaxValueSize = reader.int("limits.kv_max_value_size")
       transactionMaxRequestLength = reader.int("limits.txn_max_req_len")
+      transactionMaxOperations = reader.int("limits.txn_max_operations")
+      if !(1...10_000).contains(transactionMaxOperations) {
+        reader.problem("limits.txn_max_operations: choose from 1 to 10000")
+      }
       requestMode = reader.choice("limits.request_limits.mode", as: RequestMode.self) ?? .disabled
       readRate = Self.rate(reader.double("limits.request_limits.read_rate"))
       writeRate = Self.rate(reader.double("limits.request_limits.write_rate"))
@@ -218,6 +223,19 @@ extension RuntimeConfiguration {
     }
 
     private static func rate(_ value: Double) -> Double { value < 0 ? .infinity : value }
+  }
+
+  package struct ExternalChecks: Sendable, Equatable {
+    package var enabled: Bool
+    /// "" for the agent's token.
+    package var token: Secret
+    package var pingInterval: GoDuration
+
+    init(_ reader: inout SettingReader) {
+      enabled = reader.bool("external_checks.enabled")
+      token = Secret(reader.string("external_checks.token"))
+      pingInterval = reader.interval("external_checks.ping_interval")
+    }
   }
 
   package struct Checks: Sendable, Equatable {

@@ -72,6 +72,9 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var ui: UserInterface
   package var limits: Limits
   package var checkSettings: Checks
+  package var externalChecks: ExternalChecks
+  /// The first rule is for all keys.
+  package var keyHistory: [HistoryRule]
   package var acl: ACL
   package var tls: TLS
   package var autoEncrypt: AutoEncrypt

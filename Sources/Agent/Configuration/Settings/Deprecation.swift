@@ -82,8 +82,6 @@ package struct Deprecation: Sendable {
 
   private func warnings(_ value: Dynamic) -> [String] {
     guard let replacement else { return ["'\(path)' is deprecated and has no effect: remove it"] }
-    // The replacement has its own warning.
-    if path == "non_voting_server" { return [] }
     var warnings = ["'\(path)' is deprecated: rename it to '\(replacement)'"]
     if path == "tls_min_version", let old = value.string, let new = Self.presentTLSVersion(value).string, new != old {
       warnings.insert("'tls_min_version' value '\(old)' is deprecated, please specify '\(new)' instead", at: 0)

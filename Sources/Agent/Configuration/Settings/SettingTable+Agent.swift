@@ -214,14 +214,17 @@ extension SettingTable {
       "autopilot.server_stabilization_time", .duration, default: "10s", debug: "AutopilotServerStabilizationTime",
       "How long a new server must be healthy before it becomes a voter."),
     Setting(
-      "autopilot.redundancy_zone_tag", .string, default: "", traits: [.enterprise], debug: "AutopilotRedundancyZoneTag",
+      "autopilot.redundancy_zone_tag", .string, default: "", debug: "AutopilotRedundancyZoneTag",
       "Node metadata key with a server's redundancy zone; one server per zone is a voter."),
     Setting(
-      "autopilot.disable_upgrade_migration", .bool, default: false, traits: [.enterprise],
+      "autopilot.disable_upgrade_migration", .bool, default: false,
       debug: "AutopilotDisableUpgradeMigration", "Promotes new servers regardless of their version."),
     Setting(
-      "autopilot.upgrade_version_tag", .string, default: "", traits: [.enterprise], debug: "AutopilotUpgradeVersionTag",
-      "Node metadata key with the version to use for upgrade migrations."),
+      "autopilot.upgrade_version_tag", .string, default: "", debug: "AutopilotUpgradeVersionTag",
+      "Node metadata key with a server's version. If it is set, a complete set of newer servers takes over the votes."),
+    Setting(
+      "read_replica", .bool, default: false, debug: "ReadReplica",
+      "The server receives the log and answers stale reads, but never votes."),
   ]
 
   static let node: [Setting] = [

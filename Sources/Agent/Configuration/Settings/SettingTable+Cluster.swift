@@ -277,9 +277,6 @@ extension SettingTable {
   ]
 
   static let enterprise: [Setting] = [
-    Setting(
-      "read_replica", .bool, default: false, traits: [.enterprise], debug: "ReadReplica",
-      "Makes the server a non-voting replica."),
     Setting("segment", .string, default: "", debug: "SegmentName", "Network segment of the agent. Not supported."),
     Setting("segments", .blocks(segment), "Network segments of the servers. Not supported."),
     Setting("partition", .string, default: "", traits: [.enterprise], "Admin partition of the agent."),

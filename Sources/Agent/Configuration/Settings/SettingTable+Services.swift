@@ -22,6 +22,15 @@ extension SettingTable {
     Setting(
       "enable_central_service_config", .bool, default: true, debug: "EnableCentralServiceConfig",
       "Merges proxy-defaults and service-defaults into registered proxies and gateways."),
+    Setting(
+      "external_checks.enabled", .bool, default: false, traits: [.ours],
+      "Runs the checks of nodes with the metadata `external-node=true`, shared with the other agents that do."),
+    Setting(
+      "external_checks.token", .string, default: "", traits: [.ours, .secret],
+      "Token that reads and updates those checks; by default the agent's token."),
+    Setting(
+      "external_checks.ping_interval", .duration, default: "10s", traits: [.ours],
+      "How often nodes with the metadata `external-probe=true` are pinged."),
   ]
 
   static let limits: [Setting] = [
@@ -59,6 +68,9 @@ extension SettingTable {
     Setting(
       "limits.txn_max_req_len", .int, default: 524288, debug: "TxnMaxReqLen",
       "Maximum size of a transaction body, in bytes; the larger of this and kv_max_value_size applies."),
+    Setting(
+      "limits.txn_max_operations", .int, default: 128, traits: [.ours],
+      "Maximum operations in a transaction that this agent's API accepts, up to 10000."),
     Setting(
       "limits.request_limits.mode", .string, default: "disabled", reload: .requestLimits,
       "Mode of the request limits: disabled, permissive (log only) or enforcing (reject)."),

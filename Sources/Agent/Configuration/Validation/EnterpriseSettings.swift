@@ -2,12 +2,8 @@
 enum EnterpriseSettings {
   /// The name in the warning and the paths that trigger it, in the order of the warnings.
   private static let names: [(shown: String, paths: [String])] = [
-    ("read_replica", ["read_replica"]),
     ("acl.msp_disable_bootstrap", ["acl.msp_disable_bootstrap"]),
     ("acl.tokens.managed_service_provider", ["acl.tokens.managed_service_provider"]),
-    ("autopilot.redundancy_zone_tag", ["autopilot.redundancy_zone_tag"]),
-    ("autopilot.upgrade_version_tag", ["autopilot.upgrade_version_tag"]),
-    ("autopilot.disable_upgrade_migration", ["autopilot.disable_upgrade_migration"]),
     ("dns_config.prefer_namespace", ["dns_config.prefer_namespace"]),
     ("partition", ["partition"]),
     ("audit", ["audit.enabled", "audit.rpc_enabled"]),

@@ -73,13 +73,11 @@ extension Resolver {
 
   // MARK: Selecting and ordering instances
 
-  /// Writes the indices of healthy instances to `order`.
+  /// Writes the indices of the instances that discovery names to `order`.
   mutating func pick(_ instances: [ServiceInstance], onlyPassing: Bool) {
     order.removeAll(keepingCapacity: true)
     if instances.arePassing { return order.append(contentsOf: instances.indices) }
-    for index in instances.indices where instances[index].checks.areHealthy(onlyPassing: onlyPassing) {
-      order.append(index)
-    }
+    order += instances.discoverable(onlyPassing: onlyPassing).positions
   }
 
   /// Picks a random instance for a position of `order`: one step of a Fisher-Yates shuffle, so that unused instances cost

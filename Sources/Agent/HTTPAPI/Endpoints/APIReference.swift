@@ -8,7 +8,7 @@ enum APIReference {
     ("Local services and checks", ["/v1/agent/service", "/v1/agent/check", "/v1/agent/health/"]),
     ("Catalog", ["/v1/catalog/"]),
     ("Health", ["/v1/health/"]),
-    ("KV store and transactions", ["/v1/kv/", "/v1/txn"]),
+    ("KV store and transactions", ["/v1/kv/", "/v1/kv-", "/v1/txn"]),
     ("Sessions", ["/v1/session/"]),
     ("Prepared queries", ["/v1/query"]),
     ("Events", ["/v1/event/"]),

@@ -74,9 +74,8 @@ enum AutopilotEndpoints {
       writer.bool(state.isHealthy)
       writer.member("FailureTolerance")
       writer.integer(state.failureTolerance)
-      // Equal to the above, because there are no redundancy zones.
       writer.member("OptimisticFailureTolerance")
-      writer.integer(state.failureTolerance)
+      writer.integer(state.optimisticFailureTolerance)
       writer.member("Servers")
       writer.beginObject()
       for server in state.servers.sorted(by: { bytewiseLess($0.observation.id, $1.observation.id) }) {
@@ -88,6 +87,10 @@ enum AutopilotEndpoints {
       writer.string(state.leader)
       writer.member("Voters")
       writer.array(state.voters) { $0.string($1) }
+      for (name, value) in state.placement {
+        writer.member(name)
+        value.encodeJSON(&writer, [])
+      }
       writer.endObject()
     }
   }
@@ -134,14 +137,50 @@ extension AutopilotState.Server {
     encodeContact(&writer)
     writer.member("StableSince")
     writer.string(stableSince.description)
+    for (name, text) in [("RedundancyZone", observation.zone), ("UpgradeVersion", observation.upgradeVersion)]
+    where !text.isEmpty {
+      writer.member(name)
+      writer.string(text)
+    }
     writer.member("ReadReplica")
-    writer.bool(false)
+    writer.bool(observation.isReadReplica)
     writer.member("Status")
     writer.string(status)
     writer.member("Meta")
     observation.meta.encodeJSON(&writer, [])
     writer.member("NodeType")
-    writer.string("voter")
+    writer.string(role.rawValue)
     writer.endObject()
+  }
+}
+
+extension AutopilotState {
+  /// The members about zones, read replicas and upgrades, as far as these are in use.
+  fileprivate var placement: DynamicObject {
+    func ids(_ servers: [Server]) -> Dynamic { .array(servers.map { .string($0.observation.id) }) }
+    var members = DynamicObject()
+    let zoned = servers.filter { !$0.observation.zone.isEmpty && !$0.observation.isReadReplica }
+    var zones = DynamicObject()
+    for (zone, own) in Dictionary(grouping: zoned, by: \.observation.zone).sorted(by: { $0.key < $1.key }) {
+      zones[zone] = [
+        "Servers": ids(own), "Voters": ids(own.filter(\.observation.isVoter)),
+        "FailureTolerance": .int(Int64(max(own.count(where: \.isHealthy) - 1, 0))),
+      ]
+    }
+    if !zoned.isEmpty { members["RedundancyZones"] = .object(zones) }
+    let replicas = servers.filter(\.observation.isReadReplica)
+    if !replicas.isEmpty { members["ReadReplicas"] = ids(replicas) }
+    guard let upgrade else { return members }
+    var progress = DynamicObject()
+    progress["Status"] = .string(upgrade.status.rawValue)
+    progress["TargetVersion"] = .string(upgrade.targetVersion)
+    let groups = Dictionary(grouping: servers) { server in
+      let seen = server.observation
+      let version = seen.upgradeVersion == upgrade.targetVersion ? "TargetVersion" : "OtherVersion"
+      return version + (seen.isVoter ? "Voters" : seen.isReadReplica ? "ReadReplicas" : "NonVoters")
+    }
+    for (name, group) in groups.sorted(by: { $0.key < $1.key }) { progress[name] = ids(group) }
+    members["Upgrade"] = .object(progress)
+    return members
   }
 }

@@ -42,6 +42,8 @@ package final class Agent: Sendable {
     var leaveWaiters: [EventLoopPromise<Void>]? = []
     /// Runs `consul exec` commands, if allowed.
     var remoteExecutor: RemoteExecutor?
+    /// Runs the checks of external nodes, if enabled.
+    var externalChecks: ExternalChecks?
   }
 
   /// How the agent was asked to exit.
@@ -209,6 +211,7 @@ package final class Agent: Sendable {
     local.resumeSync()
     cluster.observeServers { [local] in local.serversAvailable() }
     cacheRoots(configuration)
+    startExternalChecks(configuration.externalChecks)
     try watches.follow(configuration)
     automatic?.observe { [weak self] in self?.automaticSettingsChanged() }
     logger.info(
@@ -234,6 +237,19 @@ package final class Agent: Sendable {
     }
   }
 
+  private func startExternalChecks(_ options: RuntimeConfiguration.ExternalChecks) {
+    guard options.enabled, let environment = local.checkEnvironment else { return }
+    let settings = ExternalChecks.Settings(
+      pingInterval: options.pingInterval,
+      token: { [credentials] in options.token.isEmpty ? credentials.agent : options.token.revealed },
+      agents: { [members] in
+        members.members().filter { $0.status == .alive && $0.tags[ClusterMember.externalChecksTag] != nil }.map(\.name)
+      })
+    let checks = ExternalChecks(settings, backend: backend, environment: environment)
+    state.withLock { $0.externalChecks = checks }
+    checks.start()
+  }
+
   private func coordinateSender(_ configuration: RuntimeConfiguration) -> Task<Void, Never>? {
     guard !configuration.disableCoordinates, let pool = pools.lan else { return nil }
     let sender = CoordinateSender(
@@ -245,6 +261,7 @@ package final class Agent: Sendable {
   /// Stops everything in reverse order. Acknowledged writes are on disk when this returns.
   func stop() async {
     await watches.stop()
+    state.withLock { $0.externalChecks }?.stop()
     await state.withLock { $0.remoteExecutor }?.stop()
     await state.withLock { $0.http }?.stop()
     await state.withLock { $0.proxies }?.stop()

@@ -3,6 +3,9 @@ import ProconsulAgentConfiguration
 import ProconsulServer
 
 extension ClusterMember {
+  /// Marks the agents that share the checks of external nodes.
+  static let externalChecksTag = "external_checks"
+
   /// This agent as it presents itself in the LAN pool (wire/gossip.md, section 10).
   ///
   /// - Parameter usesTLS: Whether its server port accepts TLS.
@@ -13,6 +16,7 @@ extension ClusterMember {
       "role": it.isServer ? "consul" : "node", "segment": "", "vsn": "2", "vsn_max": "3", "vsn_min": "2",
     ]
     if usesTLS { tags["use_tls"] = "1" }
+    if it.externalChecks.enabled { tags[Self.externalChecksTag] = "1" }
     if it.isServer { tags.merge(Self.serverTags(it)) { $1 } }
     self.init(
       name: it.nodeName, address: it.addresses.advertiseLAN.description, port: it.ports.serfLAN, tags: tags)
@@ -34,6 +38,7 @@ extension ClusterMember {
     if it.ports.serfWAN > 0 { tags["wan_join_port"] = String(it.ports.serfWAN) }
     if it.ports.grpc > 0 { tags["grpc_port"] = String(it.ports.grpc) }
     if it.ports.grpcTLS > 0 { tags["grpc_tls_port"] = String(it.ports.grpcTLS) }
+    if it.readReplica { tags.merge(["read_replica": "1", "nonvoter": "1"]) { $1 } }
     if it.bootstrap { tags["bootstrap"] = "1" }
     if it.bootstrapExpect > 0 { tags["expect"] = String(it.bootstrapExpect) }
     return tags

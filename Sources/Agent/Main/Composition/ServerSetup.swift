@@ -18,7 +18,8 @@ import ProconsulTelemetry
 enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
-    dataDirectory: String?, autoConfiguration: AutoConfigService?, overload: Overload?, peering: PeeringSettings?,
+    dataDirectory: String?, history: HistoryFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
+    peering: PeeringSettings?,
     transport: any RaftTransport,
     loop: any EventLoop
   ) throws(AgentError) -> ServerNode {
@@ -30,6 +31,8 @@ enum ServerSetup {
     if configuration.sessionTTLMin > .zero { settings.sessionTTLMinimum = configuration.sessionTTLMin }
     settings.autopilot = AutopilotConfiguration(configuration.autopilot)
     settings.requestLimits = RequestLimits(configuration.limits)
+    settings.historyRules = historyRules(configuration)
+    settings.historyFile = history
     settings.overload = overload
     settings.peering = peering
     settings.coordinates.period = configuration.raft.coordinateUpdatePeriod
@@ -60,7 +63,7 @@ enum ServerSetup {
       try migration?.warnWhileWaiting(storage)
       if let dataDirectory {
         try PeersFile(dataDirectory: dataDirectory).consume { (peers) throws(RaftError) in
-          try ServerNode.recover(storage, peers, logger: settings.logger, stop: stop)
+          try ServerNode.recover(storage, peers, settings: settings)
         }
       }
       let server = try ServerNode(
@@ -102,6 +105,10 @@ enum ServerSetup {
     } catch {
       throw .configuration("\(error)")
     }
+  }
+
+  static func historyRules(_ configuration: RuntimeConfiguration) -> [RetentionRule] {
+    configuration.keyHistory.map { RetentionRule(prefix: $0.prefix, duration: $0.retention, sizeLimit: $0.sizeLimit) }
   }
 
   static func snapshots(_ configuration: RuntimeConfiguration) -> SnapshotPolicy {

@@ -117,6 +117,7 @@ extension HTTPSettings {
     slowThreshold = configuration.telemetry.slowRequestThreshold
     kvValueLimit = configuration.limits.kvMaxValueSize
     transactionLimit = configuration.limits.transactionMaxRequestLength
+    transactionOperationLimit = configuration.limits.transactionMaxOperations
     connectionsPerClient = configuration.limits.httpMaxConnectionsPerClient
     if configuration.limits.httpMaxRequestBodySize > 0 { bodyLimit = configuration.limits.httpMaxRequestBodySize }
     timeouts = HTTPTimeouts(configuration.http)

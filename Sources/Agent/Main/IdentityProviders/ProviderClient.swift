@@ -64,9 +64,10 @@ package struct ProviderClient: ProviderTransport {
       if request.delay > .zero { try await Task.sleep(for: request.delay.duration) }
       let response = try await client.execute(sent, timeout: .nanoseconds(request.timeout.nanoseconds))
       let body = try await response.body.collect(upTo: request.answerLimit)
-      return .success(
-        OutboundResponse(
-          status: Int(response.status.code), reason: response.status.reasonPhrase, body: Array(body.readableBytesView)))
+      var answer = OutboundResponse(
+        status: Int(response.status.code), reason: response.status.reasonPhrase, body: Array(body.readableBytesView))
+      answer.entityTag = response.headers.first(name: "etag")
+      return .success(answer)
     } catch {
       return .failure(OutboundFailure(ProviderFailure(request.url).describe(error)))
     }

@@ -79,6 +79,7 @@ extension Agent {
       let rate = new.limits.xdsUpdateMaxPerSecond
       return { self.state.withLock { $0.proxies }?.plane.updatesPerSecond = rate }
     case .snapshots: return { [server] in server?.raft.setSnapshotPolicy(ServerSetup.snapshots(new)) }
+    case .keyHistory: return { [server] in server?.setHistoryRules(ServerSetup.historyRules(new)) }
     case .configEntries:
       let entries = try ServerSetup.initialConfigEntries(new)
       return { [server] in server?.setInitialConfigEntries(entries) }

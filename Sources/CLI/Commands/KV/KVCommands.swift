@@ -19,10 +19,14 @@ enum KVCommands {
       """,
     entries: [
       .command("delete", "Deletes entries from the KV store") { delete },
+      .command("diff", "Shows how entries have changed since an index") { diff },
       .command("export", "Exports a tree of the KV store as JSON") { export },
       .command("get", "Reads or lists entries of the KV store") { get },
+      .command("history", "Lists who changed entries, and when") { history },
       .command("import", "Imports a tree from JSON into the KV store") { `import` },
+      .command("purge", "Removes former values from the history") { purge },
       .command("put", "Writes an entry of the KV store") { put },
+      .command("rollback", "Gives entries the values of an earlier index") { rollback },
     ])
 
   /// Keys do not start with a slash, so a leading one is dropped.

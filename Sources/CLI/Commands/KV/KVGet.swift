@@ -97,11 +97,12 @@ struct KVFormat {
   }
 
   private func detailed(_ pair: KVPair) -> [UInt8] {
-    let rows = [
+    var rows = [
       ["CreateIndex", String(pair.createIndex)], ["Flags", String(pair.flags)], ["Key", pair.key],
       ["LockIndex", String(pair.lockIndex)], ["ModifyIndex", String(pair.modifyIndex)],
       ["Session", pair.session ?? "-"], ["Value"],
     ]
+    if let time = pair.expirationTime { rows.insert(["Expires", time.description], at: 1) }
     let value = shownValue(of: pair)
     // Aligns the value with its column, unless it is empty.
     let gap = value.isEmpty ? "" : String(repeating: " ", count: "ModifyIndex".count + 6 - "Value".count)

@@ -13,6 +13,8 @@ extension KVCommands {
   private static let release = Flag.bool(
     "release", "Unlock the key, which -session must hold, and write it.")
   private static let session = Flag.string("session", "Session id for -acquire and -release.")
+  private static let timeToLive = Flag<GoDuration?>.optionalDuration(
+    "ttl", "Delete the key after this time, unless it is written again.")
 
   static var put: Command {
     Command(
@@ -34,6 +36,7 @@ extension KVCommands {
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [
         acquire.any, isBase64.any, checkAndSet.any, flags.any, modifyIndex.any, release.any, session.any,
+        timeToLive.any,
       ],
       run: runPut)
   }
@@ -51,7 +54,10 @@ extension KVCommands {
     let pair = KVPair(key: key, value: try value(invocation), flags: invocation[flags])
     let condition = condition(invocation)
     let kv = try invocation.client().kv
-    let written = try await explaining("Error! Failed writing data") { try await kv.put(pair, if: condition) }
+    let written = try await explaining("Error! Failed writing data") {
+      guard let lifetime = invocation[timeToLive] else { return try await kv.put(pair, if: condition) }
+      return try await kv.put(pair, expiringAfter: lifetime.duration, if: condition)
+    }
     let verdict = verdict(condition, key: key)
     guard written else { throw CommandFailure(verdict.failure) }
     invocation.console.out("\(verdict.success)")

@@ -54,20 +54,13 @@ enum AWSLogin {
     options.includesEntity = invocation[includesEntity]
     let now = Timestamp(unixSeconds: Int64(time(nil)), nanoseconds: 0)
     let token = signer(invocation, now: now).then { [options] in $0.bearerToken(options, now: now) }
-    return try await explaining("Error creating AWS IAM bearer token") {
-      try await withCheckedThrowingContinuation { continuation in
-        token.run(on: ProviderClient()) { result in continuation.resume(with: result.mapError { $0 as any Error }) }
-      }
-    }
+    return try await explaining("Error creating AWS IAM bearer token") { try await token.value(on: ProviderClient()) }
   }
 
   /// Uses credentials from flags, or else from the sources of the AWS tools.
   private static func signer(_ invocation: Invocation, now: Timestamp) -> Progress<AWSRequestSigner> {
     let sources = AWSCredentialSources(
-      variables: invocation.environment.all, addresses: .standard(sts: invocation[stsEndpoint]), now: now
-    ) { path in
-      (try? FileReader.readText(path)).map { String(decoding: $0, as: UTF8.self) }
-    }
+      variables: invocation.environment.all, stsEndpoint: invocation[stsEndpoint], now: now)
     let place = invocation[region].isEmpty ? sources.region : invocation[region]
     if invocation[accessKeyID].isEmpty { return sources.signer(region: place) }
     return .done(

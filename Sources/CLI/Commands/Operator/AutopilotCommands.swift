@@ -55,11 +55,12 @@ enum AutopilotCommands {
   private static let stabilization = Flag<GoDuration?>.optionalDuration(
     "server-stabilization-time", "How long a new server must be healthy before it becomes a voter.")
   private static let zone = Flag.optional(
-    "redundancy-zone-tag", "Node metadata key with the redundancy zone; stored, but has no effect.")
+    "redundancy-zone-tag", "Node metadata key with a server's redundancy zone; one server per zone votes.")
   private static let migration = Flag<Bool?>.optionalBool(
-    "disable-upgrade-migration", "Disable upgrade migrations; stored, but has no effect.")
+    "disable-upgrade-migration", "Whether to promote new servers regardless of their version.")
   private static let version = Flag.optional(
-    "upgrade-version-tag", "Node metadata key with the version; stored, but has no effect.")
+    "upgrade-version-tag",
+    "Node metadata key with a server's version; a complete set of newer servers takes over the votes.")
 
   static var set: Command {
     Command(
@@ -137,6 +138,10 @@ enum AutopilotCommands {
       "Voters:",
     ]
     lines += (state["Voters"]?.array ?? []).map { "   \(text($0))" }
+    if let replicas = state["ReadReplicas"]?.array { lines += ["Read Replicas:"] + replicas.map { "   \(text($0))" } }
+    for (title, member) in [("Redundancy Zones:", "RedundancyZones"), ("Upgrade:", "Upgrade")] {
+      if let section = state[member] { lines += [title] + outline(section, indent: "   ") }
+    }
     lines.append("Servers:")
     for (id, server) in (state["Servers"]?.object ?? DynamicObject()).sorted(by: { $0.key < $1.key }) {
       lines.append("   \(id)")
@@ -144,7 +149,8 @@ enum AutopilotCommands {
         ("Name:", "Name"), ("Address:", "Address"), ("Version:", "Version"), ("Status:", "Status"),
         ("Node Type:", "NodeType"), ("Node Status:", "NodeStatus"), ("Healthy:", "Healthy"),
         ("Last Contact:", "LastContact"), ("Last Term:", "LastTerm"), ("Last Index:", "LastIndex"),
-      ] {
+        ("Redundancy Zone:", "RedundancyZone"), ("Upgrade Version:", "UpgradeVersion"),
+      ] where server[member] != nil {
         let padding = String(repeating: " ", count: max(17 - title.count, 1))
         lines.append("      \(title)\(padding)\(text(server[member]))")
       }
@@ -153,6 +159,17 @@ enum AutopilotCommands {
       for (key, value) in meta { lines.append("         \(key.goQuoted): \(text(value).goQuoted)") }
     }
     return Lines.block(lines)
+  }
+
+  /// One line for each member and element, indented by its depth.
+  private static func outline(_ value: Dynamic, indent: String) -> [String] {
+    guard let members = value.object else { return (value.array ?? []).map { indent + ($0.string ?? $0.json) } }
+    return members.flatMap { name, member in
+      guard member.object != nil || member.array != nil else {
+        return ["\(indent)\(name): \(member.string ?? member.json)"]
+      }
+      return ["\(indent)\(name):"] + outline(member, indent: indent + "   ")
+    }
   }
 }
 

@@ -21,7 +21,7 @@ enum SnapshotCommands {
       For the options of a subcommand, use -h.
       """,
     entries: [
-      .command("agent", "Saves snapshots periodically (not supported)") { agent },
+      .command("agent", "Saves snapshots on a schedule") { SnapshotAgentCommand.command },
       .command("decode", "Shows the records of a snapshot as JSON") { decode },
       .command("inspect", "Summarises a snapshot file") { inspect },
       .command("restore", "Restores a snapshot to the servers") { restore },
@@ -34,19 +34,6 @@ enum SnapshotCommands {
       throw CommandFailure("Too many arguments (expected 1, got \(invocation.arguments.count))")
     }
     return file
-  }
-
-  private static var agent: Command {
-    Command(
-      usage: "Usage: consul snapshot agent [options] [config file]",
-      about: """
-        Periodic snapshots are not supported. Run "consul snapshot save" from a timer
-        instead.
-        """
-    ) { _ in
-      throw CommandFailure(
-        "\"consul snapshot agent\" is not supported. Run \"consul snapshot save\" from a timer instead.")
-    }
   }
 
   // MARK: Restoring
@@ -94,21 +81,7 @@ enum SnapshotCommands {
       let client = try invocation.client()
       if !invocation[appended].isEmpty { file = try await name(file, with: invocation[appended], client) }
       let unverified = "\(file).unverified"
-      let archive = try await explaining("Error saving snapshot") {
-        try await client.snapshots.save(invocation.queryOptions)
-      }
-      try await explaining("Error writing unverified snapshot file") {
-        let output = try OutputFile(unverified)
-        for try await piece in archive { try output.write(piece) }
-        try output.finish()
-      }
-      let metadata: SnapshotArchiveMetadata
-      do {
-        metadata = try SnapshotFile(unverified).read { _ in }
-      } catch {
-        unlink(unverified)
-        throw CommandFailure("Error verifying snapshot file: \(describe(error))")
-      }
+      let metadata = try await SnapshotFile(unverified).download(client, invocation.queryOptions)
       guard rename(unverified, file) == 0 else {
         let error = FileError(operation: "rename", path: unverified, code: errno)
         throw CommandFailure("Error renaming \"\(unverified)\" to \"\(file)\": \(error)")
@@ -135,33 +108,5 @@ enum SnapshotCommands {
     let folderEnd = file.lastIndex(of: "/").map { file.index(after: $0) } ?? file.startIndex
     guard let dot = file[folderEnd...].lastIndex(of: "."), dot > folderEnd else { return file + suffix }
     return file[..<dot] + suffix + file[dot...]
-  }
-}
-
-/// A new file, synced to disk by `finish`.
-private final class OutputFile {
-  private let path: String
-  private let descriptor: Int32
-
-  init(_ path: String) throws(FileError) {
-    self.path = path
-    descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-  }
-
-  deinit { close(descriptor) }
-
-  func write(_ bytes: [UInt8]) throws(FileError) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { throw FileError(operation: "write", path: path, code: errno) }
-      rest = rest.dropFirst(count)
-    }
-  }
-
-  func finish() throws(FileError) {
-    guard fsync(descriptor) == 0 else { throw FileError(operation: "sync", path: path, code: errno) }
   }
 }

@@ -7,9 +7,25 @@ import ProconsulSnapshotArchive
 /// A snapshot file: an archive or, in the data directory of a server, a `state.bin` beside its `meta.json`. Read in chunks, so
 /// that its size does not matter.
 struct SnapshotFile {
-  private let path: String
+  let path: String
 
   init(_ path: String) { self.path = path }
+
+  /// Saves a snapshot of the servers in this file, and verifies what is on disk. After a failure there is no file.
+  func download(_ client: ConsulClient, _ options: QueryOptions) async throws -> SnapshotArchiveMetadata {
+    let archive = try await explaining("Error saving snapshot") { try await client.snapshots.save(options) }
+    do {
+      try await explaining("Error writing unverified snapshot file") {
+        let output = try OutputFile(path)
+        for try await piece in archive { try output.write(piece) }
+        try output.finish()
+      }
+      return try await explaining("Error verifying snapshot file") { try read { _ in } }
+    } catch {
+      unlink(path)
+      throw error
+    }
+  }
 
   /// Reads the whole file and passes the bytes of the state to `body`.
   ///

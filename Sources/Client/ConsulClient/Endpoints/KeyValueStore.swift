@@ -12,6 +12,8 @@ public struct KVPair: Sendable, Equatable {
   public var lockIndex: UInt64
   /// The session that holds the key, or nil.
   public var session: String?
+  /// When the servers delete the key; nil without a TTL.
+  public var expirationTime: Timestamp?
 
   public init(key: String, value: [UInt8] = [], flags: UInt64 = 0, session: String? = nil) {
     self.key = key
@@ -38,6 +40,7 @@ public struct KVPair: Sendable, Equatable {
     createIndex = try json.number("CreateIndex")
     modifyIndex = try json.number("ModifyIndex")
     lockIndex = try json.number("LockIndex")
+    expirationTime = try json["ExpirationTime"]?.read("ExpirationTime")
   }
 }
 
@@ -91,8 +94,26 @@ public struct KeyValueStore: Sendable {
   public func put(
     _ pair: KVPair, if condition: Condition = .none, _ options: QueryOptions = QueryOptions()
   ) async throws -> Bool {
+    try await write(pair, request("PUT", pair.key, options, condition))
+  }
+
+  /// The same for a key that the servers delete after some time. Writing it again restarts that time, or without one, ends it.
+  /// Servers of Consul do not have this.
+  ///
+  /// - Parameter condition: `none` or `index`.
+  @discardableResult
+  public func put(
+    _ pair: KVPair, expiringAfter timeToLive: Duration, if condition: Condition = .none,
+    _ options: QueryOptions = QueryOptions()
+  ) async throws -> Bool {
+    var request = request("PUT", pair.key, options, condition, route: "kv-ttl")
+    request.add("ttl", GoDuration(timeToLive).description)
+    return try await write(pair, request)
+  }
+
+  private func write(_ pair: KVPair, _ request: APIRequest) async throws -> Bool {
     guard !pair.key.hasPrefix("/") else { throw ClientError.invalidKey(pair.key) }
-    var request = request("PUT", pair.key, options, condition)
+    var request = request
     request.body = pair.value
     if pair.flags != 0 { request.add("flags", String(pair.flags)) }
     return try await client.perform(request).isTrue
@@ -114,11 +135,11 @@ public struct KeyValueStore: Sendable {
     try await client.perform(request)
   }
 
-  private func request(
-    _ method: String, _ key: String, _ options: QueryOptions, _ condition: Condition = .none
+  func request(
+    _ method: String, _ key: String, _ options: QueryOptions, _ condition: Condition = .none, route: String = "kv"
   ) -> APIRequest {
     // `/v1/kv/` already ends with a slash, so a leading slash would address a different key.
-    var request = APIRequest(method, "/v1/kv/" + key.drop { $0 == "/" }, options)
+    var request = APIRequest(method, "/v1/\(route)/" + key.drop { $0 == "/" }, options)
     switch condition {
     case .none: break
     case .index(let index): request.add("cas", String(index))

@@ -75,4 +75,4 @@ extension ConsulClient {
   }
 }
 
-private let retryBackoff = Backoff(from: .milliseconds(250), upTo: .seconds(8))
+let retryBackoff = Backoff(from: .milliseconds(250), upTo: .seconds(8))

@@ -45,34 +45,49 @@ package struct AWSRequestSigner: Sendable {
     let host = String(
       (endpoint.firstRange(of: "://").map { endpoint[$0.upperBound...] } ?? endpoint[...])
         .prefix { $0 != "/" })
+    let usual = [(name: "Content-Type", value: "application/x-www-form-urlencoded"), (name: "Host", value: host)]
+    let headers = usual.filter { usual in !more.contains { $0.name == usual.name } }
+    let request = Unsigned(method: "POST", path: "/", query: "", bodyHash: Self.hash(Array(body.utf8)))
+    return Signed(
+      url: "https://\(host)/", body: body,
+      headers: signed(request, headers, more: more, service: service, region: region, now: now))
+  }
+
+  /// What a signature covers besides the headers. Path and query are in their canonical form.
+  struct Unsigned {
+    var method: String
+    var path: String
+    var query: String
+    var bodyHash: String
+  }
+
+  static func hash(_ bytes: [UInt8]) -> String { Hexadecimal.text(SHA256.hash(data: bytes)) }
+
+  /// The headers, the date, `more` headers and the signature.
+  func signed(
+    _ request: Unsigned, _ headers: [(name: String, value: String)], more: [(name: String, value: String)],
+    service: String, region: String, now: Timestamp
+  ) -> [(name: String, value: String)] {
     // 2026-11-21T19:30:00Z → 20261121T193000Z
     let digits = Timestamp(seconds: now.seconds).description.filter { $0 != "-" && $0 != ":" }
     let day = String(digits.prefix(8))
-    var headers =
-      [
-        ("Content-Type", "application/x-www-form-urlencoded"), ("Host", host), ("X-Amz-Date", digits),
-      ].filter { usual in !more.contains { $0.name == usual.0 } } + more
+    var headers = headers + [("X-Amz-Date", digits)] + more
     if !sessionToken.isEmpty { headers.append(("X-Amz-Security-Token", sessionToken.revealed)) }
-    let sorted = headers.map { (name: $0.0.lowercased(), value: $0.1) }.sorted { bytewiseLess($0.name, $1.name) }
+    let sorted = headers.map { (name: $0.name.lowercased(), value: $0.value) }.sorted { bytewiseLess($0.name, $1.name) }
     let names = sorted.map(\.name).joined(separator: ";")
-    let canonical =
-      "POST\n/\n\n" + sorted.map { "\($0.name):\($0.value.trimmedBlanks)\n" }.joined()
-      + "\n\(names)\n\(Hexadecimal.text(SHA256.hash(data: Array(body.utf8))))"
+    let lines = sorted.map { "\($0.name):\($0.value.trimmedBlanks)\n" }.joined()
+    let canonical = [request.method, request.path, request.query, lines, names, request.bodyHash].joined(
+      separator: "\n")
     let scope = "\(day)/\(region)/\(service)/aws4_request"
-    let text =
-      "AWS4-HMAC-SHA256\n\(digits)\n\(scope)\n\(Hexadecimal.text(SHA256.hash(data: Array(canonical.utf8))))"
+    let text = "AWS4-HMAC-SHA256\n\(digits)\n\(scope)\n\(Self.hash(Array(canonical.utf8)))"
     var key = SymmetricKey(data: Array("AWS4\(secretAccessKey.revealed)".utf8))
     for part in [day, region, service, "aws4_request"] {
       key = SymmetricKey(data: HMAC<SHA256>.authenticationCode(for: Array(part.utf8), using: key))
     }
     let signature = Hexadecimal.text(HMAC<SHA256>.authenticationCode(for: Array(text.utf8), using: key))
-    headers.append(
-      (
-        "Authorization",
-        "AWS4-HMAC-SHA256 Credential=\(accessKeyID)/\(scope), SignedHeaders=\(names), Signature=\(signature)"
-      ))
-    return Signed(
-      url: "https://\(host)/", body: body, headers: headers.map { (name: $0.0, value: $0.1) })
+    let authorization =
+      "AWS4-HMAC-SHA256 Credential=\(accessKeyID)/\(scope), SignedHeaders=\(names), Signature=\(signature)"
+    return headers + [("Authorization", authorization)]
   }
 
   // MARK: Bearer tokens

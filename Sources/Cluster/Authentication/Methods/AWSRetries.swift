@@ -35,7 +35,9 @@ struct AWSErrorResponse: CustomStringConvertible {
 
   /// Nil for responses without an error code.
   init?(_ response: OutboundResponse) {
-    guard let error = (try? XMLElement(xml: response.body))?.first("Error"), let code = error["Code"]?.text else {
+    guard let root = try? XMLElement(xml: response.body) else { return nil }
+    // S3 sends the element alone; the other services wrap it.
+    guard let error = root.name == "Error" ? root : root.first("Error"), let code = error["Code"]?.text else {
       return nil
     }
     self.code = code

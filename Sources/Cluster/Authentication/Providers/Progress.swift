@@ -47,6 +47,8 @@ package struct OutboundResponse: Sendable, Equatable {
   /// `Not Found`
   package var reason: String
   package var body: [UInt8]
+  /// The header `ETag`.
+  package var entityTag: String?
 
   package init(status: Int, reason: String = "", body: [UInt8]) {
     self.status = status
@@ -122,6 +124,12 @@ package indirect enum Progress<Value: Sendable>: Sendable {
       case .success(let response): .attempt { () throws(AuthenticationError) in try next(response) }
       }
     }
+  }
+
+  /// Runs the computation, and waits for its value.
+  package func value(on transport: any ProviderTransport) async throws(AuthenticationError) -> Value {
+    try await withCheckedContinuation { continuation in run(on: transport) { continuation.resume(returning: $0) } }
+      .get()
   }
 
   /// Runs the computation.

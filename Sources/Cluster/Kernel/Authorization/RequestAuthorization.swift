@@ -73,6 +73,7 @@ package struct Reader: Sendable {
   /// Whether the request uses the anonymous token. Anonymous callers are not told that results were filtered.
   package var isAnonymous: Bool { ACLToken.isAnonymous(secret: access.token) }
   package var token: String { access.token }
+  package var accessorID: String { authorizer.accessorID }
   package var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
   /// Equal for readers with the same permissions; nil if that cannot be determined.
   package var identity: RulesIdentity? { authorizer.identity }

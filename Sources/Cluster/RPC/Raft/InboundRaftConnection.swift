@@ -84,7 +84,8 @@ final class InboundRaftConnection: ChannelInboundHandler, @unchecked Sendable {
     }
     guard let receiver = connections.receiver else { return channel.close(promise: nil) }
     let loop = channel.eventLoop
-    let stored = connections.settings.compatibility?.toStore(request, content, from: from.id) ?? (request, content)
+    var stored = connections.settings.history?.toStore(request, content) ?? (request: request, content: content)
+    stored = connections.settings.compatibility?.toStore(stored.request, stored.content, from: from.id) ?? stored
     receiver.receive(stored.request, from: from, content: stored.content) {
       [self, own = connections.own, content] response in
       content?.stop()

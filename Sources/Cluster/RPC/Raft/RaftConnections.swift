@@ -20,6 +20,8 @@ package final class RaftConnections: RaftTransport {
     package var addressOf: @Sendable (ServerID) -> ServerAddress? = { _ in nil }
     /// Nil if all servers run this release.
     package var compatibility: CompatibilityFilter?
+    /// Nil if no server sends the history of keys.
+    package var history: HistoryTransfer?
 
     package init() {}
   }
@@ -136,6 +138,7 @@ package final class RaftConnections: RaftTransport {
     let told = settings.addressOf(to.id)
     let address = state.withLock { $0.isStopped ? nil : $0.addresses.address(of: to, told: told) }
     guard let address else { return completion(.failure(.unreachable("no address is known for server \(to.id)"))) }
+    let (request, content) = settings.history?.toSend(request, content, to: to.id) ?? (request, content)
     let connection = OutboundRaftConnection(to: address, on: group.next(), settings)
     connection.send(
       outgoing(.installSnapshot(request), from: from, to: to.id, at: address, content: content) { result in

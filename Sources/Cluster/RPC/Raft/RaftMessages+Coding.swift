@@ -130,6 +130,7 @@ extension RaftInstallRecord {
     configuration = Bytes(request.configuration.encoded())
     configurationIndex = request.configurationIndex
     size = RaftSigned(request.size)
+    attachmentSize = request.attachmentSize
     var voters = MessagePackWriter()
     voters.arrayHeader(request.configuration.voters.count)
     for voter in request.configuration.voters { voters.string(voter.address) }
@@ -137,10 +138,12 @@ extension RaftInstallRecord {
   }
 
   func request() throws -> InstallSnapshotRequest {
-    InstallSnapshotRequest(
+    var request = InstallSnapshotRequest(
       snapshotVersion: snapshotVersion, term: term, lastLogIndex: lastLogIndex, lastLogTerm: lastLogTerm,
       configuration: try RaftConfiguration(decoding: configuration.bytes), configurationIndex: configurationIndex,
       size: size.value)
+    request.attachmentSize = max(min(attachmentSize, size.value), 0)
+    return request
   }
 }
 

@@ -232,6 +232,8 @@ struct RaftInstallRecord: Record {
   var configurationIndex: UInt64 = 0
   /// Number of bytes that follow.
   var size = RaftSigned()
+  /// Only between servers of this program.
+  var attachmentSize: Int64 = 0
 
   init() {}
 
@@ -246,6 +248,7 @@ struct RaftInstallRecord: Record {
     $0.field("Configuration", \.configuration)
     $0.field("ConfigurationIndex", \.configurationIndex)
     $0.field("Size", \.size)
+    $0.field("AttachmentSize", \.attachmentSize, .omitEmptyOnWire)
   }
 }
 

@@ -106,6 +106,8 @@ package struct InstallSnapshotRequest: Sendable, Equatable {
   package var configurationIndex: LogIndex
   /// Bytes of snapshot content.
   package var size: Int64
+  /// How many of them, at the start, are not the snapshot. Transports add and remove these; consensus never sees them.
+  package var attachmentSize: Int64 = 0
 
   package init(
     snapshotVersion: Int = 1, term: Term, lastLogIndex: LogIndex, lastLogTerm: Term,

@@ -1,12 +1,12 @@
 /// CRC-32C (Castagnoli; RFC 3720, section 12.1), eight bytes per step ("slicing by 8").
-struct CRC32C: Sendable {
+package struct CRC32C: Sendable {
   private var state: UInt32 = .max
 
   init() {}
 
   var value: UInt32 { ~state }
 
-  static func of(_ bytes: UnsafeRawBufferPointer) -> UInt32 {
+  package static func of(_ bytes: UnsafeRawBufferPointer) -> UInt32 {
     var sum = CRC32C()
     sum.update(bytes)
     return sum.value

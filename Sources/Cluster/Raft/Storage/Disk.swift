@@ -70,7 +70,7 @@ package struct DiskError: Error, Sendable, Equatable, CustomStringConvertible {
 }
 
 extension DiskFile {
-  func write(_ bytes: [UInt8], at offset: UInt64) throws(DiskError) {
+  package func write(_ bytes: [UInt8], at offset: UInt64) throws(DiskError) {
     let result = bytes.withUnsafeBytes { buffer in
       Result { () throws(DiskError) in try write(buffer, at: offset) }
     }
@@ -78,7 +78,7 @@ extension DiskFile {
   }
 
   /// Up to `count` bytes from `offset`.
-  func read(_ count: Int, at offset: UInt64) throws(DiskError) -> [UInt8] {
+  package func read(_ count: Int, at offset: UInt64) throws(DiskError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
     let result = bytes.withUnsafeMutableBytes { buffer in
       Result { () throws(DiskError) in try read(into: buffer, at: offset) }

@@ -32,6 +32,8 @@ package struct HTTPError: Error, Equatable {
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)
     case .peerUnreachable: self.init(.serviceUnavailable, error.description)
+    case .rejected(let text) where text.contains(MatchedPhrase.unknownMethod):
+      self.init(.internalServerError, "\(text): the server that had to answer runs a release without this feature")
     default: self.init(.internalServerError, error.description)
     }
   }

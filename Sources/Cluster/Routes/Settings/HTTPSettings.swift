@@ -31,6 +31,8 @@ package struct HTTPSettings: Sendable {
   package var kvValueLimit = 512 * 1024
   /// The maximum size of a transaction, in bytes (`limits.txn_max_req_len`).
   package var transactionLimit = 512 * 1024
+  /// The maximum number of operations in a transaction (`limits.txn_max_operations`).
+  package var transactionOperationLimit = 128
   /// The maximum size of a snapshot archive, in bytes. Uploads are spooled to disk.
   package var snapshotLimit = 1 << 40
   /// Where large request bodies are spooled.

@@ -2,24 +2,26 @@ import Model
 import ProconsulRaft
 import ProconsulSubjects
 
-/// Decides which servers autopilot promotes and removes. A pure core.
+/// Decides which servers autopilot promotes, demotes and removes. A pure core.
 struct AutopilotDecisions: Sendable {
   let configuration: AutopilotConfiguration
   /// When this leader took over. Before that, it could not observe how long servers have been stable.
   let watchingSince: Timestamp
+  /// The `bootstrap_expect` of the servers; 0 if they have none.
+  var expectedServers = 0
 
-  /// The servers to promote to voters: healthy for `ServerStabilizationTime`, and no read replicas.
-  func promotions(_ state: AutopilotState, replicas: Set<ServerID>, now: Timestamp) -> [ServerID] {
+  /// Who should vote.
+  func plan(_ state: AutopilotState, now: Timestamp) -> VoterPlan {
     // Shortly after an election, nobody can have been observed for that long.
-    let needed =
-      now.since(watchingSince) <= configuration.serverStabilizationTime
-      ? GoDuration.zero : configuration.serverStabilizationTime
-    return state.servers.compactMap { server in
-      guard !server.observation.isVoter, server.isHealthy, !replicas.contains(server.observation.id),
-        now.since(server.stableSince) >= needed
-      else { return nil }
-      return server.observation.id
+    let isNewLeader = now.since(watchingSince) <= configuration.serverStabilizationTime
+    let usable = state.servers.filter { server in
+      let isSettled = now.since(server.stableSince) >= configuration.serverStabilizationTime
+      guard server.observation.isVoter else { return server.isHealthy && (isSettled || isNewLeader) }
+      // A voter keeps its place through a short lapse.
+      return server.isHealthy || !(isSettled || isDead(server))
     }
+    return VoterPlan(
+      state, usable: Set(usable.map(\.observation.id)), configuration: configuration, expectedServers: expectedServers)
   }
 
   /// The dead servers to remove: at most a minority of the voters, never below `MinQuorum`, and only while the leader hears

@@ -254,14 +254,25 @@ final class MemberReconciler: Sendable {
 
   // MARK: autopilot
 
-  /// The current health of the servers. `StableSince` is kept while a server's health does not change.
-  func currentHealth() -> AutopilotState {
+  /// The current health and roles of the servers. `StableSince` is kept while a server's health does not change.
+  func currentHealth() -> AutopilotState { decisions.plan(observe(), now: now()).state }
+
+  private var decisions: AutopilotDecisions {
+    AutopilotDecisions(
+      configuration: store.current.autopilotConfiguration?.value ?? AutopilotConfiguration(),
+      watchingSince: state.withLock { $0.watchingSince }, expectedServers: members.servers.map(\.expect).max() ?? 0)
+  }
+
+  private func observe() -> AutopilotState {
     guard let raft = state.withLock({ $0.raft }) else { return AutopilotState() }
     let status = raft.currentStatus
+    let configuration = decisions.configuration
     let observations = status.latestConfiguration.servers.map { server in
-      ServerObservation(server, status, ownID: raft.ownID, member: members.member(ofNode: server.id))
+      let member = members.member(ofNode: server.id)
+      var observation = ServerObservation(server, status, ownID: raft.ownID, member: member)
+      if let member { observation.readTags(of: member, configuration, in: store.current) }
+      return observation
     }
-    let configuration = store.current.autopilotConfiguration?.value ?? AutopilotConfiguration()
     return state.withLock { state in
       state.autopilot = state.autopilot.next(
         observations, leader: status.leader?.id ?? "", configuration: configuration, now: now())
@@ -269,48 +280,44 @@ final class MemberReconciler: Sendable {
     }
   }
 
+  private func take(_ step: VoterPlan.Step, _ health: AutopilotState) {
+    switch step {
+    case .promote(let id):
+      guard let server = health.servers.first(where: { $0.id == id }) else { return }
+      settings.logger.info("promoting a server to voter", metadata: ["server": "\(id)"])
+      apply(.addVoter(id: id, address: server.observation.address), to: id)
+    case .demote(let id):
+      // The plan was made without a change that is still under way.
+      guard state.withLock({ $0.changing.isEmpty }) else { return }
+      settings.logger.info("demoting a server to non-voter", metadata: ["server": "\(id)"])
+      apply(.demoteVoter(id: id), to: id)
+    case .transferLeadership(let id):
+      settings.logger.info("transferring leadership to a server that should vote", metadata: ["server": "\(id)"])
+      state.withLock { $0.raft }?.transferLeadership(to: id) { [logger = settings.logger] result in
+        guard case .failure(let error) = result else { return }
+        logger.warning("failed to transfer leadership", metadata: ["error": "\(error)"])
+      }
+    }
+  }
+
   private func updateHealth() {
     guard isLeading else { return }
     if state.withLock({ $0.isPending }) { adjustMembership() }
-    let health = currentHealth()
-    let (since, round) = state.withLock { state in
+    let health = observe()
+    let round = state.withLock { state in
       state.healthRounds &+= 1
-      return (state.watchingSince, state.healthRounds)
+      return state.healthRounds
     }
-    let decisions = AutopilotDecisions(
-      configuration: store.current.autopilotConfiguration?.value ?? AutopilotConfiguration(), watchingSince: since)
-    let replicas = Set(members.servers.filter(\.isReadReplica).map(\.id))
-    for id in decisions.promotions(health, replicas: replicas, now: now()) {
-      guard let server = health.servers.first(where: { $0.observation.id == id }) else { continue }
-      settings.logger.info("promoting a server to voter", metadata: ["server": "\(id)"])
-      apply(.addVoter(id: id, address: server.observation.address), to: id)
-    }
+    let decisions = decisions
+    let steps = decisions.plan(health, now: now()).steps
+    for step in steps { take(step, health) }
+    // Removals count the voters as they were before a demotion.
+    if case .demote = steps.first { return }
     guard round % Self.removalPeriod == 0 else { return }
     for id in decisions.removals(health) {
       settings.logger.info("removing a dead server", metadata: ["server": "\(id)"])
       apply(.removeServer(id: id), to: id)
       if let member = members.member(ofNode: id) { members.forceLeave(member.name) }
     }
-  }
-}
-
-extension ServerObservation {
-  package init(_ server: RaftServer, _ status: RaftStatus, ownID: ServerID, member: ClusterMember?) {
-    self.init(id: server.id, address: server.address)
-    isVoter = server.suffrage == .voter
-    if server.id == ownID {
-      lastContact = .zero
-      lastTerm = status.lastLogTerm
-      lastIndex = status.lastLogIndex
-    } else if let peer = status.peers.first(where: { $0.id == server.id }) {
-      lastContact = GoDuration(peer.lastContact)
-      lastTerm = peer.matchTerm
-      lastIndex = peer.matchIndex
-    }
-    guard let member else { return }
-    name = member.name
-    nodeStatus = member.status.rawValue
-    version = ServerMember(member)?.version ?? ""
-    meta = ["consul-version": version]
   }
 }

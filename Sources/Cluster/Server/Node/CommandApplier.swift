@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import ProconsulKernel
@@ -10,6 +11,7 @@ import Synchronization
 /// The Raft state machine: decodes committed commands and applies them to the store, one batch at a time.
 final class CommandApplier: StateMachine {
   private let store: StateStore
+  private let history: HistoryKeeper
   private let logger: Logger
   private let stop: @Sendable (_ reason: String) -> Never
   private let applied: @Sendable (AppliedBatch) -> Void
@@ -17,14 +19,17 @@ final class CommandApplier: StateMachine {
   private let chunks = Mutex(ChunkedCommands())
 
   /// - Parameters:
+  ///   - history: that of `store`; by default it is kept in memory.
   ///   - logger: logs invalid entries.
   ///   - stop: ends the process if the log contains commands of another release. Nothing is changed then.
   ///   - applied: called after each batch, on the thread that applies it.
   init(
-    store: StateStore, logger: Logger, stop: @escaping @Sendable (_ reason: String) -> Never,
+    store: StateStore, history: HistoryKeeper? = nil, logger: Logger,
+    stop: @escaping @Sendable (_ reason: String) -> Never,
     applied: @escaping @Sendable (AppliedBatch) -> Void
   ) {
     self.store = store
+    self.history = history ?? HistoryKeeper(store)
     self.logger = logger
     self.stop = stop
     self.applied = applied
@@ -38,10 +43,12 @@ final class CommandApplier: StateMachine {
       for entry in entries {
         // Consul begins each of its terms with a barrier; our leaders log none.
         if entry.kind == .barrier { transaction.consulLeads(in: entry.term) }
+        transaction.time = entry.appendedAt.timestamp
         if entry.kind == .command { results.append(apply(entry, to: &transaction, &batch, since: &start)) }
       }
       if let partial = chunks.withLock({ $0.changes() }) { transaction.setPartialCommands(partial) }
     }
+    if let last = entries.last { history.applied(through: last.index) }
     applied(batch)
   }
 
@@ -104,15 +111,14 @@ final class CommandApplier: StateMachine {
     return .failed("log entry \(entry.index) cannot be applied: \(reason)")
   }
 
-  func snapshot() throws -> any StateSnapshotWriter { SnapshotStream(snapshot: store.current) }
+  func snapshot() throws -> any StateSnapshotWriter { SnapshotStream(snapshot: store.current, history: history) }
 
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws {
     let start = MetricClock.now
-    if let prepared = prepared as? StreamingRestore {
-      store.replace(with: try prepared.state().restored(at: reader.metadata.index))
-    } else {
-      store.replace(with: try RestoredState(stored: reader, logger: logger))
-    }
+    let index = reader.metadata.index
+    let state =
+      try (prepared as? StreamingRestore)?.state().restored(at: index) ?? RestoredState(stored: reader, logger: logger)
+    history.replaceState(with: state, snapshotIndex: index)
     chunks.withLock { $0 = ChunkedCommands(store.current.partialCommands) }
     ServerMetrics.restore.record(since: start)
     ServerMetrics.lastRestore.set(Int(clamping: (MetricClock.now &- start) / 1_000_000))
@@ -122,10 +128,20 @@ final class CommandApplier: StateMachine {
 /// Writes one version of the state to a snapshot.
 private struct SnapshotStream: StateSnapshotWriter {
   let snapshot: StateSnapshot
+  let history: HistoryKeeper
 
   func write(to sink: any SnapshotSink) throws {
     let start = MetricClock.now
     try snapshot.write(Subjects.snapshotFormat) { try sink.write($0) }
+    // After the state, so that the history gets only the space that is left.
+    history.save()
     ServerMetrics.persist.record(since: start)
+  }
+}
+
+extension WallTime {
+  /// Consul logs no time before its release 1.10; this server's clock stands in for it.
+  fileprivate var timestamp: Timestamp {
+    self == .unset ? WallClock.now() : Timestamp(unixSeconds: seconds, nanoseconds: Int32(clamping: nanoseconds))
   }
 }

@@ -80,9 +80,11 @@ extension ServerNode: Backend {
   }
 
   private var facts: ServerContext {
-    ServerContext(
+    var facts = ServerContext(
       datacenter: settings.datacenter, allowsByDefault: settings.allowsIntentionsByDefault,
       components: leaderTasks.components)
+    facts.isBeyondLog = { [self] in isLeader && $0 > raft.lastIndex }
+    return facts
   }
 
   private func isLocal(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == settings.datacenter }

@@ -50,6 +50,7 @@ extension ServerNode {
     registry.gauge("state.services", datacenter).set(Double(usage.services))
     registry.gauge("state.service_instances", datacenter).set(Double(usage.serviceInstances))
     registry.gauge("state.kv_entries", datacenter).set(Double(usage.kvEntries))
+    registry.gauge("kvs.history.size").set(Double(snapshot.tables.keyHistory.size))
     for kind in UsageCounts.meshKinds {
       registry.gauge("state.connect_instances", datacenter + [MetricLabel("kind", kind)])
         .set(Double(usage.instancesByKind[kind] ?? 0))

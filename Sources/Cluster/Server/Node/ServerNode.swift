@@ -43,6 +43,10 @@ package final class ServerNode: Sendable {
     package var autoConfiguration: AutoConfigService?
     /// Nil if cluster peering is disabled.
     package var peering: PeeringSettings? = PeeringSettings()
+    /// How long the changes of keys are kept. The first rule is for all keys.
+    package var historyRules = [RetentionRule()]
+    /// Nil keeps them in memory only.
+    package var historyFile: HistoryFile?
     /// Ends the process after an unrecoverable error.
     package var stop: @Sendable (_ reason: String) -> Never = { fatalError($0) }
 
@@ -61,6 +65,7 @@ package final class ServerNode: Sendable {
   let memberReconciler: MemberReconciler
   private let leaderLogger: LeaderChangeLogger
   private let watchdog: StallWatchdog
+  private let history: HistoryKeeper
   /// The members of this agent's gossip pools.
   package let members: MemberTable
   let leadership: Leadership
@@ -129,10 +134,13 @@ package final class ServerNode: Sendable {
     self.leadership = leadership
     leaderLogger = LeaderChangeLogger(members: members, on: loop, logger: settings.logger)
     watchdog = StallWatchdog(logger: settings.logger)
+    history = HistoryKeeper(store, rules: settings.historyRules, file: settings.historyFile)
     raftID = raftOptions.id
     raft = try RaftNode(
       options: raftOptions, storage: storage,
-      machine: CommandApplier(store: store, logger: settings.logger, stop: settings.stop) { leaderTasks.applied($0) },
+      machine: CommandApplier(store: store, history: history, logger: settings.logger, stop: settings.stop) {
+        leaderTasks.applied($0)
+      },
       transport: transport, lease: leadership.lease,
       observeLeadership: { change in
         switch change {
@@ -155,13 +163,17 @@ package final class ServerNode: Sendable {
     memberReconciler.start(raft)
     leaderLogger.start(raft)
     watchdog.start(raft, on: loop)
+    history.start(on: loop)
   }
 
-  /// For configuration reloads.
   /// Nil if cluster peering is disabled.
   package var peerings: PeeringManager? { leaderTasks.components[PeeringManager.self] }
 
+  /// For configuration reloads.
   package func setRequestLimits(_ limits: RequestLimits) { limiter.set(limits) }
+
+  /// For configuration reloads.
+  package func setHistoryRules(_ rules: [RetentionRule]) { history.setRules(rules) }
 
   /// Sets the config entries that are created if missing; for configuration reloads.
   package func setInitialConfigEntries(_ entries: [ConfigEntry]) {
@@ -199,5 +211,6 @@ package final class ServerNode: Sendable {
     memberReconciler.stopLeading()
     leaderTasks.stopLeading()
     raft.shutdown()
+    history.stop()
   }
 }

@@ -188,7 +188,7 @@ enum RequestPermissions {
   /// The usual permissions of routes that check each element, or what their body names.
   private static func usual(_ method: HTTPMethod, _ path: String, _ name: String, node: String) -> [Permission]? {
     switch path {
-    case "/v1/kv/": [.keyRead(name)]
+    case "/v1/kv/", "/v1/kv-changes/", "/v1/kv-history/", "/v1/kv-list/": [.keyRead(name)]
     case "/v1/session/create": [.sessionWrite(node)]
     case "/v1/session/node/": [.sessionRead(name)]
     case "/v1/event/fire/": [.eventWrite(name)]

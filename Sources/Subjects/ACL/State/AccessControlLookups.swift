@@ -28,11 +28,7 @@ extension StateSnapshot {
   private static let tokenWatch: [WatchPoint] = [.index(IndexName.aclTokens)]
 
   /// The token as stored.
-  package func aclTokenRow(secret: Secret) -> Row<ACLToken>? {
-    if secret.isEmpty { return nil }
-    let row = tables.aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
-    return row.flatMap { $0.value.secretID == secret ? $0 : nil }
-  }
+  package func aclTokenRow(secret: Secret) -> Row<ACLToken>? { tables.aclToken(secret) }
 
   /// Selects the tokens of a list.
   package enum TokenSelection: Sendable, Equatable {
@@ -204,5 +200,13 @@ extension ACLToken {
   fileprivate func isAbout(service name: String) -> Bool {
     serviceIdentities.contains { $0.serviceName == name }
       || templatedPolicies.contains { $0.templateName == "builtin/service" && $0.templateVariables?.name == name }
+  }
+}
+
+extension Tables {
+  func aclToken(_ secret: Secret) -> Row<ACLToken>? {
+    if secret.isEmpty { return nil }
+    let row = aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
+    return row.flatMap { $0.value.secretID == secret ? $0 : nil }
   }
 }

@@ -128,10 +128,13 @@ enum Health {
     exchange.readFollowed(query, options) { answer in
       filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
         var found = found
-        if onlyPassing, !found.arePassing { found.removeAll { !$0.isPassing } }
-        exchange.list(exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed), .health, found) {
-          $1.encodeHealth(&$0)
+        var head = exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed)
+        if onlyPassing, !found.arePassing {
+          let (positions, isDegraded) = found.discoverable(onlyPassing: true)
+          found = positions.map { found[$0] }
+          if isDegraded { head.headers.append(("X-Consul-Discovery-Degraded", "true")) }
         }
+        exchange.list(head, .health, found) { $1.encodeHealth(&$0) }
       }
     }
   }

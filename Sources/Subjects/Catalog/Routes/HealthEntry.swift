@@ -35,8 +35,6 @@ extension ServiceInstance {
     writer.endArray()
     writer.endObject()
   }
-
-  var isPassing: Bool { checks.areHealthy(onlyPassing: true) }
 }
 
 extension [ServiceInstance] {

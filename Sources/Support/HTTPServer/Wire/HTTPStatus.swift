@@ -14,6 +14,7 @@ package struct HTTPStatus: Equatable, Sendable {
   package static let methodNotAllowed = HTTPStatus(code: 405)
   package static let requestTimeout = HTTPStatus(code: 408)
   package static let conflict = HTTPStatus(code: 409)
+  package static let gone = HTTPStatus(code: 410)
   package static let contentTooLarge = HTTPStatus(code: 413)
   package static let expectationFailed = HTTPStatus(code: 417)
   package static let tooManyRequests = HTTPStatus(code: 429)
@@ -35,6 +36,7 @@ package struct HTTPStatus: Equatable, Sendable {
     case 405: "Method Not Allowed"
     case 408: "Request Timeout"
     case 409: "Conflict"
+    case 410: "Gone"
     case 412: "Precondition Failed"
     case 413: "Request Entity Too Large"
     case 417: "Expectation Failed"

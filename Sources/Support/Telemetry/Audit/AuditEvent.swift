@@ -80,7 +80,7 @@ package struct AuditEvent: Sendable {
     let withValues = withValues && mayHaveWritten
     if let omittedBytes {
       request["omitted_body_bytes"] = .string(String(omittedBytes))
-    } else if endpoint.hasPrefix("/v1/kv/") || endpoint.hasPrefix("/v1/event/") {
+    } else if ["/v1/kv/", "/v1/kv-ttl/", "/v1/event/"].contains(where: endpoint.hasPrefix) {
       // The body is the user's own value, even if it looks like JSON.
       if withValues, operation == "PUT" { request["value"] = .string(Base64.encode(body)) }
     } else if let document {

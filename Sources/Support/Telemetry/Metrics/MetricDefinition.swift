@@ -91,6 +91,7 @@ struct MetricDefinition: Sendable {
     .counter(
       "catalog.connect.not-found", "Reads of the mesh instances of a service that found none.", labels: ["service"]),
     .sample("kvs.apply", "Milliseconds to commit a KV write."),
+    .gauge("kvs.history.size", "Bytes that the history of keys counts against its limits.", unit: .bytes),
     .sample("session.apply", "Milliseconds to create or destroy a session."),
     .sample("session.renew", "Milliseconds to renew a session."),
     .gauge("session_ttl.active", "Sessions with a running TTL."),
@@ -312,9 +313,11 @@ struct MetricDefinition: Sendable {
   ]
 
   private static let catalogDetails: [MetricDefinition] = [
+    .counter("kvs.expired", "Keys deleted at the end of their TTL."),
+    .counter("kvs.history.failures", "Times that the file with the history of keys could not be written or read."),
     .gauge(
       "catalog.service.count", "Instances of a service that are not critical. Reported by the leader.",
-      labels: ["service"])
+      labels: ["service"]),
   ]
 
   private static let rpcDetails: [MetricDefinition] = [

@@ -36,8 +36,9 @@ import Testing
   }
 
   @Test func optionsWithoutEffectAreNamed() throws {
-    let configuration = try reported("read_replica = true telemetry { circonus_api_app = \"a\" }")
-    #expect(configuration.ineffective.map(\.path).sorted() == ["read_replica", "telemetry.circonus_api_app"])
+    let configuration = try reported("reporting { license { enabled = true } } telemetry { circonus_api_app = \"a\" }")
+    #expect(
+      configuration.ineffective.map(\.path).sorted() == ["reporting.license.enabled", "telemetry.circonus_api_app"])
   }
 
   @Test func aStoredCAConfigurationIsJudgedLikeOneInAFile() {

@@ -228,7 +228,7 @@ import Testing
       (
         "non_voting_server = true",
         [
-          "\"read_replica\" is not supported and has no effect: remove it"
+          "'non_voting_server' is deprecated: rename it to 'read_replica'"
         ]
       ),
       (

@@ -41,6 +41,7 @@ import Testing
   /// Routes whose changes are about what their path, their body or the agent's node names, and about nothing else.
   private static let changesOnlyWhatItNames: Set = [
     "POST /v1/peering/token", "POST /v1/peering/establish", "DELETE /v1/peering/",
+    "PUT /v1/kv-ttl/", "PUT /v1/kv-rollback/", "DELETE /v1/kv-history/",
     "PUT /v1/kv/", "DELETE /v1/kv/", "PUT /v1/session/create", "PUT /v1/session/destroy/", "PUT /v1/session/renew/",
     "POST /v1/query", "POST /v1/query/", "DELETE /v1/query/", "PUT /v1/event/fire/", "PUT /v1/snapshot",
     "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config", "DELETE /v1/config/",
@@ -86,6 +87,21 @@ import Testing
       Case(path: "?recurse", needs: [.keyRead("secret")], refusal: .hidden),
     ],
     "PUT /v1/kv/": [Case(path: "secret", body: "x", needs: [.keyWrite("secret")])],
+    "GET /v1/kv-changes/": [Case(needs: [.keyRead("secret")], refusal: .hidden)],
+    "GET /v1/kv-list/": [
+      Case(needs: [.keyRead("secret")], refusal: .hidden),
+      Case(path: "?keys", needs: [.keyRead("secret")], refusal: .hidden),
+    ],
+    "GET /v1/kv-history/": [
+      Case(path: "secret", needs: [.keyRead("secret")]),
+      Case(path: "?recurse", needs: [.keyRead("secret")], refusal: .hidden),
+    ],
+    "DELETE /v1/kv-history/": [
+      Case(path: "secret", needs: [.keyWrite("secret")]),
+      Case(path: "sec?recurse", needs: [.keyWritePrefix("sec")]),
+    ],
+    "PUT /v1/kv-rollback/": [Case(path: "secret?to=1&dry-run", needs: [.keyWrite("secret"), .keyRead("secret")])],
+    "PUT /v1/kv-ttl/": [Case(path: "secret?ttl=1h", body: "x", needs: [.keyWrite("secret")])],
     "DELETE /v1/kv/": [
       Case(path: "secret", needs: [.keyWrite("secret")]),
       Case(path: "sec?recurse", needs: [.keyWritePrefix("sec")]),

@@ -40,7 +40,8 @@ import Testing
 
   /// Methods whose changes are about what the request names, and about nothing else.
   private static let changesOnlyWhatItNames: Set = [
-    "Catalog.Deregister", "Coordinate.Update", "KVS.Apply", "Session.Apply", "Session.Renew", "ACL.TokenSet",
+    "Catalog.Deregister", "Coordinate.Update", "KVS.Apply", "KVS.SetExpiring", "KVS.Rollback", "KVS.PurgeHistory",
+    "Session.Apply", "Session.Renew", "ACL.TokenSet",
     "ACL.TokenClone", "ACL.TokenDelete", "ACL.PolicySet", "ACL.PolicyDelete", "ACL.RoleSet", "ACL.RoleDelete",
     "ACL.AuthMethodSet", "ACL.AuthMethodDelete", "ACL.BindingRuleSet", "ACL.BindingRuleDelete",
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
@@ -64,7 +65,8 @@ import Testing
   }
 
   private static func write<Request: WriteRequest>(
-    _ needs: [Permission], _ refusal: Refusal = .denied, mayFail: Bool = false, meets: [Permission] = [],
+    _ needs: [Permission], _ refusal: Refusal = .denied, failure: String = "", mayFail: Bool = false,
+    meets: [Permission] = [],
     _ request: @escaping @Sendable (RightsWorld) -> Request
   ) -> (String, Case?) {
     (
@@ -74,7 +76,7 @@ import Testing
           var request = request(world).request
           request.token = token
           return request.messagePack
-        }, needs: needs, refusal: refusal, mayFail: mayFail, meets: meets)
+        }, needs: needs, refusal: refusal, failure: failure, mayFail: mayFail, meets: meets)
     )
   }
 
@@ -152,6 +154,18 @@ import Testing
     read([.keyRead("secret")]) { _ in KVKeys(prefix: "", separator: "") },
     write([.keyWrite("other")]) { _ in KVApply(.set, entry("other")) },
     write([.keyWritePrefix("oth")]) { _ in KVApply(.deleteTree, entry("oth")) },
+    read([.keyRead("secret")], .silent) { _ in KVListChanges(prefix: "", after: 0) },
+    read([.keyRead("secret")], .denied) { _ in KVListVersions(KeySelection("secret", isPrefix: false)) },
+    read([.keyRead("secret")], .denied) { _ in KVListPage(KeySelection("secret", isPrefix: false), at: nil) },
+    write([.keyWrite("other")], failure: "a key with a TTL needs every server") { _ in
+      var write = KVSetExpiring()
+      write.entry = entry("other")
+      write.timeToLive = .hours(1)
+      return write
+    },
+    write([.keyWrite("other")]) { _ in KVRollback(KeySelection("other", isPrefix: false), to: 1) },
+    write([.keyWrite("other")]) { _ in KVPurge(KeySelection("other", isPrefix: false)) },
+    write([.keyWritePrefix("oth")]) { _ in KVPurge(KeySelection("oth", isPrefix: true)) },
     read([.sessionRead("secret")]) { SessionGet(id: $0.session) },
     read([.sessionRead("secret")]) { _ in SessionList() },
     read([.sessionRead("secret")]) { _ in NodeSessions(node: "secret") },

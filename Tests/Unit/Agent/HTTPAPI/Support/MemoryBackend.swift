@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import Model
 import NIOCore
 import ProconsulAuthorization
@@ -110,13 +111,26 @@ final class MemoryBackend: Backend, Sendable {
     context.now = WallClock.now()
     context.logins = logins
     do throws(ServerError) {
-      switch try request.authorized(context) {
-      case .immediate(let reply): completion(.success(reply))
-      case .command(let command, let meaning): completion(.success(try meaning(apply(command))))
-      case .asynchronous: completion(.failure(.invalid("no identity provider can be asked here")))
-      }
+      completion(.success(try perform(request.authorized(context))))
     } catch {
       completion(.failure(error))
+    }
+  }
+
+  /// Waits for work on other threads, because the tests' event loop may be used by one thread only.
+  private func perform<Reply>(_ write: PreparedWrite<Reply>) throws(ServerError) -> Reply {
+    switch write {
+    case .immediate(let reply): return reply
+    case .command(let command, let meaning): return try meaning(apply(command))
+    case .asynchronous(let work):
+      let next = Mutex<Result<PreparedWrite<Reply>, ServerError>>(.failure(.invalid("the work did not end")))
+      let done = DispatchSemaphore(value: 0)
+      work { result in
+        next.withLock { $0 = result }
+        done.signal()
+      }
+      _ = done.wait(timeout: .now() + 10)
+      return try perform(next.withLock { $0 }.get())
     }
   }
 

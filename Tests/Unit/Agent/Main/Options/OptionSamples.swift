@@ -97,6 +97,8 @@ struct OptionSamples {
     case "audit.sink": return ["a": ["path": "audit.json"]]
     case "audit.sink.mode": return "0640"
     case "segments": return [["name": "a"]]
+    case "kv_history.prefixes": return [["prefix": "a/"]]
+    case "kv_history.prefixes.max_bytes": return 777_777
     case "log_level": return "ERROR"
     case "leave_on_terminate", "acl.enabled": return false
     case "dns_config.recursor_strategy": return "random"

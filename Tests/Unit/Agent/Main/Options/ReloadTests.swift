@@ -147,6 +147,7 @@ extension RunningAgent {
     case .requestLimits: "\(agent.server?.limiter.limits as Any)"
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"
     case .snapshots: "\(agent.server?.raft.currentStatus.snapshots as Any)"
+    case .keyHistory: "\(agent.server?.store.current.tables.keyHistory.rules as Any)"
     case .configEntries: "\(agent.server?.leaderTasks.components[BootstrapEntries.self]?.entries.count ?? 0)"
     case .definitions: "\(agent.local.services().map(\.id)) \(agent.local.checks().map(\.checkID))"
     case .watches: "\(agent.watches.running)"

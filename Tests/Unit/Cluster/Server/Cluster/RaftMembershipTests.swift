@@ -138,21 +138,16 @@ struct AutopilotDecisionTests {
 
   @Test func aServerGetsItsVoteWhenItWasHealthyForLongEnough() {
     let state = state([("a", "+v"), ("b", "+n"), ("c", "-n")], at: 100)
-    func promoted(at seconds: Int64) -> [ServerID] {
-      decisions().promotions(state, replicas: [], now: Timestamp(unixSeconds: seconds))
+    func promoted(at seconds: Int64) -> [VoterPlan.Step] {
+      decisions().plan(state, now: Timestamp(unixSeconds: seconds)).steps
     }
     #expect(promoted(at: 109) == [])
-    #expect(promoted(at: 110) == ["b"])
+    #expect(promoted(at: 110) == [.promote("b")])
   }
 
   @Test func rightAfterAnElectionNobodyWaits() {
     let state = state([("a", "+v"), ("b", "+n")], at: 5)
-    #expect(decisions().promotions(state, replicas: [], now: Timestamp(unixSeconds: 6)) == ["b"])
-  }
-
-  @Test func aReadReplicaNeverVotes() {
-    let state = state([("a", "+v"), ("b", "+n")])
-    #expect(decisions().promotions(state, replicas: ["b"], now: Timestamp(unixSeconds: 100)).isEmpty)
+    #expect(decisions().plan(state, now: Timestamp(unixSeconds: 6)).steps == [.promote("b")])
   }
 
   @Test(arguments: [

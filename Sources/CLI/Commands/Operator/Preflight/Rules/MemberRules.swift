@@ -80,9 +80,6 @@ enum MemberRules {
         .blocker, "A server uses Raft protocol \(server.raftVersion); Proconsul has only version 3.",
         remedy: "Set raft_protocol = 3 and restart it.")
     }
-    if server.isReadReplica {
-      add(.blocker, "Read replicas are not supported; they would vote.", remedy: "Remove them, or make them voters.")
-    }
     if member.tags["acls"] == "2" {
       add(
         .blocker, "A server runs the legacy ACL system, which is not supported.",

@@ -1,0 +1,96 @@
+import Basics
+import Glibc
+import Model
+import NIOCore
+import NIOPosix
+
+/// Creates a check that pings a host, and is critical after three pings in a row without a reply.
+///
+/// - Throws: `invalid` if this process may not send pings.
+package func makePingCheck(
+  id: String, host: String, interval: GoDuration, initial: CheckStatus, observer: any CheckObserver,
+  environment: CheckEnvironment
+) throws(CheckError) -> any RunningCheck {
+  guard let descriptor = try? PingProbe.openSocket(isIPv4: true) else {
+    throw .invalid("the agent may not send pings; add its group to net.ipv4.ping_group_range, or give it CAP_NET_RAW")
+  }
+  close(descriptor)
+  var definition = CheckType()
+  definition.interval = interval
+  definition.failuresBeforeWarning = 3
+  definition.failuresBeforeCritical = 3
+  // No kind of check names a ping, so it runs as the other one that sends datagrams.
+  return IntervalCheck(
+    id: id, serviceID: "", kind: .udp, probe: PingProbe(host: host, timeout: min(interval, .seconds(3))),
+    definition: definition, initial: initial, observer: observer, environment: environment)
+}
+
+private struct PingProbe: Probe {
+  let host: String
+  let timeout: GoDuration
+
+  func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
+    let attempt = Attempt(on: loop, timeout: timeout, finish)
+    attempt.limit { .critical("ping \(host): no reply within \(timeout)") }
+    // The system's resolver blocks its thread.
+    NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
+      guard let address = try? SocketAddress.makeAddressResolvingHost(host, port: 0) else {
+        throw NetworkFailure("no such host")
+      }
+      return (address, try Self.connectedSocket(to: address))
+    }.flatMap { address, descriptor in
+      let request = EchoRequest(isIPv4: address.protocol == .inet, payload: (0..<16).map { _ in .random(in: 0...255) })
+      return DatagramBootstrap(group: loop).withBoundSocket(descriptor).flatMap { channel in
+        attempt.opened(channel)
+        return channel.pipeline.addHandler(ReplyReader(request) { attempt.finish(result(of: $0)) }).flatMap {
+          channel.writeAndFlush(AddressedEnvelope(remoteAddress: address, data: ByteBuffer(bytes: request.bytes)))
+        }
+      }
+    }.whenFailure { attempt.finish(result(of: $0)) }
+    return attempt
+  }
+
+  private func result(of error: (any Error)?) -> ProbeResult {
+    guard let error else { return .passing("ping \(host): reply received") }
+    let reason = (error as? IOError).map { errnoText($0.errnoCode) } ?? (error as? NetworkFailure)?.text
+    return .critical("ping \(host): \(reason ?? "\(error)")")
+  }
+
+  /// Connected, so that it receives only the packets of this host.
+  private static func connectedSocket(to address: SocketAddress) throws -> Int32 {
+    let descriptor = try openSocket(isIPv4: address.protocol == .inet)
+    if address.withSockAddr({ connect(descriptor, $0, socklen_t($1)) }) == 0 { return descriptor }
+    let error = IOError(errnoCode: errno, reason: "connect")
+    close(descriptor)
+    throw error
+  }
+
+  /// An unprivileged socket for pings, or else a raw one.
+  static func openSocket(isIPv4: Bool) throws -> Int32 {
+    for type in [SOCK_DGRAM, SOCK_RAW] {
+      let descriptor = socket(
+        isIPv4 ? AF_INET : AF_INET6, Int32(type.rawValue | SOCK_CLOEXEC.rawValue),
+        Int32(isIPv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
+      if descriptor >= 0 { return descriptor }
+    }
+    throw IOError(errnoCode: errno, reason: "socket")
+  }
+}
+
+private final class ReplyReader: ChannelInboundHandler, Sendable {
+  typealias InboundIn = AddressedEnvelope<ByteBuffer>
+
+  private let request: EchoRequest
+  private let finish: @Sendable ((any Error)?) -> Void
+
+  init(_ request: EchoRequest, finish: @escaping @Sendable ((any Error)?) -> Void) {
+    self.request = request
+    self.finish = finish
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    if request.isAnswered(by: Array(unwrapInboundIn(data).data.readableBytesView)) { finish(nil) }
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { finish(error) }
+}

@@ -1,0 +1,204 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import ProconsulChecks
+import ProconsulKernel
+import ProconsulSubjects
+import Synchronization
+
+/// Runs this agent's share of the checks of external nodes, and writes their results to the catalog.
+package final class ExternalChecks: Sendable {
+  package struct Settings: Sendable {
+    var pingInterval: GoDuration
+    var token: @Sendable () -> String
+    var agents: @Sendable () -> [String]
+
+    /// - Parameter agents: the names of the live agents that run external checks, including this one.
+    package init(
+      pingInterval: GoDuration, token: @escaping @Sendable () -> String, agents: @escaping @Sendable () -> [String]
+    ) {
+      self.pingInterval = pingInterval
+      self.token = token
+      self.agents = agents
+    }
+  }
+
+  private struct Running {
+    var check: ExternalCheck
+    /// Nil for a check that cannot run.
+    var runner: (any RunningCheck)?
+    var writtenAt: NIODeadline?
+    var criticalSince: NIODeadline?
+  }
+
+  private struct State {
+    var nodes: [Row<Node>]?
+    var checks: [Row<HealthCheck>]?
+    var agents: [String] = []
+    var running: [ExternalCheck.ID: Running] = [:]
+    var queries: [any PendingQuery] = []
+    var timer: RepeatedTask?
+    var warnedAt: NIODeadline?
+  }
+
+  /// Between two reads of the catalog, which changes of any check wake, and between two looks at the agents.
+  private static let pace = TimeAmount.seconds(1)
+  private static let warningInterval = TimeAmount.minutes(1)
+
+  private let settings: Settings
+  private let backend: any Backend
+  private let environment: CheckEnvironment
+  private let loop: any EventLoop
+  private let state = Mutex(State())
+
+  package init(_ settings: Settings, backend: any Backend, environment: CheckEnvironment) {
+    self.settings = settings
+    self.backend = backend
+    self.environment = environment
+    loop = environment.eventLoopGroup.next()
+  }
+
+  package func start() {
+    let external = NodeSelection(nodeMeta: [ExternalCheck.nodeMark: "true"])
+    let queries = [
+      follow(CatalogNodes(selection: external), into: { $0.nodes = $1 }),
+      follow(HealthChecksInState(status: "any", selection: external), into: { $0.checks = $1 }),
+    ]
+    let timer = loop.scheduleRepeatedTask(initialDelay: Self.pace, delay: Self.pace) { [self] _ in
+      if settings.agents() != state.withLock({ $0.agents }) { reconcile() }
+    }
+    state.withLock {
+      $0.queries = queries
+      $0.timer = timer
+    }
+  }
+
+  package func stop() {
+    let ended = state.withLock { exchange(&$0, with: State()) }
+    ended.timer?.cancel()
+    for query in ended.queries { query.cancel() }
+    for running in ended.running.values { running.runner?.stop() }
+  }
+
+  private func follow<Query: ReadQuery>(
+    _ query: Query, into store: @escaping @Sendable (inout State, Query.Reply) -> Void
+  ) -> any PendingQuery {
+    let repeated = RepeatedQuery(
+      query, backend: backend, on: loop, backoff: Backoff(from: .seconds(1), upTo: .seconds(10)), token: settings.token
+    ) { [self] answer, done in
+      state.withLock { store(&$0, answer.value) }
+      reconcile()
+      loop.scheduleTask(in: Self.pace) { done(true) }
+    }
+    repeated.start()
+    return repeated
+  }
+
+  /// Starts and stops checks until they are those of the catalog that belong to this agent.
+  private func reconcile() {
+    let agents = settings.agents()
+    let obsolete = state.withLock { state -> [HealthCheck] in
+      state.agents = agents
+      guard let nodes = state.nodes, let checks = state.checks else { return [] }
+      let assigned = ExternalCheck.assigned(to: environment.nodeName, among: agents, nodes: nodes, checks: checks)
+      var before = exchange(&state.running, with: [:])
+      for check in assigned.checks {
+        let known = before[check.id]?.check.work == check.work ? before.removeValue(forKey: check.id) : nil
+        state.running[check.id] = known ?? Running(check: check, runner: run(check))
+        state.running[check.id]?.check = check
+      }
+      for ended in before.values { ended.runner?.stop() }
+      return assigned.obsolete
+    }
+    for check in obsolete { write(.deleteCAS, check) }
+  }
+
+  private func run(_ check: ExternalCheck) -> (any RunningCheck)? {
+    let name = "\(check.stored.node)/\(check.stored.checkID)"
+    let observer = ResultObserver { [self] runner, status, output in take(status, output, of: check.id, from: runner) }
+    do throws(CheckError) {
+      let runner =
+        switch check.work {
+        case .probe(let definition):
+          try makeCheck(
+            id: name, serviceID: check.stored.serviceID, definition: definition, origin: .api,
+            initial: check.stored.health, observer: observer, environment: environment)
+        case .ping(let host):
+          try makePingCheck(
+            id: name, host: host, interval: settings.pingInterval, initial: check.stored.health, observer: observer,
+            environment: environment)
+        }
+      runner.start()
+      return runner
+    } catch {
+      environment.logger.warning("cannot run an external check", metadata: ["check": "\(name)", "error": "\(error)"])
+      return nil
+    }
+  }
+
+  private func take(_ status: CheckStatus, _ output: String, of id: ExternalCheck.ID, from runner: any RunningCheck) {
+    let now = loop.now
+    func age(_ instant: NIODeadline?) -> GoDuration? { instant.map { GoDuration(nanoseconds: (now - $0).nanoseconds) } }
+    let (update, expired) = state.withLock { state -> (HealthCheck?, HealthCheck?) in
+      guard var running = state.running[id], running.runner === runner else { return (nil, nil) }
+      defer { state.running[id] = running }
+      running.criticalSince = status == .critical ? running.criticalSince ?? now : nil
+      if age(running.criticalSince).map(running.check.deregistersService) == true { return (nil, running.check.stored) }
+      let update = running.check.update(status, output: output, sinceLastWrite: age(running.writtenAt))
+      if update != nil { running.writtenAt = now }
+      return (update, nil)
+    }
+    if let update { write(.cas, update) }
+    if let expired { deregisterService(of: expired) }
+  }
+
+  /// With check-and-set, so that a result neither revives a deregistered check nor replaces a new definition. The next result
+  /// repeats a write that has failed.
+  private func write(_ verb: CatalogVerb, _ check: HealthCheck) {
+    var operation = TxnOp()
+    operation.check = Boxed(TxnCheckOp(verb, check))
+    backend.write(TxnApply([operation]), datacenter: backend.datacenter, token: settings.token(), on: loop) { [self] in
+      switch $0 {
+      case .failure(let error): warn(error.description, check)
+      case .success(let outcome):
+        guard let reason = outcome.response.errors.first?.what, reason.contains(MatchedPhrase.permissionDenied) else {
+          return
+        }
+        warn(reason, check)
+      }
+    }
+  }
+
+  private func deregisterService(of check: HealthCheck) {
+    var request = DeregisterRequest()
+    request.node = check.node
+    request.serviceID = check.serviceID
+    environment.logger.info(
+      "deregistering an external service that has been critical for too long",
+      metadata: ["node": "\(check.node)", "service": "\(check.serviceID)"])
+    backend.write(CatalogDeregister(request), datacenter: backend.datacenter, token: settings.token(), on: loop) {
+      [self] in
+      if case .failure(let error) = $0 { warn(error.description, check) }
+    }
+  }
+
+  private func warn(_ reason: String, _ check: HealthCheck) {
+    let isDue = state.withLock { state in
+      if let last = state.warnedAt, loop.now - last < Self.warningInterval { return false }
+      state.warnedAt = loop.now
+      return true
+    }
+    guard isDue else { return }
+    environment.logger.warning(
+      "cannot update an external check", metadata: ["check": "\(check.node)/\(check.checkID)", "error": "\(reason)"])
+  }
+}
+
+private struct ResultObserver: CheckObserver {
+  let take: @Sendable (any RunningCheck, CheckStatus, String) -> Void
+
+  func checkUpdated(id: String, from check: any RunningCheck, status: CheckStatus, output: String) {
+    take(check, status, output)
+  }
+}

@@ -1,0 +1,100 @@
+import ConsulClient
+
+/// The differences between two versions of a key, line by line.
+enum UnifiedDiff {
+  /// Unchanged lines around each change.
+  private static let context = 3
+  /// Finding the shortest edit takes up to the square of this. Longer differences are shown as one replacement.
+  private static let comparedLinesMax = 2000
+
+  private struct Line {
+    /// A space, `-` or `+`.
+    var mark: Character
+    /// With its line break, if it has one.
+    var bytes: ArraySlice<UInt8>
+  }
+
+  /// Empty if value and flags are equal.
+  ///
+  /// - Parameter old: nil for a key that did not exist.
+  static func lines(from old: KVPair?, at oldIndex: UInt64, to new: KVPair?, at newIndex: UInt64) -> [String] {
+    guard let key = (old ?? new)?.key, old?.value != new?.value || old?.flags != new?.flags else { return [] }
+    func title(_ pair: KVPair?, _ index: UInt64) -> String {
+      guard let pair else { return "\(key)\tindex \(index), absent" }
+      return "\(key)\tindex \(index)" + (old?.flags ?? 0 == new?.flags ?? 0 ? "" : ", flags \(pair.flags)")
+    }
+    let head = ["--- " + title(old, oldIndex), "+++ " + title(new, newIndex)]
+    let values = [old?.value ?? [], new?.value ?? []]
+    if values[0] == values[1] { return head }
+    guard values.allSatisfy({ !$0.contains(0) && String(validating: $0, as: UTF8.self) != nil }) else {
+      return head + ["Binary values of \(values[0].count) and \(values[1].count) bytes differ"]
+    }
+    let isMarkingEnds = values.allSatisfy { !$0.isEmpty } && (values[0].last == 0x0A) != (values[1].last == 0x0A)
+    return head + hunks(of: edits(from: split(values[0]), to: split(values[1])), isMarkingEnds: isMarkingEnds)
+  }
+
+  private static func split(_ value: [UInt8]) -> [ArraySlice<UInt8>] {
+    var rest = value[...]
+    var lines: [ArraySlice<UInt8>] = []
+    while !rest.isEmpty {
+      let end = rest.firstIndex(of: 0x0A).map { $0 + 1 } ?? rest.endIndex
+      lines.append(rest[..<end])
+      rest = rest[end...]
+    }
+    return lines
+  }
+
+  private static func edits(from old: [ArraySlice<UInt8>], to new: [ArraySlice<UInt8>]) -> [Line] {
+    let start = zip(old, new).prefix { $0 == $1 }.count
+    let end = zip(old[start...].reversed(), new[start...].reversed()).prefix { $0 == $1 }.count
+    var removed = Set(start..<old.count - end)
+    var inserted = Set(start..<new.count - end)
+    if removed.count + inserted.count <= comparedLinesMax {
+      let difference = Array(new[start..<new.count - end]).difference(from: Array(old[start..<old.count - end]))
+      removed = []
+      inserted = []
+      for change in difference {
+        switch change {
+        case .remove(let offset, _, _): removed.insert(start + offset)
+        case .insert(let offset, _, _): inserted.insert(start + offset)
+        }
+      }
+    }
+    var lines: [Line] = []
+    var oldRest = old[...]
+    var newRest = new[...]
+    while !oldRest.isEmpty || !newRest.isEmpty {
+      if removed.contains(oldRest.startIndex) {
+        lines.append(Line(mark: "-", bytes: oldRest.removeFirst()))
+      } else if inserted.contains(newRest.startIndex) {
+        lines.append(Line(mark: "+", bytes: newRest.removeFirst()))
+      } else {
+        oldRest.removeFirst()
+        lines.append(Line(mark: " ", bytes: newRest.removeFirst()))
+      }
+    }
+    return lines
+  }
+
+  /// - Parameter isMarkingEnds: most values have no final line break, so its absence is only shown where it is a difference.
+  private static func hunks(of lines: [Line], isMarkingEnds: Bool) -> [String] {
+    var ranges: [Range<Int>] = []
+    for position in lines.indices where lines[position].mark != " " {
+      let around = max(position - context, 0)..<min(position + context + 1, lines.count)
+      let joined = ranges.last.map { $0.upperBound >= around.lowerBound } == true ? ranges.removeLast() : around
+      ranges.append(joined.lowerBound..<around.upperBound)
+    }
+    return ranges.flatMap { range in
+      func extent(without mark: Character) -> String {
+        let count = lines[range].count { $0.mark != mark }
+        return "\(lines[..<range.lowerBound].count { $0.mark != mark } + min(count, 1)),\(count)"
+      }
+      let body = lines[range].flatMap { line in
+        let isComplete = line.bytes.last == 0x0A
+        let text = "\(line.mark)" + String(decoding: line.bytes.dropLast(isComplete ? 1 : 0), as: UTF8.self)
+        return isComplete || !isMarkingEnds ? [text] : [text, "\\ No line break at the end"]
+      }
+      return ["@@ -\(extent(without: "+")) +\(extent(without: "-")) @@"] + body
+    }
+  }
+}

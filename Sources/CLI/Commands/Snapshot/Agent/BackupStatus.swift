@@ -1,0 +1,51 @@
+import Model
+
+/// What a snapshot agent says about itself, in its check and its metrics. A pure core: time is passed in.
+struct BackupStatus: Sendable {
+  /// When this instance got the lock; nil while it stands by.
+  var leadingSince: Timestamp?
+  /// The newest archive that it saved, or found in the stores.
+  var newest: ArchiveID?
+  var saved: Backup.Saved?
+  /// Why the last attempt has failed. It outlasts the lock, or a lone instance that gives it up would look healthy.
+  var problem: String?
+  var failures = 0
+  /// Why it cannot even wait for the lock.
+  var lockProblem: String?
+
+  /// Nil for an instance that stands by without a problem.
+  func check(interval: GoDuration, now: Timestamp) -> (status: CheckStatus, output: String)? {
+    let last = newest.map { "Last good snapshot: \($0.fileName), taken at \(Timestamp(seconds: $0.time.seconds))" }
+    let text = last ?? "No snapshot has been saved yet"
+    if let problem = problem ?? lockProblem { return (.critical, "\(problem)\n\(text)") }
+    guard let leadingSince else { return nil }
+    // An attempt that hangs reports no error.
+    let waited = now.since(max(newest?.time ?? leadingSince, leadingSince)).duration
+    if waited > interval.duration * 2 + .seconds(60) { return (.critical, "A snapshot is overdue\n\(text)") }
+    return (newest == nil ? .warning : .passing, text)
+  }
+
+  /// How long to wait for the next snapshot. A restart takes none early, so restarts cannot push the good ones out.
+  func delay(interval: GoDuration, now: Timestamp) -> Duration {
+    guard let age = newest.map({ now.since($0.time) }), age >= .zero else { return .zero }
+    return max(interval.duration - age.duration, .zero)
+  }
+
+  /// In the text format of Prometheus.
+  var metrics: String {
+    let all: [(name: String, type: String, help: String, value: Int64)] = [
+      ("leader", "gauge", "Whether this instance has the lock.", leadingSince == nil ? 0 : 1),
+      (
+        "last_success_timestamp_seconds", "gauge", "When the last good snapshot was taken; 0 if none is known.",
+        newest?.time.unixSeconds ?? 0
+      ),
+      ("last_index", "gauge", "Raft index of the last snapshot that it saved.", Int64(clamping: saved?.index ?? 0)),
+      ("last_size_bytes", "gauge", "Size of the state in that snapshot, before compression.", saved?.size ?? 0),
+      ("failures_total", "counter", "Failed attempts to save a snapshot.", Int64(failures)),
+    ]
+    return all.map { metric in
+      let name = "consul_snapshot_agent_" + metric.name
+      return "# HELP \(name) \(metric.help)\n# TYPE \(name) \(metric.type)\n\(name) \(metric.value)\n"
+    }.joined()
+  }
+}

@@ -1,0 +1,210 @@
+import Basics
+import Model
+
+/// The `snapshot_agent` block of configuration files, with the names of Consul's snapshot agent.
+struct SnapshotAgentSettings: Record {
+  struct Schedule: Record {
+    /// Zero saves one snapshot.
+    var interval = GoDuration.hours(1)
+    /// Zero keeps all.
+    var retain = 30
+    var isStale = false
+    var service = "consul-snapshot"
+    var deregisterAfter = GoDuration.hours(72)
+    var lockKey = "consul-snapshot/lock"
+    var maxFailures = 3
+    var scratchPath = ""
+
+    static let schema = Schema<Schedule>("snapshot") {
+      $0.field("interval", \.interval)
+      $0.field("retain", \.retain)
+      $0.field("stale", \.isStale)
+      $0.field("service", \.service)
+      $0.field("deregister_after", \.deregisterAfter)
+      $0.field("lock_key", \.lockKey)
+      $0.field("max_failures", \.maxFailures)
+      $0.field("local_scratch_path", \.scratchPath)
+    }
+  }
+
+  struct Login: Record {
+    var method = ""
+    var bearerToken = ""
+    var bearerTokenFile = ""
+    var meta: [String: String] = [:]
+
+    static let schema = Schema<Login>("login") {
+      $0.field("auth_method", \.method)
+      $0.field("bearer_token", \.bearerToken)
+      $0.field("bearer_token_file", \.bearerTokenFile)
+      $0.field("meta", \.meta)
+    }
+  }
+
+  struct Log: Record {
+    var level = "INFO"
+    var usesSyslog = false
+    var facility = "LOCAL0"
+
+    static let schema = Schema<Log>("log") {
+      $0.field("level", \.level)
+      $0.field("enable_syslog", \.usesSyslog)
+      $0.field("syslog_facility", \.facility)
+    }
+  }
+
+  struct Folder: Record {
+    var path = ""
+
+    static let schema = Schema<Folder>("local_storage") { $0.field("path", \.path) }
+  }
+
+  struct Bucket: Record {
+    var accessKeyID = ""
+    var secretAccessKey = ""
+    var sessionToken = ""
+    var role = ""
+    var roleSession = ""
+    var webIdentityTokenFile = ""
+    var stsEndpoint = ""
+    /// Unused: no request goes to IAM.
+    var iamEndpoint = ""
+    var region = ""
+    var name = ""
+    var keyPrefix = "consul-snapshot"
+    var endpoint = ""
+    var isEncrypted = false
+    var usesKMS = false
+    var kmsKey = ""
+    var staticName = ""
+    var usesPathStyle = false
+
+    static let schema = Schema<Bucket>("aws_storage") {
+      $0.field("access_key_id", \.accessKeyID)
+      $0.field("secret_access_key", \.secretAccessKey)
+      $0.field("session_token", \.sessionToken)
+      $0.field("role_arn", \.role)
+      $0.field("role_session_name", \.roleSession)
+      $0.field("web_identity_token_file", \.webIdentityTokenFile)
+      $0.field("sts_endpoint", \.stsEndpoint)
+      $0.field("iam_endpoint", \.iamEndpoint)
+      $0.field("s3_region", \.region)
+      $0.field("s3_bucket", \.name)
+      $0.field("s3_key_prefix", \.keyPrefix)
+      $0.field("s3_endpoint", \.endpoint)
+      $0.field("s3_server_side_encryption", \.isEncrypted)
+      $0.field("s3_enable_kms", \.usesKMS)
+      $0.field("s3_kms_key", \.kmsKey)
+      $0.field("s3_static_snapshot_name", \.staticName)
+      $0.field("s3_force_path_style", \.usesPathStyle)
+    }
+  }
+
+  struct Destinations: Record {
+    var folders: [Folder] = []
+    var buckets: [Bucket] = []
+    var azure: [[String: String]] = []
+    var google: [[String: String]] = []
+
+    static let schema = Schema<Destinations>("backup_destinations") {
+      $0.field("local_storage", \.folders)
+      $0.field("aws_storage", \.buckets)
+      $0.field("azure_blob_storage", \.azure)
+      $0.field("google_storage", \.google)
+    }
+  }
+
+  var address = ""
+  var token = ""
+  var datacenter = ""
+  var authorityFile = ""
+  var authorityDirectory = ""
+  var certificateFile = ""
+  var keyFile = ""
+  var serverName = ""
+  /// Unused: no licence is needed.
+  var licenseFile = ""
+  var metricsAddress = ""
+  var login = Login()
+  var log = Log()
+  var schedule = Schedule()
+  var folder = Folder()
+  var bucket = Bucket()
+  var azure: [String: String] = [:]
+  var google: [String: String] = [:]
+  var destinations = Destinations()
+
+  static let schema = Schema<SnapshotAgentSettings>("snapshot_agent") {
+    $0.field("http_addr", \.address)
+    $0.field("token", \.token)
+    $0.field("datacenter", \.datacenter)
+    $0.field("ca_file", \.authorityFile)
+    $0.field("ca_path", \.authorityDirectory)
+    $0.field("cert_file", \.certificateFile)
+    $0.field("key_file", \.keyFile)
+    $0.field("tls_server_name", \.serverName)
+    $0.field("license_path", \.licenseFile)
+    $0.field("metrics_addr", \.metricsAddress)
+    $0.field("login", \.login)
+    $0.field("log", \.log)
+    $0.field("snapshot", \.schedule)
+    $0.field("local_storage", \.folder)
+    $0.field("aws_storage", \.bucket)
+    $0.field("azure_blob_storage", \.azure)
+    $0.field("google_storage", \.google)
+    $0.field("backup_destinations", \.destinations)
+  }
+
+  /// - Parameter layers: blocks of files, then the flags. Later values replace earlier ones.
+  static func merging(_ layers: [Dynamic]) throws(CommandFailure) -> SnapshotAgentSettings {
+    func merged(_ old: Dynamic?, _ new: Dynamic) -> Dynamic {
+      guard var members = old?.object, let added = new.object else { return new }
+      for (name, value) in added { members[name] = merged(members[name], value) }
+      return .object(members)
+    }
+    let settings: SnapshotAgentSettings
+    do throws(DecodingError) {
+      let context = DecodingContext(.configuration, refusesUnknown: true, path: "snapshot_agent")
+      settings = try SnapshotAgentSettings(from: layers.reduce([:], merged), context)
+    } catch {
+      throw CommandFailure("Invalid configuration: \(error)")
+    }
+    if let problem = settings.problem { throw CommandFailure("Invalid configuration: \(problem)") }
+    return settings
+  }
+
+  var buckets: [Bucket] { (bucket.name.isEmpty ? [] : [bucket]) + destinations.buckets }
+
+  /// As in Consul, a bucket replaces `local_storage`, and without any destination it is the working directory.
+  var folders: [String] {
+    let listed = destinations.folders.map(\.path)
+    if bucket.name.isEmpty, !folder.path.isEmpty { return [folder.path] + listed }
+    return listed.isEmpty && buckets.isEmpty ? ["."] : listed
+  }
+
+  private var problem: String? {
+    let otherClouds = [azure, google] + destinations.azure + destinations.google
+    if otherClouds.contains(where: { $0.values.contains { !$0.isEmpty } }) {
+      return "Azure and Google storage are not supported; use a folder, or a store with the API of S3"
+    }
+    if !login.bearerToken.isEmpty { return "login.bearer_token is not supported; use login.bearer_token_file" }
+    if login.method.isEmpty != login.bearerTokenFile.isEmpty {
+      return "a login needs auth_method and bearer_token_file"
+    }
+    if schedule.interval != .zero, schedule.interval < .seconds(1) { return "the interval must be 0, or at least 1s" }
+    if schedule.retain < 0 { return "retain is negative; 0 keeps all snapshots" }
+    if schedule.maxFailures < 1 { return "max_failures must be at least 1" }
+    if schedule.lockKey.isEmpty || schedule.service.isEmpty { return "lock_key and service must not be empty" }
+    if folders.contains("") { return "a local_storage has no path" }
+    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && !(bucket.region + bucket.endpoint).isEmpty {
+      return "an aws_storage has no s3_bucket"
+    }
+    if buckets.contains(where: { $0.role.isEmpty != $0.webIdentityTokenFile.isEmpty }) {
+      return "role_arn and web_identity_token_file go together; to assume a role with keys, use a profile of AWS"
+    }
+    if buckets.contains(where: { $0.accessKeyID.isEmpty != $0.secretAccessKey.isEmpty }) {
+      return "access_key_id and secret_access_key go together"
+    }
+    return nil
+  }
+}

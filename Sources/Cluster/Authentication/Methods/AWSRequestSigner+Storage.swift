@@ -1,0 +1,44 @@
+import Basics
+import Model
+
+/// A request to S3, or to a store with its API.
+package struct StorageRequest: Sendable {
+  package var method: OutboundRequest.Method
+  /// Not encoded; "" for the bucket itself.
+  package var key: String
+  package var query: [String: String]
+  package var headers: [(name: String, value: String)] = []
+  package var body: [UInt8] = []
+
+  package init(_ method: OutboundRequest.Method, _ key: String, _ query: [String: String] = [:]) {
+    self.method = method
+    self.key = key
+    self.query = query
+  }
+}
+
+extension AWSRequestSigner {
+  /// Signs the request together with the hash of its body, so the store refuses a body that was damaged on the way.
+  ///
+  /// - Parameter bucket: its URL; the path is the bucket's name, or empty if the host has that.
+  /// - Returns: the response, if it is a success.
+  package func perform(_ request: StorageRequest, in bucket: WebAddress, now: Timestamp) -> Progress<OutboundResponse> {
+    func encoded(_ text: some StringProtocol) -> String { PercentEncoding.encode(text.utf8) }
+    let parts = request.key.isEmpty ? [] : request.key.split(separator: "/", omittingEmptySubsequences: false)
+    let path = "/" + (bucket.target.split(separator: "/") + parts).map(encoded).joined(separator: "/")
+    let query = request.query.sorted { $0.key < $1.key }.map { "\(encoded($0))=\(encoded($1))" }.joined(separator: "&")
+    let unsigned = Unsigned(
+      method: request.method.rawValue, path: path, query: query, bodyHash: Self.hash(request.body))
+    let origin = (bucket.isSecure ? "https://" : "http://") + bucket.authority
+    var sent = OutboundRequest(request.method, origin + path + (query.isEmpty ? "" : "?" + query))
+    sent.headers = signed(
+      unsigned, [("Host", bucket.authority), ("X-Amz-Content-Sha256", unsigned.bodyHash)], more: request.headers,
+      service: "s3", region: region, now: now)
+    sent.body = request.body
+    sent.timeout = .minutes(3)
+    return Progress.askingAWS(sent, retries: Self.retries).map { (response) throws(AuthenticationError) in
+      guard response.isSuccess else { throw .provider(AWSErrorResponse.reason(response)) }
+      return response
+    }
+  }
+}
