@@ -7,6 +7,7 @@ from . import (
     churn,
     discovery,
     growth,
+    history,
     kv,
     large,
     peering,
@@ -47,6 +48,11 @@ GROUPS = {
         Measure("large_registrations", "registering a service with a check on an agent with 300, 3,000 and 30,000 others",
                 large.registrations),
         Measure("large_memory", "memory before storing 1,000,000 keys, with them, and after deleting them", large.memory),
+    ],
+    "history": [
+        Measure("history_writes", "durable writes with and without a history", history.beside_writes, rounds=1),
+        Measure("history_readers", "10,000 readers of one prefix's changes", history.readers),
+        Measure("history_size", "a full history of 64 MiB, and of 640 MiB", history.when_full, rounds=1),
     ],
     "growth": [
         Measure("growth_http_routes", "40 and 400 routes of one API gateway", growth.HTTP_ROUTES.take),

@@ -64,13 +64,14 @@ def wrk(url: str, seconds: int, *, connections: int = 64, threads: int = 2, scri
     return Load(float(find(r"Requests/sec:\s+([\d.]+)", text)[1]), float(p99[1]) * MILLISECONDS[p99[2]])
 
 
-def writes(folder: str, keys: int, size: int) -> str:
-    """A script for `wrk` that writes `size` bytes to each of so many keys in turn."""
+def writes(folder: str, keys: int, size: int, *, is_changing: bool = False) -> str:
+    """A script for `wrk` that writes `size` bytes to each of so many keys in turn. Unless `is_changing`, always the same ones."""
+    value = f'string.format("%020d", number) .. string.rep("x", {size - 20})' if is_changing else f'string.rep("x", {size})'
     return f"""
 local number = 0
 request = function()
   number = number + 1
-  return wrk.format("PUT", "/v1/kv/{folder}/" .. (number % {keys}), nil, string.rep("x", {size}))
+  return wrk.format("PUT", "/v1/kv/{folder}/" .. (number % {keys}), nil, {value})
 end"""
 
 

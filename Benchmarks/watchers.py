@@ -14,17 +14,21 @@ from .load import compiled, find, output_of, writes, wrk
 from .measure import Figures, Run, medians, milliseconds_since, percentile
 
 
-def _watch_key(agent: Agent, watchers: int, changes: int) -> Process:
+def _watch_key(agent: Agent, watchers: int, changes: int, path: str = KEY) -> Process:
     """Starts fanout.c, which changes the key every 1.5 s."""
-    return agent.spawn([compiled("fanout"), agent.ip, str(agent.port), KEY, KEY, str(watchers), str(changes)])
+    return agent.spawn([compiled("fanout"), agent.ip, str(agent.port), path, KEY, str(watchers), str(changes)])
 
 
 def of_one_key(run: Run) -> Figures:
-    count = run.size(5000)
+    return changes_of_one_key(run, run.size(5000), KEY)
+
+
+def changes_of_one_key(run: Run, count: int, path: str) -> Figures:
+    """So many watchers wait at a path."""
     with single_agent(run) as agent:
         agent.put(KEY, "initial!")
         idle = peak = agent.process.memory()
-        watchers = _watch_key(agent, count, run.repeats(3))
+        watchers = _watch_key(agent, count, run.repeats(3), path)
         while watchers.is_running:
             peak = max(peak, agent.process.memory())
             time.sleep(0.1)
