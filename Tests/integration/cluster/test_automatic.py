@@ -47,7 +47,7 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
     with (Agent(request.getfixturevalue(server_kind), SERVER, server_config(files) | authorizing, mode="server", token=ROOT_TOKEN),
           Agent(first, CLIENT, client_config(intro), mode="client", token=ROOT_TOKEN) as client):
         file = client.data_dir / "auto-config.json"
-        token = json.loads(file.read_text())["Config"]["ACL"]["Tokens"]["Agent"]
+        token = read_once_written(file)["Config"]["ACL"]["Tokens"]["Agent"]
         # From now on only the file can configure the agent.
         client.config = client_config("used.up.token")
         for step, program in enumerate([first, second, first]):
@@ -56,7 +56,7 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
                 client.restart()
             serves(client, f"web-{step}")
             assert minimum_version() == ("TLSv1_1" if program == binary else "tls11")
-            stored = json.loads(file.read_text())
+            stored = read_once_written(file)
             assert stored["Config"]["ACL"]["Tokens"]["Agent"] == token
             assert int(stored["CARoots"]["Roots"][0]["RaftIndex"]["CreateIndex"]) > 0
 
@@ -70,6 +70,11 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
             client.binary = consul
             client.restart()
             serves(client, "moved-back")
+
+
+def read_once_written(file):
+    """Consul's file is empty for a moment while it is rewritten."""
+    return json.loads(wait_until("the file has content", file.read_text))
 
 
 def in_format_of_0_2(stored):
