@@ -162,6 +162,7 @@ fleet: system
 
 format:
 	swift format --in-place --recursive $(SWIFT_FILES)
+	Sources/WebUI/format
 
 lint: python
 	swift format lint --strict --recursive $(SWIFT_FILES)
@@ -170,6 +171,7 @@ lint: python
 	$(PYTHON) -m mypy
 	$(PYTHON) Tests/tools/envoy_descriptors.py --check
 	.ci/install-system-packages ui lint
+	Sources/WebUI/format --check
 	Sources/WebUI/lint
 
 # The reference page of all options, from the table that the agent itself reads them by.

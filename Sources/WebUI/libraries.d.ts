@@ -5,8 +5,14 @@ declare module "csstype" {
 }
 
 declare module "dagre" {
-  interface Point { x: number; y: number }
-  interface Size { width: number; height: number }
+  interface Point {
+    x: number;
+    y: number;
+  }
+  interface Size {
+    width: number;
+    height: number;
+  }
 
   export namespace graphlib {
     class Graph {

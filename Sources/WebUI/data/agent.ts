@@ -4,7 +4,9 @@ export const container = document.getElementById("app") as HTMLElement;
 
 /** What the agent wrote into the page. */
 export const agent = container.dataset as Record<
-  "root" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard", string>;
+  "root" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard",
+  string
+>;
 export const hasACLs = agent.acls === "true";
 
 export const token = remembered("token");
@@ -25,7 +27,10 @@ export interface Call {
 
 export class Failure extends Error {
   /** `status` is 0 where the agent did not answer. */
-  constructor(readonly status: number, message: string) {
+  constructor(
+    readonly status: number,
+    message: string,
+  ) {
     super(message);
   }
 }
@@ -44,8 +49,11 @@ export function url(texts: TemplateStringsArray, ...values: (string | number)[])
 
 export const withQuery = (path: string, query: string): string => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 export const inDatacenter = (path: string): string =>
-  datacenter.value === agent.datacenter || path.includes("/metrics-proxy/") ? path : withQuery(path, url`dc=${datacenter.value}`);
-export const bodyText = (call: Call): string | undefined => (typeof call.body === "string" ? call.body : JSON.stringify(call.body));
+  datacenter.value === agent.datacenter || path.includes("/metrics-proxy/")
+    ? path
+    : withQuery(path, url`dc=${datacenter.value}`);
+export const bodyText = (call: Call): string | undefined =>
+  typeof call.body === "string" ? call.body : JSON.stringify(call.body);
 export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** The flags of keys have 64 bits, which locks use and numbers here would round. */
@@ -57,7 +65,12 @@ export async function send<Value>(call: Call, signal?: AbortSignal, secret = tok
   try {
     // The agent redirects odd paths to clean ones, which name something else.
     response = await fetch(inDatacenter(call.path), {
-      method: call.method, body: bodyText(call), headers, signal, cache: "no-store", redirect: "manual",
+      method: call.method,
+      body: bodyText(call),
+      headers,
+      signal,
+      cache: "no-store",
+      redirect: "manual",
     });
     text = await response.text();
   } catch {
@@ -66,7 +79,9 @@ export async function send<Value>(call: Call, signal?: AbortSignal, secret = tok
   }
   goneSince.set(undefined);
   if (response.type === "opaqueredirect") throw new Failure(400, "This name cannot be part of a URL.");
-  const isAbsent = response.status === 404 || (response.status === 403 && text.startsWith("token does not exist") && !call.path.includes("/self"));
+  const isAbsent =
+    response.status === 404 ||
+    (response.status === 403 && text.startsWith("token does not exist") && !call.path.includes("/self"));
   if (!response.ok && (call.method || !isAbsent)) throw new Failure(response.status, text || response.statusText);
   return {
     value: response.ok && text ? JSON.parse(call.path.startsWith("/v1/kv/") ? withExactFlags(text) : text) : null,

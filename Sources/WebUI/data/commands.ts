@@ -6,9 +6,14 @@ const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${wor
 export function curlLine(call: Call): string {
   const body = bodyText(call);
   return [
-    "curl", call.method && `-X ${call.method}`, hasACLs && '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"',
-    body !== undefined && `--data-raw ${quoted(body)}`, quoted(location.origin + inDatacenter(call.path)),
-  ].filter(Boolean).join(" ");
+    "curl",
+    call.method && `-X ${call.method}`,
+    hasACLs && '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"',
+    body !== undefined && `--data-raw ${quoted(body)}`,
+    quoted(location.origin + inDatacenter(call.path)),
+  ]
+    .filter(Boolean)
+    .join(" ");
 }
 
 /** A last argument of `-` reads the body of the call. */

@@ -17,7 +17,8 @@ export const worstCheck = (checks: Check[]): Check | undefined =>
 export const healthOf = (checks: Check[]): Health => checkHealth(worstCheck(checks));
 export const serviceHealth = (service: ServiceSummary): Health =>
   service.ChecksCritical ? "critical" : service.ChecksWarning ? "warning" : "passing";
-export const reason = (check?: Check): string => (check ? (check.Output || check.Notes || check.Name).slice(0, 300) : "");
+export const reason = (check?: Check): string =>
+  check ? (check.Output || check.Notes || check.Name).slice(0, 300) : "";
 
 export interface Trouble {
   /** Critical checks, then warnings. */
@@ -42,9 +43,14 @@ export function useTrouble(): Trouble {
       checks,
       isKnown: !!critical && !!warning,
       ofNode: (name) => nodes.get(name),
-      ofService: ({ Name, Nodes }) => worstCheck(
-        [...(Nodes ?? []).map((node) => nodes.get(node)), services.get(Name), services.get(`${Name}-sidecar-proxy`)]
-          .flatMap((check) => check ?? [])),
+      ofService: ({ Name, Nodes }) =>
+        worstCheck(
+          [
+            ...(Nodes ?? []).map((node) => nodes.get(node)),
+            services.get(Name),
+            services.get(`${Name}-sidecar-proxy`),
+          ].flatMap((check) => check ?? []),
+        ),
     };
   }, [critical, warning]);
 }

@@ -25,7 +25,10 @@ const pause = (milliseconds: number) => new Promise((resume) => setTimeout(resum
 const asFailure = (error: unknown) => (error instanceof Failure ? error : new Failure(500, reasonOf(error)));
 
 async function follow<Value>(
-  read: (index: number) => Promise<Answer<Value>>, urgency: Urgency, signal: AbortSignal, tell: (news: Live<Value>) => void,
+  read: (index: number) => Promise<Answer<Value>>,
+  urgency: Urgency,
+  signal: AbortSignal,
+  tell: (news: Live<Value>) => void,
 ): Promise<void> {
   signal.addEventListener("abort", () => blocking.delete(signal));
   let index = 0;
@@ -55,15 +58,22 @@ async function follow<Value>(
 type Reader<Value> = (question: string, index: number, signal: AbortSignal) => Promise<Answer<Value>>;
 
 function useFollowed<Value>(
-  question: string | undefined, read: Reader<Value>, urgency: Urgency, version?: unknown,
+  question: string | undefined,
+  read: Reader<Value>,
+  urgency: Urgency,
+  version?: unknown,
 ): Live<Value> & { question?: string } {
   const [state, setState] = useState<Live<Value> & { question?: string }>({});
   const [secret, written, slots] = [useStore(token), useStore(writes), useStore(allowance)];
   useEffect(() => {
     if (question === undefined) return;
     const end = new AbortController();
-    void follow((index) => read(question, index, end.signal), urgency, end.signal, (news) =>
-      setState((before) => ({ ...(before.question === question ? before : {}), ...news, question })));
+    void follow(
+      (index) => read(question, index, end.signal),
+      urgency,
+      end.signal,
+      (news) => setState((before) => ({ ...(before.question === question ? before : {}), ...news, question })),
+    );
     return () => end.abort();
   }, [question, read, urgency, secret, written, slots, version]);
   return state;
@@ -79,17 +89,23 @@ export function useLive<Value>(path: string | undefined, urgency: Urgency = "soo
   return state.question === path ? state : {};
 }
 
-async function readEach<Value>(paths: string, _: number, signal: AbortSignal): Promise<Answer<Map<string, Value | null>>> {
+async function readEach<Value>(
+  paths: string,
+  _: number,
+  signal: AbortSignal,
+): Promise<Answer<Map<string, Value | null>>> {
   const value = new Map<string, Value | null>();
   let isFiltered = false;
-  await Promise.all((JSON.parse(paths) as string[]).map(async (path) => {
-    try {
-      value.set(path, (await send<Value>({ path }, signal)).value);
-    } catch (error) {
-      if (asFailure(error).status !== 403) throw error;
-      isFiltered = true;
-    }
-  }));
+  await Promise.all(
+    (JSON.parse(paths) as string[]).map(async (path) => {
+      try {
+        value.set(path, (await send<Value>({ path }, signal)).value);
+      } catch (error) {
+        if (asFailure(error).status !== 403) throw error;
+        isFiltered = true;
+      }
+    }),
+  );
   return { value, index: 0, isFiltered };
 }
 

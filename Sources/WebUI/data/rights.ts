@@ -3,7 +3,10 @@ import { goneSince, hasACLs, send, token } from "./agent";
 import { useStore } from "./store";
 
 /** What a token has to be allowed to write. */
-export type Right = [resource: "key" | "service" | "node" | "intention" | "session" | "acl" | "mesh" | "peering", name?: string];
+export type Right = [
+  resource: "key" | "service" | "node" | "intention" | "session" | "acl" | "mesh" | "peering",
+  name?: string,
+];
 
 /** Undefined until the agent has answered. */
 export function useMayWrite([resource, name]: Right): boolean | undefined {
@@ -14,7 +17,9 @@ export function useMayWrite([resource, name]: Right): boolean | undefined {
     const end = new AbortController();
     const body = [{ Resource: resource, Segment: name, Access: "write" }];
     send<{ Allow: boolean }[]>({ method: "POST", path: "/v1/internal/acl/authorize", body }, end.signal).then(
-      ({ value }) => setAllowed(value?.[0].Allow), () => end.signal.aborted || setAllowed(undefined));
+      ({ value }) => setAllowed(value?.[0].Allow),
+      () => end.signal.aborted || setAllowed(undefined),
+    );
     return () => end.abort();
   }, [resource, name, secret, gone]);
   return !hasACLs || isAllowed;

@@ -29,7 +29,9 @@ export function remembered(name: string, usual = ""): Store<string> {
   try {
     const read = () => store.set(localStorage.getItem(key) ?? usual);
     read();
-    store.subscribe(() => (store.value === usual ? localStorage.removeItem(key) : localStorage.setItem(key, store.value)));
+    store.subscribe(() =>
+      store.value === usual ? localStorage.removeItem(key) : localStorage.setItem(key, store.value),
+    );
     addEventListener("storage", read);
   } catch {
     // Without storage it lasts as long as the page.

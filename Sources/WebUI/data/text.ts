@@ -1,6 +1,7 @@
 export const count = (number: number, one: string, many = `${one}s`): string =>
   `${number.toLocaleString()} ${number === 1 ? one : many}`;
-export const dotted = (...parts: (string | number | false | null | undefined)[]): string => parts.filter(Boolean).join(" · ");
+export const dotted = (...parts: (string | number | false | null | undefined)[]): string =>
+  parts.filter(Boolean).join(" · ");
 export const json = (value: unknown): string => JSON.stringify(value, null, 2);
 export const moment = (time?: string): string | undefined => time && new Date(time).toLocaleString();
 export const hostPort = (host: string, port?: number): string =>

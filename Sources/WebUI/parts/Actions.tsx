@@ -10,7 +10,17 @@ export function IfAllowed({ right, children }: { right: Right; children: ReactNo
   const isAllowed = useMayWrite(right);
   if (isAllowed === undefined) return null;
   if (isAllowed) return <>{children}</>;
-  return <span className="muted">Read-only: needs <code>{right[0]}:write</code>{right[1] && <> on <code>{right[1]}</code></>}</span>;
+  return (
+    <span className="muted">
+      Read-only: needs <code>{right[0]}:write</code>
+      {right[1] && (
+        <>
+          {" "}
+          on <code>{right[1]}</code>
+        </>
+      )}
+    </span>
+  );
 }
 
 interface RemovalProps {
@@ -31,15 +41,24 @@ export function Removal({ verb = "Delete", subject, call, done, children }: Remo
     setAsked(undefined);
     done?.();
   };
-  return <>
-    <button onClick={() => attempt.run(() => setAsked(call))}>{verb}…</button>
-    {asked && <Dialog title={`${verb} ${subject}?`} close={() => setAsked(undefined)}>
-      <div>{children}</div>
-      <details><summary>Command line</summary><CommandLines call={asked} /></details>
-      <Problem text={attempt.problem} />
-      <div className="bar">
-        <button className="danger" disabled={attempt.isBusy} onClick={() => attempt.run(() => remove(asked))}>{verb}</button>
-      </div>
-    </Dialog>}
-  </>;
+  return (
+    <>
+      <button onClick={() => attempt.run(() => setAsked(call))}>{verb}…</button>
+      {asked && (
+        <Dialog title={`${verb} ${subject}?`} close={() => setAsked(undefined)}>
+          <div>{children}</div>
+          <details>
+            <summary>Command line</summary>
+            <CommandLines call={asked} />
+          </details>
+          <Problem text={attempt.problem} />
+          <div className="bar">
+            <button className="danger" disabled={attempt.isBusy} onClick={() => attempt.run(() => remove(asked))}>
+              {verb}
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
 }

@@ -16,7 +16,12 @@ CodeMirror.defineSimpleMode("hcl", {
 });
 
 export const languages: Record<string, string> = {
-  Text: "null", JSON: "application/json", YAML: "yaml", HCL: "hcl", TOML: "toml", XML: "xml",
+  Text: "null",
+  JSON: "application/json",
+  YAML: "yaml",
+  HCL: "hcl",
+  TOML: "toml",
+  XML: "xml",
 };
 
 interface CodeProps {
@@ -37,9 +42,15 @@ export function Code({ label, text, language, set, problem = "" }: CodeProps): J
   const readOnly = !set;
   useEffect(() => {
     const made = CodeMirror(frame.current as HTMLElement, {
-      lineNumbers: true, lineWrapping: true, theme: "own", screenReaderLabel: label, readOnly, inputStyle: "contenteditable",
+      lineNumbers: true,
+      lineWrapping: true,
+      theme: "own",
+      screenReaderLabel: label,
+      readOnly,
+      inputStyle: "contenteditable",
       // Carriage returns stay as they are, and Tab goes on to the next field.
-      lineSeparator: "\n", extraKeys: { Tab: false, "Shift-Tab": false },
+      lineSeparator: "\n",
+      extraKeys: { Tab: false, "Shift-Tab": false },
     });
     made.getInputField().setAttribute("role", "textbox");
     made.getInputField().tabIndex = 0;

@@ -11,20 +11,40 @@ export function Copyable({ text }: { text: string }): JSX.Element {
     if (code.current) getSelection()?.selectAllChildren(code.current);
     if (document.execCommand("copy")) setCopied(text);
   };
-  return <div className="copyable">
-    <pre ref={code} tabIndex={0}>{text}</pre><button type="button" onClick={copy}>{copied === text ? "Copied" : "Copy"}</button>
-  </div>;
+  return (
+    <div className="copyable">
+      <pre ref={code} tabIndex={0}>
+        {text}
+      </pre>
+      <button type="button" onClick={copy}>
+        {copied === text ? "Copied" : "Copy"}
+      </button>
+    </div>
+  );
 }
 
 export function CommandLines({ call }: { call: Call }): JSX.Element {
   const consul = consulLine(call);
-  return <>{consul && <Copyable text={consul} />}<Copyable text={curlLine(call)} /></>;
+  return (
+    <>
+      {consul && <Copyable text={consul} />}
+      <Copyable text={curlLine(call)} />
+    </>
+  );
 }
 
 export function Commands({ call }: { call: Call }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
-  return <>
-    <button className="plain wide-only" onClick={() => setOpen(true)}>Command line</button>
-    {isOpen && <Dialog title="On the command line" close={() => setOpen(false)}><CommandLines call={call} /></Dialog>}
-  </>;
+  return (
+    <>
+      <button className="plain wide-only" onClick={() => setOpen(true)}>
+        Command line
+      </button>
+      {isOpen && (
+        <Dialog title="On the command line" close={() => setOpen(false)}>
+          <CommandLines call={call} />
+        </Dialog>
+      )}
+    </>
+  );
 }

@@ -8,8 +8,15 @@ export function Dialog({ title, close, children }: { title: string; close(): voi
     dialog.current?.querySelector("input")?.focus();
     return () => opener?.focus();
   }, []);
-  return <dialog ref={dialog} aria-label={title} onClose={close}>
-    <div className="bar"><h2 className="gap">{title}</h2><button type="button" onClick={close}>Close</button></div>
-    {children}
-  </dialog>;
+  return (
+    <dialog ref={dialog} aria-label={title} onClose={close}>
+      <div className="bar">
+        <h2 className="gap">{title}</h2>
+        <button type="button" onClick={close}>
+          Close
+        </button>
+      </div>
+      {children}
+    </dialog>
+  );
 }

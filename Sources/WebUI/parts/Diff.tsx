@@ -11,8 +11,11 @@ function changes(before: string, after: string): string[] {
   let [head, tail] = [0, 0];
   while (head < shorter && old[head] === fresh[head]) head++;
   while (head + tail < shorter && old[old.length - 1 - tail] === fresh[fresh.length - 1 - tail]) tail++;
-  const [a, b] = [old, fresh].map((lines) => lines.slice(Math.max(head - context, 0), lines.length - Math.max(tail - context, 0)));
-  if (!shorter || a.length + b.length > comparedLinesMax) return [...a.map((line) => `-${line}`), ...b.map((line) => `+${line}`)];
+  const [a, b] = [old, fresh].map((lines) =>
+    lines.slice(Math.max(head - context, 0), lines.length - Math.max(tail - context, 0)),
+  );
+  if (!shorter || a.length + b.length > comparedLinesMax)
+    return [...a.map((line) => `-${line}`), ...b.map((line) => `+${line}`)];
   const { hunks } = structuredPatch("", "", `${a.join("\n")}\n`, `${b.join("\n")}\n`, "", "", { context });
   return hunks.flatMap((hunk, place) => (place ? [" ⋯", ...hunk.lines] : hunk.lines));
 }
@@ -20,10 +23,16 @@ function changes(before: string, after: string): string[] {
 export function Diff({ before, after }: { before: string; after: string }): JSX.Element {
   const lines = useMemo(() => changes(before, after), [before, after]);
   if (!lines.length) return <p className="muted">The content does not change.</p>;
-  return <pre className="diff" tabIndex={0}>
-    {lines.map((line, place) => {
-      const Line = line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span";
-      return <Line key={place}>{line[0]} {line.slice(1)}</Line>;
-    })}
-  </pre>;
+  return (
+    <pre className="diff" tabIndex={0}>
+      {lines.map((line, place) => {
+        const Line = line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span";
+        return (
+          <Line key={place}>
+            {line[0]} {line.slice(1)}
+          </Line>
+        );
+      })}
+    </pre>
+  );
 }

@@ -10,7 +10,12 @@ import { Diff } from "./Diff";
 import { Problem, useAttempt } from "./Form";
 import { Loaded, Notice } from "./Loaded";
 
-export interface FormProps<Draft> { draft: Draft; set(change: Partial<Draft>): void; isNew: boolean; problem: string }
+export interface FormProps<Draft> {
+  draft: Draft;
+  set(change: Partial<Draft>): void;
+  isNew: boolean;
+  problem: string;
+}
 
 /** One kind of thing that users change. `Stored` is what the API answers, `Draft` what the form holds. */
 export interface Kind<Stored, Draft> {
@@ -38,9 +43,15 @@ export interface Kind<Stored, Draft> {
 function Heading({ title, back, children }: { title: string; back: string; children?: ReactNode }): JSX.Element {
   // On a narrow screen the details open above the list.
   useEffect(() => void scrollTo(0, 0), []);
-  return <div className="bar">
-    <h2 className="gap">{title}</h2>{children}<a className="button plain back" href={back + location.search}>Close</a>
-  </div>;
+  return (
+    <div className="bar">
+      <h2 className="gap">{title}</h2>
+      {children}
+      <a className="button plain back" href={back + location.search}>
+        Close
+      </a>
+    </div>
+  );
 }
 
 interface EditorProps<Stored, Draft> {
@@ -81,7 +92,8 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
     setLatest(stored);
   };
   const create = async () => {
-    if (kind.occupied && (await send({ path: kind.occupied(draft) })).value) throw new Failure(409, `This ${kind.noun} exists already.`);
+    if (kind.occupied && (await send({ path: kind.occupied(draft) })).value)
+      throw new Failure(409, `This ${kind.noun} exists already.`);
     const answer = await write<Stored>(kind.save(draft, null));
     isUnsaved.set(false);
     go(kind.page(draft, answer), true);
@@ -95,72 +107,133 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
     restart((await send<Stored>(read)).value);
     setSaved(true);
   };
-  const save = (goesOn: boolean) => attempt.run(() => (read ? update(read, goesOn) : create())).then(() => setReviewed(undefined));
+  const save = (goesOn: boolean) =>
+    attempt.run(() => (read ? update(read, goesOn) : create())).then(() => setReviewed(undefined));
 
-  return <>
-    {hasConflict && <div className="banner warning stack" role="alert">
-      <strong>Somebody else {latest ? "changed" : "deleted"} this {kind.noun} while you were editing.</strong>
-      <Diff before={textOf(base) ?? ""} after={textOf(latest) ?? ""} />
-      <div className="bar">
-        <button onClick={() => attempt.run(() => restart(latest))}>Take theirs</button>
-        <button onClick={() => attempt.run(() => setBase(latest))}>Keep mine</button>
-      </div>
-    </div>}
-    <form className="stack" onSubmit={(event) => {
-      event.preventDefault();
-      void attempt.run(() => setReviewed(kind.save(draft, latest)));
-    }}>
-      <kind.Form draft={draft} set={(change) => setDraft((before) => ({ ...before, ...change }))} isNew={!read} problem={attempt.problem} />
-      <Problem text={attempt.problem} />
-      <div className="bar">
-        <button className="primary" disabled={hasConflict || (!!base && !isChanged)}>Review and save…</button>
-        <button type="button" onClick={() => (!read || mayLeave()) && close()}>{isSaved && !isChanged ? "Done" : "Cancel"}</button>
-        <span className="muted" role="status">{isSaved && !isChanged && "Saved."}</span>
-      </div>
-    </form>
-    {reviewed && <Dialog title={`Save this ${kind.noun}?`} close={() => setReviewed(undefined)}>
-      <Diff before={textOf(base) ?? ""} after={kind.text(draft)} />
-      <details><summary>Command line</summary><CommandLines call={reviewed} /></details>
-      <div className="bar">
-        <button className="primary" disabled={attempt.isBusy} onClick={() => save(false)}>Save</button>
-        {read && <button disabled={attempt.isBusy} onClick={() => save(true)}>Save and keep editing</button>}
-      </div>
-    </Dialog>}
-  </>;
+  return (
+    <>
+      {hasConflict && (
+        <div className="banner warning stack" role="alert">
+          <strong>
+            Somebody else {latest ? "changed" : "deleted"} this {kind.noun} while you were editing.
+          </strong>
+          <Diff before={textOf(base) ?? ""} after={textOf(latest) ?? ""} />
+          <div className="bar">
+            <button onClick={() => attempt.run(() => restart(latest))}>Take theirs</button>
+            <button onClick={() => attempt.run(() => setBase(latest))}>Keep mine</button>
+          </div>
+        </div>
+      )}
+      <form
+        className="stack"
+        onSubmit={(event) => {
+          event.preventDefault();
+          void attempt.run(() => setReviewed(kind.save(draft, latest)));
+        }}
+      >
+        <kind.Form
+          draft={draft}
+          set={(change) => setDraft((before) => ({ ...before, ...change }))}
+          isNew={!read}
+          problem={attempt.problem}
+        />
+        <Problem text={attempt.problem} />
+        <div className="bar">
+          <button className="primary" disabled={hasConflict || (!!base && !isChanged)}>
+            Review and save…
+          </button>
+          <button type="button" onClick={() => (!read || mayLeave()) && close()}>
+            {isSaved && !isChanged ? "Done" : "Cancel"}
+          </button>
+          <span className="muted" role="status">
+            {isSaved && !isChanged && "Saved."}
+          </span>
+        </div>
+      </form>
+      {reviewed && (
+        <Dialog title={`Save this ${kind.noun}?`} close={() => setReviewed(undefined)}>
+          <Diff before={textOf(base) ?? ""} after={kind.text(draft)} />
+          <details>
+            <summary>Command line</summary>
+            <CommandLines call={reviewed} />
+          </details>
+          <div className="bar">
+            <button className="primary" disabled={attempt.isBusy} onClick={() => save(false)}>
+              Save
+            </button>
+            {read && (
+              <button disabled={attempt.isBusy} onClick={() => save(true)}>
+                Save and keep editing
+              </button>
+            )}
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
 }
 
 export function Creation<Stored, Draft>({ kind, initial }: { kind: Kind<Stored, Draft>; initial: Draft }): JSX.Element {
-  return <>
-    <Heading title={`New ${kind.noun}`} back={kind.listPage()} />
-    <Editor kind={kind} initial={initial} current={null} close={() => go(kind.listPage())} />
-  </>;
+  return (
+    <>
+      <Heading title={`New ${kind.noun}`} back={kind.listPage()} />
+      <Editor kind={kind} initial={initial} current={null} close={() => go(kind.listPage())} />
+    </>
+  );
 }
 
 function Opened<Stored, Draft>({ kind, read }: { kind: Kind<Stored, Draft>; read: Call }): JSX.Element {
   const live = useLive<Stored>(read.path);
   const [edited, setEdited] = useState<{ stored: Stored; draft: Draft }>();
   // A draft outlives the token that it was begun with.
-  if (edited) return <>
-    <Heading title={kind.title(edited.stored)} back={kind.listPage()} />
-    <Editor kind={kind} initial={edited.draft} current={live.value === undefined ? edited.stored : live.value} read={read}
-      close={() => setEdited(undefined)} />
-  </>;
-  return <Loaded live={live}>{(stored) => {
-    if (!stored) return <Notice title={`No such ${kind.noun}`}><a className="back" href={kind.listPage()}>Back to the list</a></Notice>;
-    const draft = kind.draft(stored);
-    return <>
-      <Heading title={kind.title(stored)} back={kind.listPage()}><Commands call={read} /></Heading>
-      <kind.View stored={stored} />
-      <div className="bar">
-        <IfAllowed right={kind.right(stored)}>
-          {draft && <button className="primary" onClick={() => setEdited({ stored, draft })}>Edit</button>}
-          <Removal subject={kind.title(stored)} call={kind.remove(stored)} done={() => go(kind.listPage())}>
-            <kind.Dependents stored={stored} />
-          </Removal>
-        </IfAllowed>
-      </div>
-    </>;
-  }}</Loaded>;
+  if (edited)
+    return (
+      <>
+        <Heading title={kind.title(edited.stored)} back={kind.listPage()} />
+        <Editor
+          kind={kind}
+          initial={edited.draft}
+          current={live.value === undefined ? edited.stored : live.value}
+          read={read}
+          close={() => setEdited(undefined)}
+        />
+      </>
+    );
+  return (
+    <Loaded live={live}>
+      {(stored) => {
+        if (!stored)
+          return (
+            <Notice title={`No such ${kind.noun}`}>
+              <a className="back" href={kind.listPage()}>
+                Back to the list
+              </a>
+            </Notice>
+          );
+        const draft = kind.draft(stored);
+        return (
+          <>
+            <Heading title={kind.title(stored)} back={kind.listPage()}>
+              <Commands call={read} />
+            </Heading>
+            <kind.View stored={stored} />
+            <div className="bar">
+              <IfAllowed right={kind.right(stored)}>
+                {draft && (
+                  <button className="primary" onClick={() => setEdited({ stored, draft })}>
+                    Edit
+                  </button>
+                )}
+                <Removal subject={kind.title(stored)} call={kind.remove(stored)} done={() => go(kind.listPage())}>
+                  <kind.Dependents stored={stored} />
+                </Removal>
+              </IfAllowed>
+            </div>
+          </>
+        );
+      }}
+    </Loaded>
+  );
 }
 
 /** Opens for reading. Editing is a second step, shows its diff before saving, and never overwrites unseen changes. */

@@ -1,9 +1,25 @@
 import { graphlib, layout } from "dagre";
 import { ReactNode } from "react";
 
-export interface Box { id: string; title: string; note: ReactNode; to?: string; isCurrent?: boolean }
-export interface Arrow { from: string; to: string; lines: string[]; link?: string; isBroken?: boolean }
-interface GraphProps { label: string; boxes: Box[]; arrows: Arrow[] }
+export interface Box {
+  id: string;
+  title: string;
+  note: ReactNode;
+  to?: string;
+  isCurrent?: boolean;
+}
+export interface Arrow {
+  from: string;
+  to: string;
+  lines: string[];
+  link?: string;
+  isBroken?: boolean;
+}
+interface GraphProps {
+  label: string;
+  boxes: Box[];
+  arrows: Arrow[];
+}
 
 const box = { width: 184, height: 56 };
 
@@ -16,47 +32,103 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
   const widths = arrows.map(({ lines }) => Math.min(Math.max(0, ...lines.map((line) => line.length)) * 6.8 + 12, 200));
   for (const { id } of boxes) graph.setNode(node(id), { ...box });
   arrows.forEach(({ from, to, lines }, place) =>
-    graph.setEdge(node(from), node(to), { width: widths[place], height: 18 * lines.length + 6, labelpos: "c" }, String(place)));
+    graph.setEdge(
+      node(from),
+      node(to),
+      { width: widths[place], height: 18 * lines.length + 6, labelpos: "c" },
+      String(place),
+    ),
+  );
   layout(graph);
   const { width, height } = graph.graph();
   const middles = arrows.map(({ from, to }, place) => graph.edge(node(from), node(to), String(place)));
-  const curve = (x0: number, y0: number, x1: number, y1: number) => `C${(x0 + x1) / 2},${y0} ${(x0 + x1) / 2},${y1} ${x1},${y1}`;
-  return <div className={arrows.length ? "graph wide-only" : "graph"} role="group" aria-label={label} tabIndex={0}>
-    <div style={{ width, height }}>
-      <svg width={width} height={height} aria-hidden>
-        {arrows.map(({ from, to, isBroken }, place) => {
-          const [start, middle, end] = [graph.node(node(from)), middles[place], graph.node(node(to))];
-          const [x0, x1, x2, x3] = [start.x + box.width / 2, middle.x - widths[place] / 2, middle.x + widths[place] / 2, end.x - box.width / 2 - 8];
-          return <g key={place} className={isBroken ? "broken" : undefined}>
-            <path d={`M${x0},${start.y}${curve(x0, start.y, x1, middle.y)}H${x2}${curve(x2, middle.y, x3, end.y)}`} />
-            <polygon points={`${x3},${end.y - 4} ${x3 + 7},${end.y} ${x3},${end.y + 4}`} />
-          </g>;
-        })}
-      </svg>
-      {boxes.map(({ id, title, note, to, isCurrent }) =>
-        <a key={id} className={isCurrent ? "box current" : "box"} href={to} title={title}
-          style={{ ...box, left: graph.node(node(id)).x, top: graph.node(node(id)).y }}>
-          <strong className="clipped">{title}</strong><span className="muted clipped">{note}</span>
-        </a>)}
-      {arrows.map(({ lines, link, isBroken }, place) => lines.length > 0 &&
-        <a key={place} className={isBroken ? "label broken" : "label"} href={link} title={lines.join("\n")}
-          style={{ left: middles[place].x, top: middles[place].y, maxWidth: widths[place] + 8 }}>
-          {lines.map((line, place) => <span key={place} className="clipped">{line}</span>)}
-        </a>)}
+  const curve = (x0: number, y0: number, x1: number, y1: number) =>
+    `C${(x0 + x1) / 2},${y0} ${(x0 + x1) / 2},${y1} ${x1},${y1}`;
+  return (
+    <div className={arrows.length ? "graph wide-only" : "graph"} role="group" aria-label={label} tabIndex={0}>
+      <div style={{ width, height }}>
+        <svg width={width} height={height} aria-hidden>
+          {arrows.map(({ from, to, isBroken }, place) => {
+            const [start, middle, end] = [graph.node(node(from)), middles[place], graph.node(node(to))];
+            const [x0, x1, x2, x3] = [
+              start.x + box.width / 2,
+              middle.x - widths[place] / 2,
+              middle.x + widths[place] / 2,
+              end.x - box.width / 2 - 8,
+            ];
+            return (
+              <g key={place} className={isBroken ? "broken" : undefined}>
+                <path
+                  d={`M${x0},${start.y}${curve(x0, start.y, x1, middle.y)}H${x2}${curve(x2, middle.y, x3, end.y)}`}
+                />
+                <polygon points={`${x3},${end.y - 4} ${x3 + 7},${end.y} ${x3},${end.y + 4}`} />
+              </g>
+            );
+          })}
+        </svg>
+        {boxes.map(({ id, title, note, to, isCurrent }) => (
+          <a
+            key={id}
+            className={isCurrent ? "box current" : "box"}
+            href={to}
+            title={title}
+            style={{ ...box, left: graph.node(node(id)).x, top: graph.node(node(id)).y }}
+          >
+            <strong className="clipped">{title}</strong>
+            <span className="muted clipped">{note}</span>
+          </a>
+        ))}
+        {arrows.map(
+          ({ lines, link, isBroken }, place) =>
+            lines.length > 0 && (
+              <a
+                key={place}
+                className={isBroken ? "label broken" : "label"}
+                href={link}
+                title={lines.join("\n")}
+                style={{ left: middles[place].x, top: middles[place].y, maxWidth: widths[place] + 8 }}
+              >
+                {lines.map((line, place) => (
+                  <span key={place} className="clipped">
+                    {line}
+                  </span>
+                ))}
+              </a>
+            ),
+        )}
+      </div>
     </div>
-  </div>;
+  );
 }
 
 /** A drawing, or on a phone a row for each arrow. */
 export function Graph({ label, boxes, arrows }: GraphProps): JSX.Element {
-  const ends = new Map(boxes.map(({ id, title, note, to }) => [id, <a key={id} href={to}><strong>{title}</strong><p className="muted">{note}</p></a>]));
-  return <>
-    <Drawing label={label} boxes={boxes} arrows={arrows} />
-    <ul className="checks arrows narrow-only" aria-label={label}>
-      {arrows.map(({ from, to, lines, link, isBroken }, place) => <li key={place}>
-        <div className="bar">{ends.get(from)}<span>→</span>{ends.get(to)}</div>
-        <a href={link} className={isBroken ? "broken" : undefined}>{lines.join(" · ")}</a>
-      </li>)}
-    </ul>
-  </>;
+  const ends = new Map(
+    boxes.map(({ id, title, note, to }) => [
+      id,
+      <a key={id} href={to}>
+        <strong>{title}</strong>
+        <p className="muted">{note}</p>
+      </a>,
+    ]),
+  );
+  return (
+    <>
+      <Drawing label={label} boxes={boxes} arrows={arrows} />
+      <ul className="checks arrows narrow-only" aria-label={label}>
+        {arrows.map(({ from, to, lines, link, isBroken }, place) => (
+          <li key={place}>
+            <div className="bar">
+              {ends.get(from)}
+              <span>→</span>
+              {ends.get(to)}
+            </div>
+            <a href={link} className={isBroken ? "broken" : undefined}>
+              {lines.join(" · ")}
+            </a>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
 }

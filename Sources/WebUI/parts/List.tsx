@@ -41,13 +41,32 @@ function RowView({ row }: { row: Row }): JSX.Element {
     shown.current = row.version;
   }, [row.version]);
   const { branch } = row;
-  return <a ref={link} className={branch ? "row branch" : "row"} href={row.to} onClick={branch?.toggle} aria-expanded={branch?.isOpen}
-    aria-current={row.isCurrent || row.to.split("?")[0] === location.pathname || undefined} style={branch && { "--depth": branch.depth }}>
-    <span className="name" title={row.name}>{row.name}</span>
-    {row.state !== undefined && <span className="state">{row.state}</span>}
-    {!branch && <span className="why" title={row.detail}>{row.detail}</span>}
-    {row.aside !== undefined && <span className="aside" title={row.aside}>{row.aside}</span>}
-  </a>;
+  return (
+    <a
+      ref={link}
+      className={branch ? "row branch" : "row"}
+      href={row.to}
+      onClick={branch?.toggle}
+      aria-expanded={branch?.isOpen}
+      aria-current={row.isCurrent || row.to.split("?")[0] === location.pathname || undefined}
+      style={branch && { "--depth": branch.depth }}
+    >
+      <span className="name" title={row.name}>
+        {row.name}
+      </span>
+      {row.state !== undefined && <span className="state">{row.state}</span>}
+      {!branch && (
+        <span className="why" title={row.detail}>
+          {row.detail}
+        </span>
+      )}
+      {row.aside !== undefined && (
+        <span className="aside" title={row.aside}>
+          {row.aside}
+        </span>
+      )}
+    </a>
+  );
 }
 
 /** A list of any length, of which only the rows in sight exist. */
@@ -79,44 +98,83 @@ export function List<Item>({ label, items, id, row, empty, reorders }: ListProps
   if (isEmpty) return <>{empty}</>;
   const length = Math.ceil(innerHeight / view.rowHeight) + 2 * margin;
   const start = Math.max(0, Math.min(view.first - margin, items.length - length));
-  return <div className="list" ref={frame}
-    onPointerMove={() => reorders && !held && setHeld(new Map(items.map((item, place) => [id(item), place])))}>
-    <ul aria-label={label} style={{ height: items.length * view.rowHeight, paddingTop: start * view.rowHeight }}>
-      {ordered.slice(start, start + length).map((item, offset) =>
-        <li key={id(item)} aria-setsize={items.length} aria-posinset={start + offset + 1}><RowView row={row(item)} /></li>)}
-    </ul>
-  </div>;
+  return (
+    <div
+      className="list"
+      ref={frame}
+      onPointerMove={() => reorders && !held && setHeld(new Map(items.map((item, place) => [id(item), place])))}
+    >
+      <ul aria-label={label} style={{ height: items.length * view.rowHeight, paddingTop: start * view.rowHeight }}>
+        {ordered.slice(start, start + length).map((item, offset) => (
+          <li key={id(item)} aria-setsize={items.length} aria-posinset={start + offset + 1}>
+            <RowView row={row(item)} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
 }
 
 export function Search({ label }: { label: string }): JSX.Element {
   const [search, setSearch] = useParameter("filter");
-  return <input type="search" aria-label={`Search ${label}`} placeholder={`Search ${label}   /`} spellCheck={false}
-    value={search} onChange={({ target }) => setSearch(target.value)} />;
+  return (
+    <input
+      type="search"
+      aria-label={`Search ${label}`}
+      placeholder={`Search ${label}   /`}
+      spellCheck={false}
+      value={search}
+      onChange={({ target }) => setSearch(target.value)}
+    />
+  );
 }
 
 /** Switches a parameter of the address on and off. */
 export function Toggle({ name, children }: { name: string; children: string }): JSX.Element {
   const [value, set] = useParameter(name);
-  return <button aria-pressed={!!value} onClick={() => set(value ? "" : "1")}>{children}</button>;
+  return (
+    <button aria-pressed={!!value} onClick={() => set(value ? "" : "1")}>
+      {children}
+    </button>
+  );
 }
 
 /** Nothing is there, nothing matches, or nothing may be seen. `children` say how to get the first one. */
 export function Empty({ label, children }: { label: string; children: ReactNode }): JSX.Element {
-  if (location.search) return <Notice title={`No ${label} match`}><a href={location.pathname}>Clear the search and filters</a></Notice>;
-  if (hasACLs && !token.value) return <Notice title={`No ${label} to be seen without a token`}><LoginButton /></Notice>;
+  if (location.search)
+    return (
+      <Notice title={`No ${label} match`}>
+        <a href={location.pathname}>Clear the search and filters</a>
+      </Notice>
+    );
+  if (hasACLs && !token.value)
+    return (
+      <Notice title={`No ${label} to be seen without a token`}>
+        <LoginButton />
+      </Notice>
+    );
   return <Notice title={`No ${label}`}>{children}</Notice>;
 }
 
-export function SearchedList<Item>(
-  { items, text, filters, empty, ...list }: ListProps<Item> & { text(item: Item): string; filters?: ReactNode },
-): JSX.Element {
+export function SearchedList<Item>({
+  items,
+  text,
+  filters,
+  empty,
+  ...list
+}: ListProps<Item> & { text(item: Item): string; filters?: ReactNode }): JSX.Element {
   const [search] = useParameter("filter");
   const found = useMemo(() => matching(items, search, text), [items, search, text]);
-  return <>
-    <div className="bar">
-      <Search label={list.label} />{filters}
-      <span className="muted" role="status">{location.search && `${found.length.toLocaleString()} found`}</span>
-    </div>
-    <List {...list} items={found} empty={<Empty label={list.label}>{empty}</Empty>} />
-  </>;
+  return (
+    <>
+      <div className="bar">
+        <Search label={list.label} />
+        {filters}
+        <span className="muted" role="status">
+          {location.search && `${found.length.toLocaleString()} found`}
+        </span>
+      </div>
+      <List {...list} items={found} empty={<Empty label={list.label}>{empty}</Empty>} />
+    </>
+  );
 }

@@ -12,14 +12,19 @@ export function Status({ health, children }: { health: Health; children?: ReactN
 
 export function Checks({ checks }: { checks: Check[] }): JSX.Element {
   if (!checks.length) return <p className="muted">No health checks: this counts as passing.</p>;
-  return <ul className="checks">
-    {worstFirst(checks, checkHealth).map((check) => <li key={check.CheckID}>
-      <div className="bar">
-        <Status health={checkHealth(check)} /><strong>{check.Name}</strong>
-        <span className="muted">{dotted(check.ServiceID || "node check", check.Type, check.CheckID)}</span>
-      </div>
-      {check.Notes && <p className="muted">{check.Notes}</p>}
-      {check.Output && <pre tabIndex={0}>{check.Output}</pre>}
-    </li>)}
-  </ul>;
+  return (
+    <ul className="checks">
+      {worstFirst(checks, checkHealth).map((check) => (
+        <li key={check.CheckID}>
+          <div className="bar">
+            <Status health={checkHealth(check)} />
+            <strong>{check.Name}</strong>
+            <span className="muted">{dotted(check.ServiceID || "node check", check.Type, check.CheckID)}</span>
+          </div>
+          {check.Notes && <p className="muted">{check.Notes}</p>}
+          {check.Output && <pre tabIndex={0}>{check.Output}</pre>}
+        </li>
+      ))}
+    </ul>
+  );
 }

@@ -40,12 +40,32 @@ export function Keyboard(): JSX.Element {
     addEventListener("keydown", pressed);
     return () => removeEventListener("keydown", pressed);
   }, []);
-  const keys = [["/", "Search"], ["j k", "Next and previous row"], ["Enter", "Open"], ["Esc", "Back"],
-    ...places.map(({ key, title }) => [`g ${key}`, title])];
-  return <>
-    <button className="plain wide-only" onClick={() => setShowsHelp(true)}>Shortcuts <kbd>?</kbd></button>
-    {showsHelp && <Dialog title="Keyboard shortcuts" close={() => setShowsHelp(false)}>
-      <dl className="facts">{keys.map(([key, meaning]) => <div key={key}><dt><kbd>{key}</kbd></dt><dd>{meaning}</dd></div>)}</dl>
-    </Dialog>}
-  </>;
+  const keys = [
+    ["/", "Search"],
+    ["j k", "Next and previous row"],
+    ["Enter", "Open"],
+    ["Esc", "Back"],
+    ...places.map(({ key, title }) => [`g ${key}`, title]),
+  ];
+  return (
+    <>
+      <button className="plain wide-only" onClick={() => setShowsHelp(true)}>
+        Shortcuts <kbd>?</kbd>
+      </button>
+      {showsHelp && (
+        <Dialog title="Keyboard shortcuts" close={() => setShowsHelp(false)}>
+          <dl className="facts">
+            {keys.map(([key, meaning]) => (
+              <div key={key}>
+                <dt>
+                  <kbd>{key}</kbd>
+                </dt>
+                <dd>{meaning}</dd>
+              </div>
+            ))}
+          </dl>
+        </Dialog>
+      )}
+    </>
+  );
 }

@@ -15,7 +15,11 @@ export const callbackPath = `${agent.root}oidc/callback`;
 async function visitProvider(): Promise<void> {
   const login = { AuthMethod: method.value, ClientNonce: crypto.getRandomValues(new Uint32Array(4)).join("-") };
   const body = { ...login, RedirectURI: location.origin + callbackPath };
-  const { value } = await send<{ AuthURL: string }>({ method: "POST", path: "/v1/acl/oidc/auth-url", body }, undefined, "");
+  const { value } = await send<{ AuthURL: string }>(
+    { method: "POST", path: "/v1/acl/oidc/auth-url", body },
+    undefined,
+    "",
+  );
   if (!value || !/^https?:/.test(value.AuthURL)) throw new Error("The provider has no web page to log in at.");
   sessionStorage.setItem(pendingLogin, JSON.stringify({ login, datacenter: datacenter.value, back: location.href }));
   location.assign(value.AuthURL);
@@ -26,7 +30,8 @@ async function returnFromProvider(): Promise<void> {
   const pending = JSON.parse(sessionStorage.getItem(pendingLogin) ?? "null");
   sessionStorage.removeItem(pendingLogin);
   if (!pending) throw new Error("No login was started in this tab.");
-  if (answer.has("error")) throw new Error(answer.get("error_description") ?? `The provider said: ${answer.get("error")}`);
+  if (answer.has("error"))
+    throw new Error(answer.get("error_description") ?? `The provider said: ${answer.get("error")}`);
   datacenter.set(pending.datacenter);
   const body = { ...pending.login, State: answer.get("state"), Code: answer.get("code") };
   const { value } = await send<Token>({ method: "POST", path: "/v1/acl/oidc/callback", body }, undefined, "");
@@ -38,7 +43,11 @@ export function LoginCallback(): JSX.Element {
   const [problem, setProblem] = useState("");
   useEffect(() => void returnFromProvider().catch((error) => setProblem(reasonOf(error))), []);
   if (!problem) return <Notice title="Logging in…" />;
-  return <Notice title="The login failed">{problem} <a href={agent.root}>Start again</a></Notice>;
+  return (
+    <Notice title="The login failed">
+      {problem} <a href={agent.root}>Start again</a>
+    </Notice>
+  );
 }
 
 function LoginDialog(): JSX.Element {
@@ -49,15 +58,17 @@ function LoginDialog(): JSX.Element {
     token.set(secret.trim());
     close();
   };
-  return <Dialog title="Log in" close={close}>
-    <Form action="Log in with token" submit={logIn}>
-      <Field label="Secret ID of a token" type="password" required value={secret} set={setSecret} />
-    </Form>
-    <hr />
-    <Form action="Log in with provider" submit={visitProvider}>
-      <Field label="Name of an OIDC auth method" required value={useStore(method)} set={(name) => method.set(name)} />
-    </Form>
-  </Dialog>;
+  return (
+    <Dialog title="Log in" close={close}>
+      <Form action="Log in with token" submit={logIn}>
+        <Field label="Secret ID of a token" type="password" required value={secret} set={setSecret} />
+      </Form>
+      <hr />
+      <Form action="Log in with provider" submit={visitProvider}>
+        <Field label="Name of an OIDC auth method" required value={useStore(method)} set={(name) => method.set(name)} />
+      </Form>
+    </Dialog>
+  );
 }
 
 /** Who is logged in. */
@@ -69,11 +80,17 @@ export function Account(): JSX.Element {
     if (own?.AuthMethod) send({ method: "POST", path: "/v1/acl/logout" }).catch(() => undefined);
     token.set("");
   };
-  return <>
-    <span className="muted clipped wide-only">
-      {failure?.status === 403 ? "Token no longer valid" : own?.Description || own?.AccessorID}
-    </span>
-    {secret ? <button onClick={logOut}>Log out</button> : <button onClick={() => asksForLogin.set(true)}>Log in</button>}
-    {useStore(asksForLogin) && <LoginDialog />}
-  </>;
+  return (
+    <>
+      <span className="muted clipped wide-only">
+        {failure?.status === 403 ? "Token no longer valid" : own?.Description || own?.AccessorID}
+      </span>
+      {secret ? (
+        <button onClick={logOut}>Log out</button>
+      ) : (
+        <button onClick={() => asksForLogin.set(true)}>Log in</button>
+      )}
+      {useStore(asksForLogin) && <LoginDialog />}
+    </>
+  );
 }

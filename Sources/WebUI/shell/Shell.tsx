@@ -30,35 +30,68 @@ export function Shell(): JSX.Element {
   useEffect(() => {
     if (!name) go(page("overview"), true);
   }, [name]);
-  if (location.pathname === callbackPath) return <main><LoginCallback /></main>;
-  return <>
-    <header className="top">
-      <a className="brand" href={page("overview")}>
-        <img src={`${agent.root}icon.svg`} alt="Overview" /><span className="wide-only">Proconsul</span>
-      </a>
-      <select aria-label="Datacenter" value={here}
-        onChange={({ target }) => go(`${agent.root}${encodeURIComponent(target.value)}/${place?.path ?? ""}`)}>
-        {[...new Set([...datacenters, here])].map((name) => <option key={name}>{name}</option>)}
-      </select>
-      <span className="gap" />
-      <Keyboard />
-      <select aria-label="Theme" value={colours} onChange={({ target }) => theme.set(target.value)}>
-        <option value="auto">Auto</option><option value="light">Light</option><option value="dark">Dark</option>
-      </select>
-      {hasACLs && <Account />}
-    </header>
-    <nav className="places" aria-label="Places">
-      {places.map(({ path, title }) => <a key={path} href={page(path)} aria-current={path === name ? "page" : undefined}>{title}</a>)}
-      <small className="muted wide-only">{agent.node}<br />{agent.version}</small>
-    </nav>
-    <main className={gone && "stale"}>
-      {gone && <p className="banner critical" role="alert">
-        The agent {agent.node} has not answered since {gone.toLocaleTimeString()}. This is what it last said. The page keeps
-        trying; any other agent with the web interface shows the same datacenter.
-      </p>}
-      <Boundary key={`${here}/${name}`}>
-        {place ? <place.View path={path} /> : name && <Notice title="No such page"><a href={page("overview")}>Go to the overview</a></Notice>}
-      </Boundary>
-    </main>
-  </>;
+  if (location.pathname === callbackPath)
+    return (
+      <main>
+        <LoginCallback />
+      </main>
+    );
+  return (
+    <>
+      <header className="top">
+        <a className="brand" href={page("overview")}>
+          <img src={`${agent.root}icon.svg`} alt="Overview" />
+          <span className="wide-only">Proconsul</span>
+        </a>
+        <select
+          aria-label="Datacenter"
+          value={here}
+          onChange={({ target }) => go(`${agent.root}${encodeURIComponent(target.value)}/${place?.path ?? ""}`)}
+        >
+          {[...new Set([...datacenters, here])].map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+        <span className="gap" />
+        <Keyboard />
+        <select aria-label="Theme" value={colours} onChange={({ target }) => theme.set(target.value)}>
+          <option value="auto">Auto</option>
+          <option value="light">Light</option>
+          <option value="dark">Dark</option>
+        </select>
+        {hasACLs && <Account />}
+      </header>
+      <nav className="places" aria-label="Places">
+        {places.map(({ path, title }) => (
+          <a key={path} href={page(path)} aria-current={path === name ? "page" : undefined}>
+            {title}
+          </a>
+        ))}
+        <small className="muted wide-only">
+          {agent.node}
+          <br />
+          {agent.version}
+        </small>
+      </nav>
+      <main className={gone && "stale"}>
+        {gone && (
+          <p className="banner critical" role="alert">
+            The agent {agent.node} has not answered since {gone.toLocaleTimeString()}. This is what it last said. The
+            page keeps trying; any other agent with the web interface shows the same datacenter.
+          </p>
+        )}
+        <Boundary key={`${here}/${name}`}>
+          {place ? (
+            <place.View path={path} />
+          ) : (
+            name && (
+              <Notice title="No such page">
+                <a href={page("overview")}>Go to the overview</a>
+              </Notice>
+            )
+          )}
+        </Boundary>
+      </main>
+    </>
+  );
 }

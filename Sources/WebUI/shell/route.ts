@@ -22,7 +22,8 @@ export const isUnsaved = new Store(false);
 export const mayLeave = (): boolean => !isUnsaved.value || confirm("Discard your unsaved changes?");
 
 /** The address of a page in the current datacenter. */
-export const page = (...parts: string[]): string => agent.root + [datacenter.value, ...parts].map(encodeURIComponent).join("/");
+export const page = (...parts: string[]): string =>
+  agent.root + [datacenter.value, ...parts].map(encodeURIComponent).join("/");
 
 export function go(to: string, replaces = false): void {
   if (!mayLeave()) return;
@@ -37,13 +38,16 @@ export function usePath(): string[] {
 
 /** State that lives in the address bar. */
 export function useParameter(name: string): [string, (value: string) => void] {
-  return [useStore(address).searchParams.get(name) ?? "", (value) => {
-    const next = new URL(location.href);
-    if (value) next.searchParams.set(name, value);
-    else next.searchParams.delete(name);
-    history.replaceState(null, "", next);
-    address.set(next);
-  }];
+  return [
+    useStore(address).searchParams.get(name) ?? "",
+    (value) => {
+      const next = new URL(location.href);
+      if (value) next.searchParams.set(name, value);
+      else next.searchParams.delete(name);
+      history.replaceState(null, "", next);
+      address.set(next);
+    },
+  ];
 }
 
 addEventListener("popstate", () => (mayLeave() ? address.set(read()) : history.pushState(null, "", address.value)));

@@ -8,8 +8,17 @@ import { page } from "../../shell/route";
 interface Explanation {
   DefaultPolicy: string;
   Checks: {
-    Resource: string; Access: string; Segment: string; Allow: boolean; Remedy: string;
-    PolicyID?: string; PolicyName?: string; Rule?: string; RuleSegment?: string; RulePolicy?: string; Line?: number;
+    Resource: string;
+    Access: string;
+    Segment: string;
+    Allow: boolean;
+    Remedy: string;
+    PolicyID?: string;
+    PolicyName?: string;
+    Rule?: string;
+    RuleSegment?: string;
+    RulePolicy?: string;
+    Line?: number;
   }[];
 }
 
@@ -18,8 +27,14 @@ function explaining(accessor: string, question: string): Call {
   const [Resource, Access = "", ...rest] = question.split(" ");
   const [Segment, isRequest] = [rest.join(" "), /^(\w+ )?\//.test(question)];
   return {
-    method: "POST", path: "/v1/acl/explain", body: { AccessorID: accessor, ...(isRequest ? { Request: question } : { Resource, Access, Segment }) },
-    cli: ["acl explain", accessor && `-accessor-id=${accessor}`, ...(isRequest ? [`-request=${question}`] : [Resource, Access, Segment])].filter(Boolean),
+    method: "POST",
+    path: "/v1/acl/explain",
+    body: { AccessorID: accessor, ...(isRequest ? { Request: question } : { Resource, Access, Segment }) },
+    cli: [
+      "acl explain",
+      accessor && `-accessor-id=${accessor}`,
+      ...(isRequest ? [`-request=${question}`] : [Resource, Access, Segment]),
+    ].filter(Boolean),
   };
 }
 
@@ -33,24 +48,51 @@ export function Explain({ id = "" }: { id?: string }): JSX.Element {
     const { value } = await send<Explanation>(call);
     if (value) setAnswer({ ...value, call });
   };
-  return <>
-    <Form action="Explain" submit={explain}>
-      <Field label="Accessor ID" placeholder="your own token" value={accessor} set={setAccessor} />
-      <Field label="Right or request" required placeholder="key write app/port, or PUT /v1/kv/app/port" value={question} set={setQuestion} />
-    </Form>
-    {answer && <>
-      <ul className="checks">{answer.Checks.map((check, place) => <li key={place}>
-        <div className="bar">
-          <Status health={check.Allow ? "passing" : "critical"}>{check.Allow ? "Allowed" : "Denied"}</Status>
-          <code>{check.Resource}:{check.Access} {check.Segment}</code>
-        </div>
-        {check.Rule ? <p>
-          By <code>{check.Rule} {JSON.stringify(check.RuleSegment)}: {check.RulePolicy}</code> in line {check.Line} of{" "}
-          <a href={page("acls", "policies", check.PolicyID ?? "")}>{check.PolicyName}</a>
-        </p> : <p>No rule matches, so the default policy decides: {answer.DefaultPolicy}.</p>}
-        {!check.Allow && check.Remedy && <Copyable text={check.Remedy} />}
-      </li>)}</ul>
-      <details><summary>Command line</summary><CommandLines call={answer.call} /></details>
-    </>}
-  </>;
+  return (
+    <>
+      <Form action="Explain" submit={explain}>
+        <Field label="Accessor ID" placeholder="your own token" value={accessor} set={setAccessor} />
+        <Field
+          label="Right or request"
+          required
+          placeholder="key write app/port, or PUT /v1/kv/app/port"
+          value={question}
+          set={setQuestion}
+        />
+      </Form>
+      {answer && (
+        <>
+          <ul className="checks">
+            {answer.Checks.map((check, place) => (
+              <li key={place}>
+                <div className="bar">
+                  <Status health={check.Allow ? "passing" : "critical"}>{check.Allow ? "Allowed" : "Denied"}</Status>
+                  <code>
+                    {check.Resource}:{check.Access} {check.Segment}
+                  </code>
+                </div>
+                {check.Rule ? (
+                  <p>
+                    By{" "}
+                    <code>
+                      {check.Rule} {JSON.stringify(check.RuleSegment)}: {check.RulePolicy}
+                    </code>{" "}
+                    in line {check.Line} of{" "}
+                    <a href={page("acls", "policies", check.PolicyID ?? "")}>{check.PolicyName}</a>
+                  </p>
+                ) : (
+                  <p>No rule matches, so the default policy decides: {answer.DefaultPolicy}.</p>
+                )}
+                {!check.Allow && check.Remedy && <Copyable text={check.Remedy} />}
+              </li>
+            ))}
+          </ul>
+          <details>
+            <summary>Command line</summary>
+            <CommandLines call={answer.call} />
+          </details>
+        </>
+      )}
+    </>
+  );
 }

@@ -9,7 +9,8 @@ import { Loaded } from "../../parts/Loaded";
 import { Split } from "../../parts/Page";
 import { page } from "../../shell/route";
 
-interface Description<Stored, Draft> extends Pick<Kind<Stored, Draft>, "title" | "draft" | "text" | "View" | "Form" | "Dependents"> {
+interface Description<Stored, Draft>
+  extends Pick<Kind<Stored, Draft>, "title" | "draft" | "text" | "View" | "Form" | "Dependents"> {
   /** As paths and commands have them. */
   singular: string;
   plural: string;
@@ -26,12 +27,20 @@ interface Description<Stored, Draft> extends Pick<Kind<Stored, Draft>, "title" |
   purpose: string;
 }
 
-export interface Collection { plural: string; list: Call; purpose: string; View(props: { id?: string }): JSX.Element }
+export interface Collection {
+  plural: string;
+  list: Call;
+  purpose: string;
+  View(props: { id?: string }): JSX.Element;
+}
 
 /** Tokens, policies, roles, auth methods and binding rules have the same routes and commands. */
 export function collection<Stored, Draft>(about: Description<Stored, Draft>): Collection {
   const { singular, plural, purpose, id: idOf } = about;
-  const call = (verb: string, id: string) => ({ path: url`/v1/acl/${singular}/${id}`, cli: [`acl ${singular} ${verb}`, `-${about.flag}=${id}`] });
+  const call = (verb: string, id: string) => ({
+    path: url`/v1/acl/${singular}/${id}`,
+    cli: [`acl ${singular} ${verb}`, `-${about.flag}=${id}`],
+  });
   const list = { path: `/v1/acl/${plural}`, cli: [`acl ${singular} list`] };
   const kind: Kind<Stored, Draft> = {
     ...about,
@@ -39,31 +48,76 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
     listPage: () => page("acls", plural),
     right: (): Right => ["acl"],
     save(draft, over) {
-      const { path, cli } = over ? call("update", idOf(over)) : { path: `/v1/acl/${singular}`, cli: [`acl ${singular} create`] };
+      const { path, cli } = over
+        ? call("update", idOf(over))
+        : { path: `/v1/acl/${singular}`, cli: [`acl ${singular} create`] };
       return { method: "PUT", path, body: about.body(draft), cli: about.flags && [...cli, ...about.flags(draft)] };
     },
     page: (_, answer) => page("acls", plural, answer ? idOf(answer) : ""),
     remove: (stored) => ({ method: "DELETE", ...call("delete", idOf(stored)) }),
   };
   function View({ id }: { id?: string }): JSX.Element {
-    const detail = id === "create" ? <Creation kind={kind} initial={about.initial} /> : id && <Editable kind={kind} read={call("read", id)} />;
-    return <Split detail={detail}>
-      <Loaded live={useLive<Stored[]>(list.path)}>{(all) =>
-        <SearchedList label={plural.replace("-", " ")} items={[...(all ?? [])].sort((a, b) => about.title(a).localeCompare(about.title(b)))}
-          id={idOf} text={(one) => dotted(idOf(one), about.title(one), about.detail(one))} empty={<>Create one here, or with <code>consul acl {singular} create</code></>}
-          filters={<IfAllowed right={["acl"]}><a className="button" href={page("acls", plural, "create")}>New {kind.noun}</a></IfAllowed>}
-          row={(one) => ({ to: page("acls", plural, idOf(one)) + location.search, name: about.title(one), detail: about.detail(one) })} />
-      }</Loaded>
-    </Split>;
+    const detail =
+      id === "create" ? (
+        <Creation kind={kind} initial={about.initial} />
+      ) : (
+        id && <Editable kind={kind} read={call("read", id)} />
+      );
+    return (
+      <Split detail={detail}>
+        <Loaded live={useLive<Stored[]>(list.path)}>
+          {(all) => (
+            <SearchedList
+              label={plural.replace("-", " ")}
+              items={[...(all ?? [])].sort((a, b) => about.title(a).localeCompare(about.title(b)))}
+              id={idOf}
+              text={(one) => dotted(idOf(one), about.title(one), about.detail(one))}
+              empty={
+                <>
+                  Create one here, or with <code>consul acl {singular} create</code>
+                </>
+              }
+              filters={
+                <IfAllowed right={["acl"]}>
+                  <a className="button" href={page("acls", plural, "create")}>
+                    New {kind.noun}
+                  </a>
+                </IfAllowed>
+              }
+              row={(one) => ({
+                to: page("acls", plural, idOf(one)) + location.search,
+                name: about.title(one),
+                detail: about.detail(one),
+              })}
+            />
+          )}
+        </Loaded>
+      </Split>
+    );
   }
   return { plural, list, purpose, View };
 }
 
 /** Names the tokens, roles or rules that some lists of the API hold. `paths` are by the noun of their elements. */
 export function Users({ paths, fate }: { paths: Record<string, string>; fate: string }): JSX.Element {
-  const live = useEach<{ Name?: string; Description?: string; AccessorID?: string; ID?: string }[]>(Object.values(paths));
-  return <Loaded live={live}>{(lists) => Object.entries(paths).map(([noun, path]) => {
-    const names = (lists?.get(path) ?? []).map((one) => one.Name || one.Description || one.AccessorID || one.ID);
-    return <p key={noun}>{count(names.length, noun)} {fate}{names.length > 0 && ": "}{names.slice(0, 20).join(", ")}{names.length > 20 ? ", …" : "."}</p>;
-  })}</Loaded>;
+  const live = useEach<{ Name?: string; Description?: string; AccessorID?: string; ID?: string }[]>(
+    Object.values(paths),
+  );
+  return (
+    <Loaded live={live}>
+      {(lists) =>
+        Object.entries(paths).map(([noun, path]) => {
+          const names = (lists?.get(path) ?? []).map((one) => one.Name || one.Description || one.AccessorID || one.ID);
+          return (
+            <p key={noun}>
+              {count(names.length, noun)} {fate}
+              {names.length > 0 && ": "}
+              {names.slice(0, 20).join(", ")}
+              {names.length > 20 ? ", …" : "."}
+            </p>
+          );
+        })
+      }
+    </Loaded>
+  );
 }

@@ -4,39 +4,75 @@ import { Code } from "../../parts/Code";
 import { FormProps } from "../../parts/Editable";
 import { collection, Users } from "./collection";
 
-interface AuthMethod { Name: string; Type: string; Description?: string }
-interface BindingRule { ID: string; AuthMethod: string; BindType: string; BindName: string; Selector?: string }
-interface Draft { text: string }
+interface AuthMethod {
+  Name: string;
+  Type: string;
+  Description?: string;
+}
+interface BindingRule {
+  ID: string;
+  AuthMethod: string;
+  BindType: string;
+  BindName: string;
+  Selector?: string;
+}
+interface Draft {
+  text: string;
+}
 
-const withoutSecrets = (name: string, value: unknown) => (/Secret$|^ServiceAccountJWT$/.test(name) ? "(shown when editing)" : value);
+const withoutSecrets = (name: string, value: unknown) =>
+  /Secret$|^ServiceAccountJWT$/.test(name) ? "(shown when editing)" : value;
 
 const asJSON = {
   draft: (stored: object): Draft => ({ text: json(authored(stored)) }),
   text: ({ text }: Draft) => text,
   body: ({ text }: Draft): unknown => JSON.parse(text),
-  View: ({ stored }: { stored: object }) => <Code label="Definition" language="JSON" text={JSON.stringify(authored(stored), withoutSecrets, 2)} />,
-  Form: ({ draft, set, problem }: FormProps<Draft>) =>
-    <Code label="Definition" language="JSON" text={draft.text} set={(text) => set({ text })} problem={problem} />,
+  View: ({ stored }: { stored: object }) => (
+    <Code label="Definition" language="JSON" text={JSON.stringify(authored(stored), withoutSecrets, 2)} />
+  ),
+  Form: ({ draft, set, problem }: FormProps<Draft>) => (
+    <Code label="Definition" language="JSON" text={draft.text} set={(text) => set({ text })} problem={problem} />
+  ),
 };
 
 export const authMethods = collection<AuthMethod, Draft>({
   ...asJSON,
-  singular: "auth-method", plural: "auth-methods", flag: "name", purpose: "Auth methods exchange an identity from elsewhere for a token.",
+  singular: "auth-method",
+  plural: "auth-methods",
+  flag: "name",
+  purpose: "Auth methods exchange an identity from elsewhere for a token.",
   id: ({ Name }) => Name,
   title: ({ Name }) => Name,
   detail: ({ Type, Description }) => dotted(Type, Description),
   occupied: ({ text }) => url`/v1/acl/auth-method/${JSON.parse(text).Name}`,
   initial: asJSON.draft({
-    Name: "", Type: "oidc", MaxTokenTTL: "8h",
-    Config: { OIDCDiscoveryURL: "", OIDCClientID: "", OIDCClientSecret: "", AllowedRedirectURIs: [`${location.origin}${agent.root}oidc/callback`] },
+    Name: "",
+    Type: "oidc",
+    MaxTokenTTL: "8h",
+    Config: {
+      OIDCDiscoveryURL: "",
+      OIDCClientID: "",
+      OIDCClientSecret: "",
+      AllowedRedirectURIs: [`${location.origin}${agent.root}oidc/callback`],
+    },
   }),
-  Dependents: ({ stored: { Name } }) => <Users fate="will be deleted with it"
-    paths={{ token: url`/v1/acl/tokens?authmethod=${Name}`, "binding rule": url`/v1/acl/binding-rules?authmethod=${Name}` }} />,
+  Dependents: ({ stored: { Name } }) => (
+    <Users
+      fate="will be deleted with it"
+      paths={{
+        token: url`/v1/acl/tokens?authmethod=${Name}`,
+        "binding rule": url`/v1/acl/binding-rules?authmethod=${Name}`,
+      }}
+    />
+  ),
 });
 
 export const bindingRules = collection<BindingRule, Draft>({
   ...asJSON,
-  singular: "binding-rule", plural: "binding-rules", flag: "id", purpose: "Binding rules say what a login is granted.",
+  singular: "binding-rule",
+  plural: "binding-rules",
+  flag: "id",
+  purpose: "Binding rules say what a login is granted.",
   id: ({ ID }) => ID,
   title: ({ AuthMethod, BindType, BindName }) => `${AuthMethod} → ${BindType} ${BindName}`,
   detail: ({ Selector }) => Selector || "everybody",

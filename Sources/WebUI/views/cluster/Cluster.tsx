@@ -9,25 +9,53 @@ import { Page, Section } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 
-interface Member { Name: string; Addr: string; Port: number; Status: number; Tags: Record<string, string | undefined> }
-interface Autopilot { FailureTolerance: number; Servers: Record<string, { Healthy: boolean; LastContact: string; Version: string } | undefined> }
+interface Member {
+  Name: string;
+  Addr: string;
+  Port: number;
+  Status: number;
+  Tags: Record<string, string | undefined>;
+}
+interface Autopilot {
+  FailureTolerance: number;
+  Servers: Record<string, { Healthy: boolean; LastContact: string; Version: string } | undefined>;
+}
 
 /** By Serf's numbers. */
-const states: [string, Health][] = [["unknown", "warning"], ["alive", "passing"], ["leaving", "warning"], ["left", "warning"], ["failed", "critical"]];
+const states: [string, Health][] = [
+  ["unknown", "warning"],
+  ["alive", "passing"],
+  ["leaving", "warning"],
+  ["left", "warning"],
+  ["failed", "critical"],
+];
 const state = (member: Member) => states[member.Status] ?? states[0];
 
 /** Of another datacenter, an agent knows the servers at most. */
 function Members(): JSX.Element {
   const isOwn = datacenter.value === agent.datacenter;
-  return <Loaded live={useLive<Member[]>(isOwn ? "/v1/agent/members" : "/v1/agent/members?wan=1")}>{(all) =>
-    <SearchedList label="members" items={worstFirst(all?.filter(({ Tags }) => Tags.dc === datacenter.value) ?? [], (one) => state(one)[1])}
-      id={({ Name }) => Name} text={(one) => dotted(one.Name, one.Addr, state(one)[0])} reorders empty="Your token may read no node."
-      row={(one) => ({
-        to: page("nodes", isOwn ? one.Name : one.Name.replace(/\.[^.]*$/, "")), name: one.Name, version: one.Status,
-        state: <Status health={state(one)[1]}>{state(one)[0]}</Status>,
-        detail: dotted(hostPort(one.Addr, one.Port), one.Tags.role === "consul" ? "server" : "client"), aside: one.Tags.build?.split(":")[0],
-      })} />
-  }</Loaded>;
+  return (
+    <Loaded live={useLive<Member[]>(isOwn ? "/v1/agent/members" : "/v1/agent/members?wan=1")}>
+      {(all) => (
+        <SearchedList
+          label="members"
+          items={worstFirst(all?.filter(({ Tags }) => Tags.dc === datacenter.value) ?? [], (one) => state(one)[1])}
+          id={({ Name }) => Name}
+          text={(one) => dotted(one.Name, one.Addr, state(one)[0])}
+          reorders
+          empty="Your token may read no node."
+          row={(one) => ({
+            to: page("nodes", isOwn ? one.Name : one.Name.replace(/\.[^.]*$/, "")),
+            name: one.Name,
+            version: one.Status,
+            state: <Status health={state(one)[1]}>{state(one)[0]}</Status>,
+            detail: dotted(hostPort(one.Addr, one.Port), one.Tags.role === "consul" ? "server" : "client"),
+            aside: one.Tags.build?.split(":")[0],
+          })}
+        />
+      )}
+    </Loaded>
+  );
 }
 
 export function Cluster(): JSX.Element {
@@ -38,25 +66,56 @@ export function Cluster(): JSX.Element {
   const autopilot = health.failure ? undefined : health.value;
   const servers = raft.value?.Servers ?? [];
   const quorum = (servers.filter(({ Voter }) => Voter).length >> 1) + 1;
-  return <Page title="Cluster" call={{ path, cli: ["operator raft list-peers", "-stale"] }}
-    summary={raft.value && dotted(count(servers.length, "server"), autopilot && `${autopilot.FailureTolerance || "none"} may fail`)}>
-    {raft.value && !servers.some(({ Leader }) => Leader) && <p className="banner critical" role="alert">
-      There is no leader, so nothing can be written. An election needs {count(quorum, "voter")} that can reach each other.
-    </p>}
-    <Section title="Raft">
-      <Loaded live={raft}>{() =>
-        <List label="servers" items={servers} id={({ ID }) => ID} empty={<p className="muted">The servers have not formed a cluster yet.</p>}
-          row={({ ID, Node, Address, Leader, Voter, LastIndex }) => {
-            const [known, role] = [autopilot?.Servers[ID], Leader ? "leader" : Voter ? "follower" : "non-voter"];
-            const isIll = known?.Healthy === false;
-            return {
-              to: page("nodes", Node), name: Node, version: role, aside: known?.Version ?? "",
-              state: known ? <Status health={isIll ? "critical" : "passing"}>{isIll ? `unhealthy ${role}` : role}</Status> : role,
-              detail: dotted(Address, LastIndex && `index ${LastIndex.toLocaleString()}`, !Leader && known && `last contact ${known.LastContact}`),
-            };
-          }} />
-      }</Loaded>
-    </Section>
-    <Section title="Members"><Members /></Section>
-  </Page>;
+  return (
+    <Page
+      title="Cluster"
+      call={{ path, cli: ["operator raft list-peers", "-stale"] }}
+      summary={
+        raft.value &&
+        dotted(count(servers.length, "server"), autopilot && `${autopilot.FailureTolerance || "none"} may fail`)
+      }
+    >
+      {raft.value && !servers.some(({ Leader }) => Leader) && (
+        <p className="banner critical" role="alert">
+          There is no leader, so nothing can be written. An election needs {count(quorum, "voter")} that can reach each
+          other.
+        </p>
+      )}
+      <Section title="Raft">
+        <Loaded live={raft}>
+          {() => (
+            <List
+              label="servers"
+              items={servers}
+              id={({ ID }) => ID}
+              empty={<p className="muted">The servers have not formed a cluster yet.</p>}
+              row={({ ID, Node, Address, Leader, Voter, LastIndex }) => {
+                const [known, role] = [autopilot?.Servers[ID], Leader ? "leader" : Voter ? "follower" : "non-voter"];
+                const isIll = known?.Healthy === false;
+                return {
+                  to: page("nodes", Node),
+                  name: Node,
+                  version: role,
+                  aside: known?.Version ?? "",
+                  state: known ? (
+                    <Status health={isIll ? "critical" : "passing"}>{isIll ? `unhealthy ${role}` : role}</Status>
+                  ) : (
+                    role
+                  ),
+                  detail: dotted(
+                    Address,
+                    LastIndex && `index ${LastIndex.toLocaleString()}`,
+                    !Leader && known && `last contact ${known.LastContact}`,
+                  ),
+                };
+              }}
+            />
+          )}
+        </Loaded>
+      </Section>
+      <Section title="Members">
+        <Members />
+      </Section>
+    </Page>
+  );
 }

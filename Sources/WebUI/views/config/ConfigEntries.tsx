@@ -14,19 +14,44 @@ export function ConfigEntries({ path: [kind, name] }: { path: string[] }): JSX.E
   const live = useEach<Entry[]>(kindPaths);
   const entries = kindPaths.flatMap((path) => live.value?.get(path) ?? []);
   const listed = name ? kind : "service-defaults";
-  const detail = kind === "create" ? <Creation kind={entry} initial={template("service-defaults")} />
-    : name && <Editable kind={entry} read={readEntry(kind, name)} />;
-  return <Page title="Config entries" summary={live.value && count(entries.length, "entry", "entries")}
-    call={{ path: url`/v1/config/${listed}`, cli: ["config list", `-kind=${listed}`] }}
-    actions={<IfAllowed right={useMayWrite(["mesh"]) ? ["mesh"] : ["service", name]}>
-      <a className="button" href={page("config", "create")}>New entry</a>
-    </IfAllowed>}>
-    <Split detail={detail}>
-      <Loaded live={live}>{() =>
-        <SearchedList label="config entries" items={entries} id={entry.title} text={entry.title}
-          empty="They set protocols, routes and gateways of the service mesh. Most begin with service-defaults."
-          row={(one) => ({ to: page("config", one.Kind, nameOf(one)) + location.search, name: nameOf(one), detail: one.Kind, version: one.ModifyIndex })} />
-      }</Loaded>
-    </Split>
-  </Page>;
+  const detail =
+    kind === "create" ? (
+      <Creation kind={entry} initial={template("service-defaults")} />
+    ) : (
+      name && <Editable kind={entry} read={readEntry(kind, name)} />
+    );
+  return (
+    <Page
+      title="Config entries"
+      summary={live.value && count(entries.length, "entry", "entries")}
+      call={{ path: url`/v1/config/${listed}`, cli: ["config list", `-kind=${listed}`] }}
+      actions={
+        <IfAllowed right={useMayWrite(["mesh"]) ? ["mesh"] : ["service", name]}>
+          <a className="button" href={page("config", "create")}>
+            New entry
+          </a>
+        </IfAllowed>
+      }
+    >
+      <Split detail={detail}>
+        <Loaded live={live}>
+          {() => (
+            <SearchedList
+              label="config entries"
+              items={entries}
+              id={entry.title}
+              text={entry.title}
+              empty="They set protocols, routes and gateways of the service mesh. Most begin with service-defaults."
+              row={(one) => ({
+                to: page("config", one.Kind, nameOf(one)) + location.search,
+                name: nameOf(one),
+                detail: one.Kind,
+                version: one.ModifyIndex,
+              })}
+            />
+          )}
+        </Loaded>
+      </Split>
+    </Page>
+  );
 }

@@ -7,17 +7,27 @@ import { Kind } from "../../parts/Editable";
 import { Choice } from "../../parts/Form";
 import { page } from "../../shell/route";
 
-export interface Entry { Kind: string; Name?: string; ModifyIndex: number; Status?: unknown }
+export interface Entry {
+  Kind: string;
+  Name?: string;
+  ModifyIndex: number;
+  Status?: unknown;
+}
 
 /** What a new entry of each kind begins with. */
 const templates: Record<string, object> = {
   "service-defaults": { Protocol: "http" },
   "service-router": { Routes: [{ Match: { HTTP: { PathPrefix: "/" } }, Destination: { Service: "" } }] },
-  "service-splitter": { Splits: [{ Weight: 90, ServiceSubset: "v1" }, { Weight: 10, ServiceSubset: "v2" }] },
+  "service-splitter": {
+    Splits: [
+      { Weight: 90, ServiceSubset: "v1" },
+      { Weight: 10, ServiceSubset: "v2" },
+    ],
+  },
   "service-resolver": { Subsets: { v1: { Filter: "Service.Meta.version == v1" } } },
   "service-intentions": { Sources: [{ Name: "", Action: "allow" }] },
   "proxy-defaults": { Name: "global", Config: { protocol: "http" } },
-  "mesh": { Name: undefined, TransparentProxy: { MeshDestinationsOnly: false } },
+  mesh: { Name: undefined, TransparentProxy: { MeshDestinationsOnly: false } },
   "api-gateway": { Listeners: [{ Name: "http", Port: 8080, Protocol: "http" }] },
   "http-route": { Parents: [{ Kind: "api-gateway", Name: "" }], Rules: [{ Services: [{ Name: "" }] }] },
   "tcp-route": { Parents: [{ Kind: "api-gateway", Name: "" }], Services: [{ Name: "" }] },
@@ -30,47 +40,84 @@ const templates: Record<string, object> = {
 };
 
 export const kindPaths = Object.keys(templates).map((kind) => `/v1/config/${kind}?stale`);
-export const template = (kind: string): { kind: string; text: string } => ({ kind, text: json({ Kind: kind, Name: "", ...templates[kind] }) });
+export const template = (kind: string): { kind: string; text: string } => ({
+  kind,
+  text: json({ Kind: kind, Name: "", ...templates[kind] }),
+});
 export const nameOf = (entry: Entry): string => entry.Name ?? entry.Kind;
-export const readEntry = (kind: string, name: string): Call =>
-  ({ path: url`/v1/config/${kind}/${name}`, cli: ["config read", `-kind=${kind}`, `-name=${name}`] });
+export const readEntry = (kind: string, name: string): Call => ({
+  path: url`/v1/config/${kind}/${name}`,
+  cli: ["config read", `-kind=${kind}`, `-name=${name}`],
+});
 
 const title = (entry: Entry) => `${entry.Kind}/${nameOf(entry)}`;
 const path = (entry: Entry) => readEntry(entry.Kind, nameOf(entry)).path;
 
 function Dependents({ stored }: { stored: Entry }): JSX.Element {
-  const others = [...(useEach<Entry[]>(kindPaths).value?.values() ?? [])].flatMap((list) => list ?? [])
-    .filter((other) => title(other) !== title(stored) && JSON.stringify(other).includes(`:${JSON.stringify(nameOf(stored))}`));
-  return <>
-    Proxies follow at once. The servers refuse if another entry would become invalid.
-    {others.length > 0 && <p>These entries also name {nameOf(stored)}: {others.map(title).join(", ")}.</p>}
-  </>;
+  const others = [...(useEach<Entry[]>(kindPaths).value?.values() ?? [])]
+    .flatMap((list) => list ?? [])
+    .filter(
+      (other) => title(other) !== title(stored) && JSON.stringify(other).includes(`:${JSON.stringify(nameOf(stored))}`),
+    );
+  return (
+    <>
+      Proxies follow at once. The servers refuse if another entry would become invalid.
+      {others.length > 0 && (
+        <p>
+          These entries also name {nameOf(stored)}: {others.map(title).join(", ")}.
+        </p>
+      )}
+    </>
+  );
 }
 
 export const entry: Kind<Entry, { kind: string; text: string }> = {
   noun: "config entry",
   listPage: () => page("config"),
   title,
-  right: ({ Kind, Name }): Right => (Kind === "service-intentions" ? ["intention", Name] : Kind.startsWith("service-") ? ["service", Name] : ["mesh"]),
+  right: ({ Kind, Name }): Right =>
+    Kind === "service-intentions" ? ["intention", Name] : Kind.startsWith("service-") ? ["service", Name] : ["mesh"],
   draft: (stored) => ({ kind: stored.Kind, text: json({ ...authored(stored), Status: undefined }) }),
   text: ({ text }) => text,
   save({ text }, over) {
     const written: Entry = JSON.parse(text);
     if (!written?.Kind || !nameOf(written)) throw new Error("An entry needs a Kind and a Name.");
-    if (over && title(written) !== title(over)) throw new Error("Kind and Name cannot change. Create another entry instead.");
+    if (over && title(written) !== title(over))
+      throw new Error("Kind and Name cannot change. Create another entry instead.");
     const index = over?.ModifyIndex ?? 0;
-    return { method: "PUT", path: `/v1/config?cas=${index}`, body: text, cli: ["config write", "-cas", `-modify-index=${index}`, "-"] };
+    return {
+      method: "PUT",
+      path: `/v1/config?cas=${index}`,
+      body: text,
+      cli: ["config write", "-cas", `-modify-index=${index}`, "-"],
+    };
   },
   occupied: ({ text }) => path(JSON.parse(text)),
   page: ({ text }) => page("config", JSON.parse(text).Kind, nameOf(JSON.parse(text))),
   remove: (stored) => ({
-    method: "DELETE", path: `${path(stored)}?cas=${stored.ModifyIndex}`,
-    cli: ["config delete", `-kind=${stored.Kind}`, `-name=${nameOf(stored)}`, "-cas", `-modify-index=${stored.ModifyIndex}`],
+    method: "DELETE",
+    path: `${path(stored)}?cas=${stored.ModifyIndex}`,
+    cli: [
+      "config delete",
+      `-kind=${stored.Kind}`,
+      `-name=${nameOf(stored)}`,
+      "-cas",
+      `-modify-index=${stored.ModifyIndex}`,
+    ],
   }),
   View: ({ stored }) => <Code label="Entry" language="JSON" text={json(authored(stored))} />,
-  Form: ({ draft, set, isNew, problem }) => <>
-    {isNew && <Choice label="Start from" options={Object.keys(templates)} value={draft.kind} set={(kind) => set(template(kind))} />}
-    <Code label="Entry" language="JSON" text={draft.text} set={(text) => set({ text })} problem={problem} />
-  </>,
+  Form: ({ draft, set, isNew, problem }) => (
+    <>
+      {isNew && (
+        <Choice
+          label="Start from"
+          options={Object.keys(templates)}
+          value={draft.kind}
+          set={(kind) => set(template(kind))}
+        />
+      )}
+      <Code label="Entry" language="JSON" text={draft.text} set={(text) => set({ text })} problem={problem} />
+    </>
+  ),
   Dependents,
 };

@@ -10,19 +10,32 @@ import { Facts } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 
-interface Draft { source: string; destination: string; action: string; description: string; permissions: string }
+interface Draft {
+  source: string;
+  destination: string;
+  action: string;
+  description: string;
+  permissions: string;
+}
 
 const byRequest = "by request";
 const examplePermissions = [{ Action: "allow", HTTP: { PathPrefix: "/", Methods: ["GET"] } }];
 
-const exact = (source: string, destination: string) => url`/v1/connect/intentions/exact?source=${source}&destination=${destination}`;
-export const intentionPage = (source: string, destination: string): string => page("intentions", "exact", destination, source);
-export const readIntention = (source: string, destination: string): Call =>
-  ({ path: exact(source, destination), cli: ["intention get", ...names(source, destination)] });
+const exact = (source: string, destination: string) =>
+  url`/v1/connect/intentions/exact?source=${source}&destination=${destination}`;
+export const intentionPage = (source: string, destination: string): string =>
+  page("intentions", "exact", destination, source);
+export const readIntention = (source: string, destination: string): Call => ({
+  path: exact(source, destination),
+  cli: ["intention get", ...names(source, destination)],
+});
 
 export const intentionDraft = (stored: Intention): Draft => ({
-  source: stored.SourceName, destination: stored.DestinationName, action: stored.Action ?? byRequest,
-  description: stored.Description ?? "", permissions: json(stored.Permissions ?? examplePermissions),
+  source: stored.SourceName,
+  destination: stored.DestinationName,
+  action: stored.Action ?? byRequest,
+  description: stored.Description ?? "",
+  permissions: json(stored.Permissions ?? examplePermissions),
 });
 
 export function Verdict({ intention: { Action } }: { intention: Intention }): JSX.Element {
@@ -30,21 +43,51 @@ export function Verdict({ intention: { Action } }: { intention: Intention }): JS
 }
 
 export function useServiceNames(): string[] {
-  return Object.keys(useLive<object>("/v1/catalog/services?stale", "seldom").value ?? {}).filter((name) => !name.endsWith("-sidecar-proxy"));
+  return Object.keys(useLive<object>("/v1/catalog/services?stale", "seldom").value ?? {}).filter(
+    (name) => !name.endsWith("-sidecar-proxy"),
+  );
 }
 
 function IntentionForm({ draft, set, isNew, problem }: FormProps<Draft>): JSX.Element {
   const services = ["*", ...useServiceNames()];
-  return <>
-    {isNew && <div className="bar fields">
-      <Field label="Source" required suggestions={services} value={draft.source} set={(source) => set({ source })} />
-      <Field label="Destination" required suggestions={services} value={draft.destination} set={(destination) => set({ destination })} />
-    </div>}
-    <Choice label="Action" options={["allow", "deny", byRequest]} value={draft.action} set={(action) => set({ action })} />
-    {draft.action === byRequest &&
-      <Code label="Permissions" language="JSON" text={draft.permissions} set={(permissions) => set({ permissions })} problem={problem} />}
-    <Field label="Description" value={draft.description} set={(description) => set({ description })} />
-  </>;
+  return (
+    <>
+      {isNew && (
+        <div className="bar fields">
+          <Field
+            label="Source"
+            required
+            suggestions={services}
+            value={draft.source}
+            set={(source) => set({ source })}
+          />
+          <Field
+            label="Destination"
+            required
+            suggestions={services}
+            value={draft.destination}
+            set={(destination) => set({ destination })}
+          />
+        </div>
+      )}
+      <Choice
+        label="Action"
+        options={["allow", "deny", byRequest]}
+        value={draft.action}
+        set={(action) => set({ action })}
+      />
+      {draft.action === byRequest && (
+        <Code
+          label="Permissions"
+          language="JSON"
+          text={draft.permissions}
+          set={(permissions) => set({ permissions })}
+          problem={problem}
+        />
+      )}
+      <Field label="Description" value={draft.description} set={(description) => set({ description })} />
+    </>
+  );
 }
 
 export const intention: Kind<Intention, Draft> = {
@@ -56,22 +99,44 @@ export const intention: Kind<Intention, Draft> = {
   text: ({ source, destination, action, description, permissions }) =>
     [`${source} → ${destination}`, action === byRequest ? permissions : action, description].filter(Boolean).join("\n"),
   save({ source, destination, action, description, permissions }, over) {
-    const body = { Description: description, ...(action === byRequest ? { Permissions: JSON.parse(permissions) } : { Action: action }) };
+    const body = {
+      Description: description,
+      ...(action === byRequest ? { Permissions: JSON.parse(permissions) } : { Action: action }),
+    };
     // By its names it would lose its ID and metadata.
-    if (over?.ID && action !== byRequest) return { method: "PUT", path: url`/v1/connect/intentions/${over.ID}`, body: { ...authored(over), ...body } };
+    if (over?.ID && action !== byRequest)
+      return { method: "PUT", path: url`/v1/connect/intentions/${over.ID}`, body: { ...authored(over), ...body } };
     return {
-      method: "PUT", path: exact(source, destination), body,
-      cli: action === byRequest || description ? undefined : ["intention create", "-replace", `-${action}`, ...names(source, destination)],
+      method: "PUT",
+      path: exact(source, destination),
+      body,
+      cli:
+        action === byRequest || description
+          ? undefined
+          : ["intention create", "-replace", `-${action}`, ...names(source, destination)],
     };
   },
   occupied: ({ source, destination }) => exact(source, destination),
   page: ({ source, destination }) => intentionPage(source, destination),
-  remove: ({ SourceName, DestinationName }) =>
-    ({ method: "DELETE", path: exact(SourceName, DestinationName), cli: ["intention delete", ...names(SourceName, DestinationName)] }),
-  View: ({ stored }) => <>
-    <Facts facts={{ Action: <Verdict intention={stored} />, Description: stored.Description, Precedence: stored.Precedence }} />
-    {stored.Permissions && <Code label="Permissions" language="JSON" text={json(stored.Permissions)} />}
-  </>,
+  remove: ({ SourceName, DestinationName }) => ({
+    method: "DELETE",
+    path: exact(SourceName, DestinationName),
+    cli: ["intention delete", ...names(SourceName, DestinationName)],
+  }),
+  View: ({ stored }) => (
+    <>
+      <Facts
+        facts={{
+          Action: <Verdict intention={stored} />,
+          Description: stored.Description,
+          Precedence: stored.Precedence,
+        }}
+      />
+      {stored.Permissions && <Code label="Permissions" language="JSON" text={json(stored.Permissions)} />}
+    </>
+  ),
   Form: IntentionForm,
-  Dependents: () => <>The next intention that matches will decide these connections, or else the default: {agent.intentions}.</>,
+  Dependents: () => (
+    <>The next intention that matches will decide these connections, or else the default: {agent.intentions}.</>
+  ),
 };

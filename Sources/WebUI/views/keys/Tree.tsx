@@ -24,23 +24,46 @@ export function Tree({ selected }: { selected: string }): JSX.Element {
   const part = useLive<string[]>(root && listing(root));
   const top = root ? part : whole;
   const folders = useEach<string[]>(showsAll ? [] : [...open].map(listing), top.index).value;
-  const below = (folder: string, keys?: string[] | null): string[] => (keys ?? []).filter((key) => key !== folder)
-    .flatMap((key) => [key, ...(open.has(key) ? below(key, folders?.get(listing(key))) : [])]);
+  const below = (folder: string, keys?: string[] | null): string[] =>
+    (keys ?? [])
+      .filter((key) => key !== folder)
+      .flatMap((key) => [key, ...(open.has(key) ? below(key, folders?.get(listing(key))) : [])]);
   const rows = showsAll
     ? [...new Set(matching(top.value ?? [], search, (key) => key).flatMap((key) => [...foldersOf(key), key]))]
     : below(root ?? "", top.value);
-  const toggle = (folder: string) => setOpen(new Set(open.has(folder) ? [...open].filter((key) => !key.startsWith(folder)) : [...open, folder]));
-  return <>
-    <div className="bar"><Search label="keys" /><Toggle name="expanded">Expand all</Toggle></div>
-    <Loaded live={top}>{() =>
-      <List label="keys" items={rows} id={(key) => key} empty={<Empty label="keys">Create one, or run <code>consul kv put config/color blue</code></Empty>}
-        row={(key) => {
-          const [parents, isFolder] = [above(key), key.endsWith("/")];
-          return {
-            to: (isFolder ? folderPage(key) : keyPage(key)) + location.search, name: key.slice(parents[parents.length - 1]?.length),
-            branch: { depth: parents.length, ...(isFolder && { isOpen: showsAll || open.has(key), toggle: () => toggle(key) }) },
-          };
-        }} />
-    }</Loaded>
-  </>;
+  const toggle = (folder: string) =>
+    setOpen(new Set(open.has(folder) ? [...open].filter((key) => !key.startsWith(folder)) : [...open, folder]));
+  return (
+    <>
+      <div className="bar">
+        <Search label="keys" />
+        <Toggle name="expanded">Expand all</Toggle>
+      </div>
+      <Loaded live={top}>
+        {() => (
+          <List
+            label="keys"
+            items={rows}
+            id={(key) => key}
+            empty={
+              <Empty label="keys">
+                Create one, or run <code>consul kv put config/color blue</code>
+              </Empty>
+            }
+            row={(key) => {
+              const [parents, isFolder] = [above(key), key.endsWith("/")];
+              return {
+                to: (isFolder ? folderPage(key) : keyPage(key)) + location.search,
+                name: key.slice(parents[parents.length - 1]?.length),
+                branch: {
+                  depth: parents.length,
+                  ...(isFolder && { isOpen: showsAll || open.has(key), toggle: () => toggle(key) }),
+                },
+              };
+            }}
+          />
+        )}
+      </Loaded>
+    </>
+  );
 }

@@ -16,7 +16,8 @@ const language = remembered("language", "Text");
 const parts = (key: string) => (/(^|\/)\.\.?(\/|$)/.test(key) ? [key] : key.split("/"));
 export const keyPath = (key: string): string => `/v1/kv/${parts(key).map(encodeURIComponent).join("/")}`;
 export const keyPage = (key: string): string => page("kv", ...parts(key), "edit");
-export const folderPage = (folder: string, action = ""): string => page("kv", ...(folder ? parts(folder.slice(0, -1)) : []), action);
+export const folderPage = (folder: string, action = ""): string =>
+  page("kv", ...(folder ? parts(folder.slice(0, -1)) : []), action);
 export const readKey = (key: string): Call => ({ path: keyPath(key), cli: ["kv get", ...names(key)] });
 
 const bytesOf = ([{ Value }]: Stored) => Uint8Array.from(atob(Value ?? ""), (character) => character.charCodeAt(0));
@@ -31,15 +32,19 @@ function textOf(stored: Stored): string | undefined {
 
 function Value({ text, note, set }: { text: string; note?: string; set?(text: string): void }): JSX.Element {
   const chosen = useStore(language);
-  return <>
-    <div className="bar">
-      <span className="muted gap">{note}</span>
-      <select aria-label="Syntax" value={chosen} onChange={({ target }) => language.set(target.value)}>
-        {Object.keys(languages).map((name) => <option key={name}>{name}</option>)}
-      </select>
-    </div>
-    <Code label="Value" text={text} language={chosen} set={set} />
-  </>;
+  return (
+    <>
+      <div className="bar">
+        <span className="muted gap">{note}</span>
+        <select aria-label="Syntax" value={chosen} onChange={({ target }) => language.set(target.value)}>
+          {Object.keys(languages).map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </div>
+      <Code label="Value" text={text} language={chosen} set={set} />
+    </>
+  );
 }
 
 export const key: Kind<Stored, { name: string; text: string }> = {
@@ -55,26 +60,59 @@ export const key: Kind<Stored, { name: string; text: string }> = {
   save({ name, text }, over) {
     const [index, flags] = [over?.[0].ModifyIndex ?? 0, over?.[0].Flags ?? 0];
     return {
-      method: "PUT", path: `${keyPath(name)}?cas=${index}&flags=${flags}`, body: text,
+      method: "PUT",
+      path: `${keyPath(name)}?cas=${index}&flags=${flags}`,
+      body: text,
       cli: ["kv put", "-cas", `-modify-index=${index}`, ...(flags ? [`-flags=${flags}`] : []), ...names(name), "-"],
     };
   },
   occupied: ({ name }) => keyPath(name),
   page: ({ name, text }) => (name.endsWith("/") && !text ? folderPage(name) : keyPage(name)),
   remove: ([{ Key, ModifyIndex }]) => ({
-    method: "DELETE", path: `${keyPath(Key)}?cas=${ModifyIndex}`, cli: ["kv delete", "-cas", `-modify-index=${ModifyIndex}`, ...names(Key)],
+    method: "DELETE",
+    path: `${keyPath(Key)}?cas=${ModifyIndex}`,
+    cli: ["kv delete", "-cas", `-modify-index=${ModifyIndex}`, ...names(Key)],
   }),
   View({ stored }) {
     const [[{ Flags, ModifyIndex, Session, Value: encoded }], text] = [stored, textOf(stored)];
-    return <>
-      <Value text={text ?? encoded ?? ""} note={dotted(
-        count(bytesOf(stored).length, "byte"), text === undefined && "not text, shown as base64", `index ${ModifyIndex}`, Flags && `flags ${Flags}`)} />
-      {Session && <p>Locked by session <a href={page("sessions", Session)}><code>{Session}</code></a></p>}
-    </>;
+    return (
+      <>
+        <Value
+          text={text ?? encoded ?? ""}
+          note={dotted(
+            count(bytesOf(stored).length, "byte"),
+            text === undefined && "not text, shown as base64",
+            `index ${ModifyIndex}`,
+            Flags && `flags ${Flags}`,
+          )}
+        />
+        {Session && (
+          <p>
+            Locked by session{" "}
+            <a href={page("sessions", Session)}>
+              <code>{Session}</code>
+            </a>
+          </p>
+        )}
+      </>
+    );
   },
-  Form: ({ draft, set, isNew }) => <>
-    {isNew && <Field label="Key" required autoFocus placeholder="folder/name" value={draft.name} set={(name) => set({ name })} />}
-    <Value text={draft.text} note="Value" set={(text) => set({ text })} />
-  </>,
-  Dependents: ({ stored: [{ Session }] }) => <>{Session && `Session ${Session} holds its lock, and loses it. `}This cannot be undone.</>,
+  Form: ({ draft, set, isNew }) => (
+    <>
+      {isNew && (
+        <Field
+          label="Key"
+          required
+          autoFocus
+          placeholder="folder/name"
+          value={draft.name}
+          set={(name) => set({ name })}
+        />
+      )}
+      <Value text={draft.text} note="Value" set={(text) => set({ text })} />
+    </>
+  ),
+  Dependents: ({ stored: [{ Session }] }) => (
+    <>{Session && `Session ${Session} holds its lock, and loses it. `}This cannot be undone.</>
+  ),
 };

@@ -1,7 +1,11 @@
 import { useMemo } from "react";
 import { useLive } from "../../data/live";
 
-interface Coordinate { Vec: number[]; Height: number; Adjustment: number }
+interface Coordinate {
+  Vec: number[];
+  Height: number;
+  Adjustment: number;
+}
 
 /** In milliseconds (Consul documentation, "Network coordinates"). */
 function distance(a: Coordinate, b: Coordinate): number {
@@ -15,10 +19,14 @@ export function useRoundTrips(from: string): Map<string, number> {
   const all = useLive<{ Node: string; Coord: Coordinate }[]>("/v1/coordinate/nodes?stale", "seldom").value;
   return useMemo(() => {
     const own = all?.find(({ Node }) => Node === from);
-    const times = own && all?.filter((other) => other !== own).map(({ Node, Coord }) => [Node, distance(own.Coord, Coord)] as const);
+    const times =
+      own &&
+      all?.filter((other) => other !== own).map(({ Node, Coord }) => [Node, distance(own.Coord, Coord)] as const);
     return new Map(times?.sort((a, b) => a[1] - b[1]));
   }, [all, from]);
 }
 
 export const milliseconds = (time?: number): string =>
-  time === undefined ? "" : `${time.toLocaleString(undefined, { minimumFractionDigits: 2, maximumFractionDigits: 2 })} ms`;
+  time === undefined
+    ? ""
+    : `${time.toLocaleString(undefined, { minimumFractionDigits: 2, maximumFractionDigits: 2 })} ms`;

@@ -13,53 +13,112 @@ import { ServiceStatus } from "../services/ServiceStatus";
 import { ImportedService } from "./ImportedService";
 
 interface Peering {
-  Name: string; State: string; PeerServerAddresses?: string[]; ManualServerAddresses?: string[]; Remote?: { Datacenter?: string };
-  StreamStatus: { ImportedServices: string[] | null; ExportedServices: string[] | null; LastReceive?: string | null; Problem?: string };
+  Name: string;
+  State: string;
+  PeerServerAddresses?: string[];
+  ManualServerAddresses?: string[];
+  Remote?: { Datacenter?: string };
+  StreamStatus: {
+    ImportedServices: string[] | null;
+    ExportedServices: string[] | null;
+    LastReceive?: string | null;
+    Problem?: string;
+  };
 }
 
 const health = ({ State, StreamStatus }: Peering): Health =>
   State === "FAILING" ? "critical" : State === "ACTIVE" && !StreamStatus.Problem ? "passing" : "warning";
-const State = ({ peering }: { peering: Peering }) => <Status health={health(peering)}>{peering.State.toLowerCase()}</Status>;
+const State = ({ peering }: { peering: Peering }) => (
+  <Status health={health(peering)}>{peering.State.toLowerCase()}</Status>
+);
 
 function Imports({ peer }: { peer: string }): JSX.Element {
-  return <Loaded live={useLive<ServiceSummary[]>(url`/v1/internal/ui/services?stale&peer=${peer}`)}>{(all) =>
-    <List label="imported services" items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], serviceHealth)} id={({ Name }) => Name} reorders
-      empty={<p className="muted">None. The other cluster decides what it exports.</p>}
-      row={(service) => ({
-        to: page("peers", peer, service.Name), name: service.Name, state: <ServiceStatus service={service} />,
-        detail: `${service.Name}.service.${peer}.peer`, version: serviceHealth(service),
-      })} />
-  }</Loaded>;
+  return (
+    <Loaded live={useLive<ServiceSummary[]>(url`/v1/internal/ui/services?stale&peer=${peer}`)}>
+      {(all) => (
+        <List
+          label="imported services"
+          items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], serviceHealth)}
+          id={({ Name }) => Name}
+          reorders
+          empty={<p className="muted">None. The other cluster decides what it exports.</p>}
+          row={(service) => ({
+            to: page("peers", peer, service.Name),
+            name: service.Name,
+            state: <ServiceStatus service={service} />,
+            detail: `${service.Name}.service.${peer}.peer`,
+            version: serviceHealth(service),
+          })}
+        />
+      )}
+    </Loaded>
+  );
 }
 
 function Detail({ peering }: { peering: Peering }): JSX.Element {
   const { Name, StreamStatus } = peering;
   const addresses = dotted(...(peering.ManualServerAddresses ?? peering.PeerServerAddresses ?? []));
-  return <>
-    <div className="bar"><h2 className="gap">{Name}</h2><a className="button plain back" href={page("peers")}>Close</a></div>
-    {StreamStatus.Problem && <p className={`banner ${health(peering)}`} role="alert">{StreamStatus.Problem}</p>}
-    <Facts facts={{
-      State: <State peering={peering} />, Role: addresses ? `dials ${addresses}` : "accepts the connection",
-      Datacenter: peering.Remote?.Datacenter, "Last message": moment(StreamStatus.LastReceive ?? undefined),
-    }} />
-    <Section title="Imported services"><Imports peer={Name} /></Section>
-    <div className="bar">
-      <IfAllowed right={["peering"]}>
-        <Removal subject={Name} done={() => go(page("peers"))}
-          call={{ method: "DELETE", path: url`/v1/peering/${Name}`, cli: ["peering delete", `-name=${Name}`] }}>
-          Both clusters lose the services that they import from each other. Peering them again takes a new token.
-        </Removal>
-      </IfAllowed>
-    </div>
-  </>;
+  return (
+    <>
+      <div className="bar">
+        <h2 className="gap">{Name}</h2>
+        <a className="button plain back" href={page("peers")}>
+          Close
+        </a>
+      </div>
+      {StreamStatus.Problem && (
+        <p className={`banner ${health(peering)}`} role="alert">
+          {StreamStatus.Problem}
+        </p>
+      )}
+      <Facts
+        facts={{
+          State: <State peering={peering} />,
+          Role: addresses ? `dials ${addresses}` : "accepts the connection",
+          Datacenter: peering.Remote?.Datacenter,
+          "Last message": moment(StreamStatus.LastReceive ?? undefined),
+        }}
+      />
+      <Section title="Imported services">
+        <Imports peer={Name} />
+      </Section>
+      <div className="bar">
+        <IfAllowed right={["peering"]}>
+          <Removal
+            subject={Name}
+            done={() => go(page("peers"))}
+            call={{ method: "DELETE", path: url`/v1/peering/${Name}`, cli: ["peering delete", `-name=${Name}`] }}
+          >
+            Both clusters lose the services that they import from each other. Peering them again takes a new token.
+          </Removal>
+        </IfAllowed>
+      </div>
+    </>
+  );
 }
 
 function Exports(): JSX.Element {
-  return <Loaded live={useLive<{ Service: string; Consumers: { Peers?: string[] } }[]>("/v1/exported-services", "seldom")}>{(exported) =>
-    <List label="exported services" items={exported ?? []} id={({ Service }) => Service}
-      empty={<p className="muted">None. An <code>exported-services</code> entry in <a href={page("config")}>Config</a> names them.</p>}
-      row={({ Service, Consumers }) => ({ to: page("services", Service), name: Service, detail: `to ${Consumers.Peers?.join(", ")}` })} />
-  }</Loaded>;
+  return (
+    <Loaded live={useLive<{ Service: string; Consumers: { Peers?: string[] } }[]>("/v1/exported-services", "seldom")}>
+      {(exported) => (
+        <List
+          label="exported services"
+          items={exported ?? []}
+          id={({ Service }) => Service}
+          empty={
+            <p className="muted">
+              None. An <code>exported-services</code> entry in <a href={page("config")}>Config</a> names them.
+            </p>
+          }
+          row={({ Service, Consumers }) => ({
+            to: page("services", Service),
+            name: Service,
+            detail: `to ${Consumers.Peers?.join(", ")}`,
+          })}
+        />
+      )}
+    </Loaded>
+  );
 }
 
 export function Peers({ path: [name, service] }: { path: string[] }): JSX.Element {
@@ -68,21 +127,53 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
   const live = useLive<Peering[]>(service ? undefined : path);
   if (service) return <ImportedService peer={name} name={service} />;
   const open = live.value?.find(({ Name }) => Name === name);
-  const detail = open ? <Detail key={name} peering={open} /> : name && live.value && <Notice title="No such peering">It may have been deleted.</Notice>;
-  return <Page title="Peers" call={{ path, cli: ["peering list"] }} summary="The clusters with which this one shares services.">
-    <Split detail={detail}>
-      <Loaded live={live}>{(all) =>
-        <SearchedList label="peerings" items={worstFirst(all ?? [], health)} id={({ Name }) => Name} text={({ Name, State }) => dotted(Name, State)}
-          reorders empty={<>Begin one with <code>consul peering generate-token -name=NAME</code></>}
-          row={(peering) => {
-            const { Problem, ImportedServices, ExportedServices } = peering.StreamStatus;
-            return {
-              to: page("peers", peering.Name) + location.search, name: peering.Name, state: <State peering={peering} />, version: peering.State,
-              detail: Problem || dotted(count(ImportedServices?.length ?? 0, "import"), count(ExportedServices?.length ?? 0, "export")),
-            };
-          }} />
-      }</Loaded>
-      <Section title="Exported services"><Exports /></Section>
-    </Split>
-  </Page>;
+  const detail = open ? (
+    <Detail key={name} peering={open} />
+  ) : (
+    name && live.value && <Notice title="No such peering">It may have been deleted.</Notice>
+  );
+  return (
+    <Page
+      title="Peers"
+      call={{ path, cli: ["peering list"] }}
+      summary="The clusters with which this one shares services."
+    >
+      <Split detail={detail}>
+        <Loaded live={live}>
+          {(all) => (
+            <SearchedList
+              label="peerings"
+              items={worstFirst(all ?? [], health)}
+              id={({ Name }) => Name}
+              text={({ Name, State }) => dotted(Name, State)}
+              reorders
+              empty={
+                <>
+                  Begin one with <code>consul peering generate-token -name=NAME</code>
+                </>
+              }
+              row={(peering) => {
+                const { Problem, ImportedServices, ExportedServices } = peering.StreamStatus;
+                return {
+                  to: page("peers", peering.Name) + location.search,
+                  name: peering.Name,
+                  state: <State peering={peering} />,
+                  version: peering.State,
+                  detail:
+                    Problem ||
+                    dotted(
+                      count(ImportedServices?.length ?? 0, "import"),
+                      count(ExportedServices?.length ?? 0, "export"),
+                    ),
+                };
+              }}
+            />
+          )}
+        </Loaded>
+        <Section title="Exported services">
+          <Exports />
+        </Section>
+      </Split>
+    </Page>
+  );
 }

@@ -5,25 +5,42 @@ import { Arrow, Box, Graph } from "../../parts/Graph";
 import { Loaded } from "../../parts/Loaded";
 import { page } from "../../shell/route";
 
-interface TextMatch { Name: string; Exact?: string; Prefix?: string; Suffix?: string; Regex?: string; Invert?: boolean }
+interface TextMatch {
+  Name: string;
+  Exact?: string;
+  Prefix?: string;
+  Suffix?: string;
+  Regex?: string;
+  Invert?: boolean;
+}
 interface Match {
-  PathExact?: string; PathPrefix?: string; PathRegex?: string; Methods?: string[]; Header?: TextMatch[]; QueryParam?: TextMatch[];
+  PathExact?: string;
+  PathPrefix?: string;
+  PathRegex?: string;
+  Methods?: string[];
+  Header?: TextMatch[];
+  QueryParam?: TextMatch[];
 }
 
 interface Chain {
   Protocol: string;
   Default?: boolean;
-  Nodes: Record<string, {
-    Type: string; Name: string;
-    Routes?: { Definition: { Match?: { HTTP?: Match } }; NextNode: string }[];
-    Splits?: { Weight: number; NextNode: string }[];
-    Resolver?: { Target: string; Failover?: { Targets: string[] } };
-  }>;
+  Nodes: Record<
+    string,
+    {
+      Type: string;
+      Name: string;
+      Routes?: { Definition: { Match?: { HTTP?: Match } }; NextNode: string }[];
+      Splits?: { Weight: number; NextNode: string }[];
+      Resolver?: { Target: string; Failover?: { Targets: string[] } };
+    }
+  >;
   Targets: Record<string, { Service: string; ServiceSubset?: string; Datacenter?: string; Peer?: string }>;
 }
 
 function conditions(match: Match = {}): string[] {
-  const pattern = ({ Exact, Prefix, Suffix, Regex }: TextMatch) => Exact ?? (Regex ? `~ ${Regex}` : `${Prefix ?? ""}*${Suffix ?? ""}`);
+  const pattern = ({ Exact, Prefix, Suffix, Regex }: TextMatch) =>
+    Exact ?? (Regex ? `~ ${Regex}` : `${Prefix ?? ""}*${Suffix ?? ""}`);
   const path = pattern({ Name: "", Exact: match.PathExact, Prefix: match.PathPrefix ?? "/", Regex: match.PathRegex });
   return [
     [...(match.Methods ?? []), path].join(" "),
@@ -36,11 +53,20 @@ function picture(chain: Chain): { boxes: Box[]; arrows: Arrow[] } {
   const [boxes, arrows]: [Box[], Arrow[]] = [[], []];
   const target = (id: string, name: string): Box => {
     const { Service, ServiceSubset, Datacenter, Peer } = chain.Targets[name];
-    return { id, title: Service, note: dotted(ServiceSubset && `subset ${ServiceSubset}`, Peer ?? Datacenter), to: page("services", Service) };
+    return {
+      id,
+      title: Service,
+      note: dotted(ServiceSubset && `subset ${ServiceSubset}`, Peer ?? Datacenter),
+      to: page("services", Service),
+    };
   };
   for (const [from, { Type, Name, Routes, Splits, Resolver }] of Object.entries(chain.Nodes)) {
     const service = Name.replace(/\.default\.default$/, "");
-    boxes.push(Resolver ? target(from, Resolver.Target) : { id: from, title: service, note: Type, to: page("config", `service-${Type}`, service) });
+    boxes.push(
+      Resolver
+        ? target(from, Resolver.Target)
+        : { id: from, title: service, note: Type, to: page("config", `service-${Type}`, service) },
+    );
     Routes?.forEach(({ Definition, NextNode }, place) => {
       const [first, ...more] = conditions(Definition.Match?.HTTP);
       arrows.push({ from, to: NextNode, lines: [`${place + 1}. ${first}`, ...more] });
@@ -56,11 +82,25 @@ function picture(chain: Chain): { boxes: Box[]; arrows: Arrow[] } {
 }
 
 export function Routing({ name }: { name: string }): JSX.Element {
-  return <Loaded live={useLive<{ Chain: Chain }>(url`/v1/discovery-chain/${name}?stale`)}>{(answer) => answer && <>
-    <Graph label="Routing" {...picture(answer.Chain)} />
-    <p className="muted">
-      Protocol: {answer.Chain.Protocol}.
-      {answer.Chain.Default && <> Every healthy instance gets traffic. Routers, splitters and resolvers in <a href={page("config")}>Config</a> change that.</>}
-    </p>
-  </>}</Loaded>;
+  return (
+    <Loaded live={useLive<{ Chain: Chain }>(url`/v1/discovery-chain/${name}?stale`)}>
+      {(answer) =>
+        answer && (
+          <>
+            <Graph label="Routing" {...picture(answer.Chain)} />
+            <p className="muted">
+              Protocol: {answer.Chain.Protocol}.
+              {answer.Chain.Default && (
+                <>
+                  {" "}
+                  Every healthy instance gets traffic. Routers, splitters and resolvers in{" "}
+                  <a href={page("config")}>Config</a> change that.
+                </>
+              )}
+            </p>
+          </>
+        )
+      }
+    </Loaded>
+  );
 }

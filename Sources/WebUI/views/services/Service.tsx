@@ -14,9 +14,16 @@ import { LinkedServices, Upstreams } from "./Upstreams";
 
 /** Each instance with the checks of its sidecar, without which it cannot be reached. */
 function withSidecars(instances: Instance[], proxies: Instance[]): Instance[] {
-  const checks = new Map(proxies.map(({ Node, Service, Checks }) =>
-    [`${Node.Node}/${Service.Proxy?.DestinationServiceID}`, Checks.filter((check) => check.ServiceID)]));
-  const all = instances.map((one) => ({ ...one, Checks: [...one.Checks, ...(checks.get(`${one.Node.Node}/${one.Service.ID}`) ?? [])] }));
+  const checks = new Map(
+    proxies.map(({ Node, Service, Checks }) => [
+      `${Node.Node}/${Service.Proxy?.DestinationServiceID}`,
+      Checks.filter((check) => check.ServiceID),
+    ]),
+  );
+  const all = instances.map((one) => ({
+    ...one,
+    Checks: [...one.Checks, ...(checks.get(`${one.Node.Node}/${one.Service.ID}`) ?? [])],
+  }));
   return worstFirst(all, ({ Checks }) => healthOf(Checks));
 }
 
@@ -26,17 +33,32 @@ function Tags({ instances }: { instances: Instance[] }): JSX.Element {
     for (const text of texts.sort()) numbers.set(text, (numbers.get(text) ?? 0) + 1);
     return Object.fromEntries([...numbers].map(([text, number]) => [text, count(number, "instance")]));
   };
-  return <>
-    <Section title="Tags"><Facts facts={tally(instances.flatMap(({ Service }) => Service.Tags ?? []))} /></Section>
-    <Section title="Metadata">
-      <Facts facts={tally(instances.flatMap(({ Service }) => Object.entries(Service.Meta ?? {}).map((pair) => pair.join(" = "))))} />
-    </Section>
-  </>;
+  return (
+    <>
+      <Section title="Tags">
+        <Facts facts={tally(instances.flatMap(({ Service }) => Service.Tags ?? []))} />
+      </Section>
+      <Section title="Metadata">
+        <Facts
+          facts={tally(
+            instances.flatMap(({ Service }) => Object.entries(Service.Meta ?? {}).map((pair) => pair.join(" = "))),
+          )}
+        />
+      </Section>
+    </>
+  );
 }
 
 function dashboard(name: string): string {
-  const values = new Map([["Service.Name", name], ["Datacenter", datacenter.value], ["Service.Namespace", "default"], ["Service.Partition", "default"]]);
-  return agent.dashboard.replace(/{{\s*([\w.]+)\s*}}/g, (_, variable) => encodeURIComponent(values.get(variable) ?? ""));
+  const values = new Map([
+    ["Service.Name", name],
+    ["Datacenter", datacenter.value],
+    ["Service.Namespace", "default"],
+    ["Service.Partition", "default"],
+  ]);
+  return agent.dashboard.replace(/{{\s*([\w.]+)\s*}}/g, (_, variable) =>
+    encodeURIComponent(values.get(variable) ?? ""),
+  );
 }
 
 export function Service({ name, path: [wanted, node, id] }: { name: string; path: string[] }): JSX.Element {
@@ -46,7 +68,9 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
   const instances = withSidecars(live.value ?? [], proxies);
   const kind = instances[0]?.Service.Kind ?? "";
   const tab = wanted || "instances";
-  const [failing, warning] = ["critical", "warning"].map((health) => instances.filter(({ Checks }) => healthOf(Checks) === health).length);
+  const [failing, warning] = ["critical", "warning"].map(
+    (health) => instances.filter(({ Checks }) => healthOf(Checks) === health).length,
+  );
   const tabs = {
     topology: (proxies.length > 0 || kind === "ingress-gateway" || tab === "topology") && "Topology",
     instances: "Instances",
@@ -58,19 +82,46 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
   };
   const content = () => {
     switch (tab) {
-      case "topology": return <Topology name={name} kind={kind} instances={instances} />;
-      case "services": return <LinkedServices gateway={name} />;
-      case "upstreams": return kind ? <LinkedServices gateway={name} /> : <Upstreams proxies={proxies} />;
-      case "routing": return <Routing name={name} />;
-      case "intentions": return <IntentionList service={name} actions={<NewIntention destination={name} />} />;
-      case "tags": return <Tags instances={instances} />;
-      default: return <Instances name={name} instances={instances} node={node} id={id} />;
+      case "topology":
+        return <Topology name={name} kind={kind} instances={instances} />;
+      case "services":
+        return <LinkedServices gateway={name} />;
+      case "upstreams":
+        return kind ? <LinkedServices gateway={name} /> : <Upstreams proxies={proxies} />;
+      case "routing":
+        return <Routing name={name} />;
+      case "intentions":
+        return <IntentionList service={name} actions={<NewIntention destination={name} />} />;
+      case "tags":
+        return <Tags instances={instances} />;
+      default:
+        return <Instances name={name} instances={instances} node={node} id={id} />;
     }
   };
-  return <Page title={name} back={["Services", page("services")]} call={{ path, cli: ["catalog nodes", `-service=${name}`] }}
-    summary={live.value && dotted(kind, count(instances.length, "instance"), failing && `${failing} failing`, warning && `${warning} warning`)}
-    actions={agent.dashboard && <a className="button" href={dashboard(name)} target="_blank" rel="noreferrer">Dashboard</a>}>
-    <Tabs base={["services", name]} tabs={tabs} current={tab} />
-    <Loaded live={live}>{content}</Loaded>
-  </Page>;
+  return (
+    <Page
+      title={name}
+      back={["Services", page("services")]}
+      call={{ path, cli: ["catalog nodes", `-service=${name}`] }}
+      summary={
+        live.value &&
+        dotted(
+          kind,
+          count(instances.length, "instance"),
+          failing && `${failing} failing`,
+          warning && `${warning} warning`,
+        )
+      }
+      actions={
+        agent.dashboard && (
+          <a className="button" href={dashboard(name)} target="_blank" rel="noreferrer">
+            Dashboard
+          </a>
+        )
+      }
+    >
+      <Tabs base={["services", name]} tabs={tabs} current={tab} />
+      <Loaded live={live}>{content}</Loaded>
+    </Page>
+  );
 }

@@ -7,5 +7,9 @@ export function ServiceStatus({ service }: { service: ServiceSummary }): JSX.Ele
   const health = serviceHealth(service);
   const ill = service.ChecksCritical || service.ChecksWarning;
   if (!service.InstanceCount) return <Status health="warning">no instances</Status>;
-  return <Status health={health}>{ill ? `${count(ill, "check")} ${healthWords[health]}` : count(service.InstanceCount, "instance")}</Status>;
+  return (
+    <Status health={health}>
+      {ill ? `${count(ill, "check")} ${healthWords[health]}` : count(service.InstanceCount, "instance")}
+    </Status>
+  );
 }

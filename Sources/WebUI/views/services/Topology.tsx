@@ -11,19 +11,41 @@ import { intentionPage } from "../intentions/intention";
 import { ServiceStatus } from "./ServiceStatus";
 import { useTraffic } from "./traffic";
 
-interface Neighbour extends ServiceSummary { Intention: { Allowed: boolean; HasPermissions: boolean; HasExact: boolean } }
-interface Neighbours { Upstreams: Neighbour[] | null; Downstreams: Neighbour[] | null }
+interface Neighbour extends ServiceSummary {
+  Intention: { Allowed: boolean; HasPermissions: boolean; HasExact: boolean };
+}
+interface Neighbours {
+  Upstreams: Neighbour[] | null;
+  Downstreams: Neighbour[] | null;
+}
 
 /** More on one side are no picture any more. */
 const sideMax = 40;
 
-export function Topology({ name, kind, instances }: { name: string; kind: string; instances: Instance[] }): JSX.Element {
+export function Topology({
+  name,
+  kind,
+  instances,
+}: {
+  name: string;
+  kind: string;
+  instances: Instance[];
+}): JSX.Element {
   const live = useLive<Neighbours>(url`/v1/internal/ui/service-topology/${name}?kind=${kind}&stale`);
   const traffic = useTraffic(name);
-  const boxes: Box[] = [{
-    id: "", title: name, isCurrent: true, to: page("services", name, "instances"),
-    note: <Status health={healthOf(instances.flatMap(({ Checks }) => Checks))}>{count(instances.length, "instance")}</Status>,
-  }];
+  const boxes: Box[] = [
+    {
+      id: "",
+      title: name,
+      isCurrent: true,
+      to: page("services", name, "instances"),
+      note: (
+        <Status health={healthOf(instances.flatMap(({ Checks }) => Checks))}>
+          {count(instances.length, "instance")}
+        </Status>
+      ),
+    },
+  ];
   const arrows: Arrow[] = [];
   let hidden = 0;
   for (const side of ["Downstreams", "Upstreams"] as const) {
@@ -31,21 +53,41 @@ export function Topology({ name, kind, instances }: { name: string; kind: string
     hidden += Math.max(all.length - sideMax, 0);
     for (const other of all.slice(0, sideMax)) {
       const id = side + other.Name;
-      const [from, to, source, destination] = side === "Upstreams" ? ["", id, name, other.Name] : [id, "", other.Name, name];
+      const [from, to, source, destination] =
+        side === "Upstreams" ? ["", id, name, other.Name] : [id, "", other.Name, name];
       const { Allowed, HasPermissions, HasExact } = other.Intention;
       const tab = serviceHealth(other) === "passing" && !other.Kind ? "topology" : "instances";
-      boxes.push({ id, title: other.Name, to: page("services", other.Name, tab), note: <ServiceStatus service={other} /> });
+      boxes.push({
+        id,
+        title: other.Name,
+        to: page("services", other.Name, tab),
+        note: <ServiceStatus service={other} />,
+      });
       arrows.push({
-        from, to, isBroken: !Allowed && !HasPermissions,
-        lines: [HasPermissions ? "by request" : Allowed ? "allowed" : "✕ denied", ...traffic.between(source, destination)],
+        from,
+        to,
+        isBroken: !Allowed && !HasPermissions,
+        lines: [
+          HasPermissions ? "by request" : Allowed ? "allowed" : "✕ denied",
+          ...traffic.between(source, destination),
+        ],
         link: HasExact ? intentionPage(source, destination) : page("intentions", "test", destination, source),
       });
     }
   }
-  return <Loaded live={live}>{() => <>
-    {arrows.length ? <Graph label="Topology" boxes={boxes} arrows={arrows} />
-      : <Notice title="No known connections">Services appear here once a sidecar names them as upstreams.</Notice>}
-    {hidden > 0 && <p className="muted">{count(hidden, "more service")} not drawn.</p>}
-    {traffic.problem && <p className="muted">No metrics: {traffic.problem}</p>}
-  </>}</Loaded>;
+  return (
+    <Loaded live={live}>
+      {() => (
+        <>
+          {arrows.length ? (
+            <Graph label="Topology" boxes={boxes} arrows={arrows} />
+          ) : (
+            <Notice title="No known connections">Services appear here once a sidecar names them as upstreams.</Notice>
+          )}
+          {hidden > 0 && <p className="muted">{count(hidden, "more service")} not drawn.</p>}
+          {traffic.problem && <p className="muted">No metrics: {traffic.problem}</p>}
+        </>
+      )}
+    </Loaded>
+  );
 }

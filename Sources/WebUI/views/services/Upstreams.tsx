@@ -8,23 +8,57 @@ import { page } from "../../shell/route";
 import { ServiceStatus } from "./ServiceStatus";
 
 export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
-  const upstreams = new Map(proxies.flatMap(({ Service }) => Service.Proxy?.Upstreams ?? []).map((one) => [JSON.stringify(one), one]));
-  return <List label="upstreams" items={[...upstreams]} id={([id]) => id}
-    empty={<Notice title="No upstreams">List them under <code>proxy.upstreams</code> of the sidecar. Transparent proxies need none.</Notice>}
-    row={([, upstream]) => ({
-      to: upstream.DestinationPeer ? page("peers", upstream.DestinationPeer, upstream.DestinationName)
-        : agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`,
-      name: upstream.DestinationName,
-      detail: upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
-      aside: dotted(upstream.DestinationType === "prepared_query" && "prepared query", upstream.DestinationPort && `port ${upstream.DestinationPort}`,
-        upstream.Datacenter, upstream.DestinationPeer && `peer ${upstream.DestinationPeer}`),
-    })} />;
+  const upstreams = new Map(
+    proxies.flatMap(({ Service }) => Service.Proxy?.Upstreams ?? []).map((one) => [JSON.stringify(one), one]),
+  );
+  return (
+    <List
+      label="upstreams"
+      items={[...upstreams]}
+      id={([id]) => id}
+      empty={
+        <Notice title="No upstreams">
+          List them under <code>proxy.upstreams</code> of the sidecar. Transparent proxies need none.
+        </Notice>
+      }
+      row={([, upstream]) => ({
+        to: upstream.DestinationPeer
+          ? page("peers", upstream.DestinationPeer, upstream.DestinationName)
+          : agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`,
+        name: upstream.DestinationName,
+        detail:
+          upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
+        aside: dotted(
+          upstream.DestinationType === "prepared_query" && "prepared query",
+          upstream.DestinationPort && `port ${upstream.DestinationPort}`,
+          upstream.Datacenter,
+          upstream.DestinationPeer && `peer ${upstream.DestinationPeer}`,
+        ),
+      })}
+    />
+  );
 }
 
 export function LinkedServices({ gateway }: { gateway: string }): JSX.Element {
-  return <Loaded live={useLive<ServiceSummary[]>(url`/v1/internal/ui/gateway-services-nodes/${gateway}?stale`)}>{(services) =>
-    <List label="linked services" items={services ?? []} id={({ Name }) => Name}
-      empty={<Notice title="No linked services">Name them in the gateway’s <a href={page("config")}>config entry</a>.</Notice>}
-      row={(service) => ({ to: page("services", service.Name), name: service.Name, state: <ServiceStatus service={service} /> })} />
-  }</Loaded>;
+  return (
+    <Loaded live={useLive<ServiceSummary[]>(url`/v1/internal/ui/gateway-services-nodes/${gateway}?stale`)}>
+      {(services) => (
+        <List
+          label="linked services"
+          items={services ?? []}
+          id={({ Name }) => Name}
+          empty={
+            <Notice title="No linked services">
+              Name them in the gateway’s <a href={page("config")}>config entry</a>.
+            </Notice>
+          }
+          row={(service) => ({
+            to: page("services", service.Name),
+            name: service.Name,
+            state: <ServiceStatus service={service} />,
+          })}
+        />
+      )}
+    </Loaded>
+  );
 }

@@ -5,4 +5,6 @@ export const instancePage = (service: string, node: string, id: string): string 
   page("services", service, "instances", node, id, "health-checks");
 
 export const checkPage = (check: Check): string =>
-  check.ServiceID ? instancePage(check.ServiceName, check.Node, check.ServiceID) : page("nodes", check.Node, "health-checks");
+  check.ServiceID
+    ? instancePage(check.ServiceName, check.Node, check.ServiceID)
+    : page("nodes", check.Node, "health-checks");
