@@ -290,8 +290,8 @@ let agent: [Target] = [
     "ProconsulHTTPAPI", at: "Sources/Agent/HTTPAPI",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRoutes",
-      "ProconsulSubjects", "ProconsulTelemetry",
+      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulMeshRules",
+      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
@@ -299,7 +299,8 @@ let agent: [Target] = [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
       "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
       "ProconsulAuthorization", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
-      "ProconsulControlPlane", "ProconsulDNS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC",
+      "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
+      "ProconsulGRPC",
       "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
       "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
       "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
@@ -507,7 +508,8 @@ let unitTests: [Target] = [
     "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec",
+      "ProconsulCodec", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
+      "ProconsulProxySpec",
       "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
       "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport", "ProconsulZlib",
     ]),

@@ -39,8 +39,9 @@ package enum CommandLineInterface {
   /// - Returns: the exit code: 0 for success, 1 for most failures, 127 for an unknown command.
   static func run(arguments: [String], environment: Environment, console: Console) async -> Int32 {
     if let line = environment["COMP_LINE"] {
-      let completion = Completion(tree: .root)
-      for word in completion.candidates(line, point: environment["COMP_POINT"].flatMap { Int($0) }) {
+      // Only bash passes arguments.
+      let completion = Completion(tree: .root, environment: environment, splitsAtEquals: !arguments.isEmpty)
+      for word in await completion.candidates(line, point: environment["COMP_POINT"].flatMap { Int($0) }) {
         console.out(word)
       }
       return 0

@@ -22,7 +22,11 @@ package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvert
     case .syntax(let source, let error): "failed to parse \(source): \(error)"
     case .source(let source, let error): "failed to parse \(source): \(error)"
     case .unknownKeys(let keys):
-      Self.list(keys.map { "invalid config key \($0)" + (EnterpriseMesh.refusal(ofField: $0).map { ": \($0)" } ?? "") })
+      Self.list(
+        keys.map {
+          "invalid config key \($0)"
+            + (EnterpriseMesh.refusal(ofField: $0).map { ": \($0)" } ?? SettingTable.root.suggestion(for: $0))
+        })
     case .wrongTypes(let messages):
       "\(messages.count) error(s) decoding:\n\n" + messages.map { "* \($0)" }.joined(separator: "\n")
     case .invalidValues(let messages): Self.list(messages)

@@ -38,7 +38,7 @@ enum AgentCommand {
     do {
       return try await Agent.run(ConfigurationLoader(flags: invocation[collected]))
     } catch {
-      throw CommandFailure("==> \(error)")
+      throw CommandFailure("==> \(describe(error))")
     }
   }
 

@@ -63,7 +63,7 @@ enum DebugCommand {
     if let unknown = wanted.first(where: { !targets.contains($0) }) {
       throw CommandFailure("Unknown -capture target: \(unknown)")
     }
-    let client = try invocation.client()
+    let client = try invocation.quietClient()
     let history = try history(invocation, wanted, agent: client.configuration.address)
     let waits = history == nil || invocation[durationFlag] != nil
     let agent = try await explaining("error querying target agent") { try await client.agent.describe() }

@@ -53,7 +53,7 @@ enum LockCommand {
 
     let prefix = invocation.arguments[0].split(separator: "/").joined(separator: "/")
     let words = Array(invocation.arguments.dropFirst())
-    let client = try invocation.client()
+    let client = try invocation.quietClient()
     // Check that the agent is reachable first.
     _ = try await explaining("Error querying Consul agent") { try await client.agent.describe() }
 

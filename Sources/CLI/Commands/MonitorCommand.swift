@@ -3,7 +3,7 @@ import Model
 
 /// `consul monitor`: streams the log of a running agent.
 enum MonitorCommand {
-  private static let level = Flag.string("log-level", default: "INFO", "Minimum log level.")
+  private static let level = Flag.string("log-level", default: "INFO", "Minimum log level.").offering(.logLevels)
   private static let json = Flag.bool("log-json", "Output JSON, one record per line.")
 
   static var command: Command {

@@ -26,7 +26,7 @@ enum PeeringCommands {
     ])
 
   private static let name = Flag.string("name", "This cluster's name for the other one (required).")
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let format = ReportFormat.flag
   private static let meta = Flag.map("meta", "Metadata of the peering. May be given several times.")
   private static let token = Flag.string("peering-token", "Token that the other cluster has generated (required).")
   private static let addresses = Flag.strings(

@@ -45,7 +45,7 @@ enum VersionReport {
 
 /// `consul version`
 enum VersionCommand {
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let format = ReportFormat.flag
 
   static var command: Command {
     Command(
@@ -56,7 +56,7 @@ enum VersionCommand {
       switch invocation[format] {
       case "pretty": invocation.console.out(VersionReport.pretty)
       case "json": invocation.console.out(VersionReport.json)
-      default: throw CommandFailure("Unknown format: \(invocation[format])")
+      default: throw ReportFormat.unknown(invocation[format])
       }
       return 0
     }

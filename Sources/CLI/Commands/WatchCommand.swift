@@ -7,22 +7,25 @@ enum WatchCommand {
     "changes", "Follow every change under -prefix instead of its latest state. Prints one line of JSON for each.")
   private static let index = Flag<UInt64?>.optionalUInt("index", "Resume -changes after this index; by default now.")
   private static let filter = Flag.string("filter", "Filter expression for the results.")
-  private static let key = Flag.string("key", "Key to watch; for the type key.")
+  private static let key = Flag.string("key", "Key to watch; for the type key.").offering(.keys)
   private static let name = Flag.string(
     "name", "Name of the events to watch; for the type event. By default all events.")
   private static let passingOnly = Flag.string(
     "passingonly", placeholder: "true|false",
     "Whether to omit instances with failing checks; for the type service.")
   private static let prefix = Flag.string("prefix", "Key prefix to watch; for the type keyprefix, and for -changes.")
+    .offering(.keys)
   private static let service = Flag.string(
-    "service", "Service to watch; for the types service and checks.")
+    "service", "Service to watch; for the types service and checks."
+  ).offering(.services)
   private static let shell = Flag.bool(
     "shell", default: true, "Run the program in a shell: SHELL from the environment, or /bin/sh.")
   private static let state = Flag.string("state", "State of the checks to watch; for the type checks.")
   private static let tag = Flag.strings(
     "tag", "Show only instances with this tag; for the type service. May be given several times.")
   private static let type = Flag.string(
-    "type", "What to watch: key, keyprefix, services, nodes, service, checks or event.")
+    "type", "What to watch: key, keyprefix, services, nodes, service, checks or event."
+  ).offering(.fixed(Watch.typeNames))
 
   /// Types supported only in agent configurations.
   private static let internalTypes: Set<String> = ["connect_roots", "connect_leaf", "agent_service"]

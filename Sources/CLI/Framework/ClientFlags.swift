@@ -32,7 +32,8 @@ enum ClientFlags {
     "Name to expect in the agent's certificate, instead of the address's host. Can also be set with "
       + "CONSUL_TLS_SERVER_NAME.")
   static let datacenter = Flag.optional(
-    "datacenter", "Datacenter to query; defaults to the agent's own.")
+    "datacenter", "Datacenter to query; defaults to the agent's own."
+  ).offering(.datacenters)
   static let stale = Flag.bool(
     "stale",
     "Allow any server to answer, not only the leader: faster, and works without a leader, but the data may be "
@@ -54,10 +55,23 @@ enum ClientFlags {
 }
 
 extension Invocation {
-  /// A client for the agent given by flags and environment.
-  func client() throws -> ConsulClient {
+  /// A client for the agent given by flags and environment. It warns if ACLs hide results.
+  func client() throws -> ConsulClient { try client(observer: hiddenResults.examine) }
+
+  /// For commands that report hidden results in their own words, or whose lists are not meant to be complete.
+  func quietClient() throws -> ConsulClient { try client(observer: nil) }
+
+  /// A quiet client for what a command can do without.
+  func impatientClient(_ timeout: Duration) throws -> ConsulClient {
+    var configuration = try clientConfiguration()
+    configuration.connectTimeout = timeout
+    configuration.responseTimeout = timeout
+    return try ConsulClient(configuration)
+  }
+
+  private func client(observer: ConsulClient.Observer?) throws -> ConsulClient {
     do {
-      return try ConsulClient(clientConfiguration())
+      return try ConsulClient(clientConfiguration(), observer: observer)
     } catch {
       throw CommandFailure("Error connecting to Consul agent: \(error)")
     }

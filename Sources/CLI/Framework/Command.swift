@@ -11,6 +11,8 @@ struct Command: Sendable {
   var flags: [AnyFlag] = []
   /// Whether the arguments are a program to run, which may have its own `-h` flag.
   var startsProgram = false
+  /// What completion offers for the arguments.
+  var argumentSource: ValueSource?
   /// Runs the command and returns the exit code. Throws `CommandFailure` or `ClientError`.
   let run: @Sendable (Invocation) async throws -> Int32
 
@@ -29,7 +31,7 @@ struct Command: Sendable {
       return 0
     } catch let error as FlagError {
       console.err(error.text)
-      console.err(Help.flagList(clientFlags + flags))
+      console.err(Help.advice(after: error, in: self))
     } catch let failure as CommandFailure {
       if failure.helpOnOutput { console.out(Help.page(of: self)) }
       console.err(failure.text)
@@ -41,6 +43,13 @@ struct Command: Sendable {
       console.err(describe(error))
     }
     return 1
+  }
+
+  /// The same command, with values for the completion of its arguments.
+  func offering(_ source: ValueSource) -> Command {
+    var command = self
+    command.argumentSource = source
+    return command
   }
 
   private static func asksForHelp(_ words: [String]) -> Bool {
@@ -55,6 +64,15 @@ struct Invocation: Sendable {
   let arguments: [String]
   let environment: Environment
   let console: Console
+  let hiddenResults: HiddenResults
+
+  init(values: FlagValues, arguments: [String], environment: Environment, console: Console) {
+    self.values = values
+    self.arguments = arguments
+    self.environment = environment
+    self.console = console
+    hiddenResults = HiddenResults(console: console)
+  }
 
   subscript<Value>(flag: Flag<Value>) -> Value {
     values[flag]
@@ -85,7 +103,7 @@ func describe(_ error: any Error) -> String {
   case let error as FileError: error.description
   case let error as CommandFailure: error.text
   case let error as FlagValueError: error.text
-  default: "\(error)"
+  default: plainReason(of: error)
   }
 }
 

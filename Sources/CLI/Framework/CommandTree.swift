@@ -1,3 +1,5 @@
+import Model
+
 /// The tree of all commands. Only the selected command is created.
 struct CommandTree: Sendable {
   enum Node: Sendable {
@@ -40,8 +42,11 @@ struct CommandTree: Sendable {
         return .help("Flags must follow the command.\n\n" + help, code: 1)
       }
       if let reason = rest.first.flatMap({ group?.unsupported[$0] }) { return .help(reason, code: 1) }
-      guard let name = rest.popFirst(), let entry = entries.first(where: { $0.name == name }) else {
-        return .help(help, code: group == nil ? Self.unknownCommand : 1)
+      let failure = group == nil ? Self.unknownCommand : 1
+      let path = ["consul"] + words[..<rest.startIndex]
+      guard let name = rest.popFirst() else { return .help(help, code: failure) }
+      guard let entry = entries.first(where: { $0.name == name }) else {
+        return .help(Self.advice(forUnknown: name, below: path, among: entries, help: help), code: failure)
       }
       switch entry.node {
       case .command(let make): return .command(make(), words: Array(rest))
@@ -50,6 +55,19 @@ struct CommandTree: Sendable {
         entries = found.entries
       }
     }
+  }
+
+  /// The usage line stays first, as in Consul.
+  private static func advice(forUnknown name: String, below path: [String], among entries: [Entry], help: String)
+    -> String
+  {
+    let parent = path.joined(separator: " ")
+    let nearest = name.nearest(among: entries.map(\.name)).map { " Did you mean \"\(parent) \($0)\"?" } ?? ""
+    return """
+      \(help.prefix { $0 != "\n" })
+      Unknown command \(name.goQuoted).\(nearest)
+      Run "\(parent) -help" to see all commands.
+      """
   }
 
   private var overview: String {

@@ -25,8 +25,18 @@ struct Flag<Value: Sendable>: Sendable {
   let defaultValue: Value
   /// The default shown in the list of flags; nil to omit it.
   let shownDefault: String?
+  var valueSource: ValueSource?
   /// Adds one occurrence of the flag to the value so far.
   let take: @Sendable (String, inout Value) throws(FlagValueError) -> Void
+}
+
+extension Flag {
+  /// The same flag, with values for completion.
+  func offering(_ source: ValueSource) -> Flag {
+    var flag = self
+    flag.valueSource = source
+    return flag
+  }
 }
 
 extension Flag where Value == Bool {

@@ -4,6 +4,7 @@ struct AnyFlag: Sendable {
   let placeholder: String?
   let help: String
   let shownDefault: String?
+  var valueSource: ValueSource?
   let take: @Sendable (String, inout FlagValues) throws(FlagValueError) -> Void
 
   init(
@@ -22,6 +23,7 @@ struct AnyFlag: Sendable {
     placeholder = flag.placeholder
     help = flag.help
     shownDefault = flag.shownDefault
+    valueSource = flag.valueSource
     take = { text, values throws(FlagValueError) in
       var value = values[flag]
       try flag.take(text, &value)

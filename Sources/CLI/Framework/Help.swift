@@ -1,3 +1,5 @@
+import Model
+
 /// Formats the help of commands and flags.
 enum Help {
   /// The line width of flag descriptions, without indentation.
@@ -25,14 +27,18 @@ enum Help {
     "Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n" + table(of: entries) + "\n"
   }
 
-  /// The short list of all flags, shown after a flag error.
-  static func flagList(_ flags: [AnyFlag]) -> String {
-    var lines = ["Usage:"]
-    for flag in flags.sortedByName {
-      lines.append("  -\(flag.name)" + (flag.placeholder.map { " \($0)" } ?? ""))
-      lines.append("    \t\(flag.help)" + (flag.shownDefault.map { " (default \($0))" } ?? ""))
+  /// What follows a flag error: the usage line, and what was probably meant.
+  static func advice(after error: FlagError, in command: Command) -> String {
+    let flags = command.clientFlags + command.flags
+    var lines = [String(command.usage.prefix { $0 != "\n" })]
+    switch error {
+    case .unknown(let name):
+      if let nearest = name.nearest(among: flags.map(\.name)) { lines.append("Did you mean -\(nearest)?") }
+    case .missingValue(let name): lines += flags.filter { $0.name == name }.map(entry)
+    case .badValue(let flag, _, _): lines += flags.filter { $0.name == flag.name }.map(entry)
+    case .helpRequested, .malformed: break
     }
-    return lines.joined(separator: "\n")
+    return (lines + ["Run it with -help to see all flags."]).joined(separator: "\n")
   }
 
   /// `  -name=<value>` and its description, wrapped and indented.

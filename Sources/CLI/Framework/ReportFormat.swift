@@ -1,11 +1,16 @@
+import Model
+
 /// The `-format` of commands that print for people or for programs.
 enum ReportFormat {
-  static let flag = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let names = ["pretty", "json"]
+  static let flag = Flag.string("format", default: "pretty", "Output format: pretty or json.").offering(.fixed(names))
 
   static func isJSON(_ invocation: Invocation) throws -> Bool {
-    guard ["pretty", "json"].contains(invocation[flag]) else {
-      throw CommandFailure("Unknown -format: choose pretty or json")
-    }
+    guard names.contains(invocation[flag]) else { throw CommandFailure("Unknown -format: choose pretty or json") }
     return invocation[flag] == "json"
+  }
+
+  static func unknown(_ name: String) -> CommandFailure {
+    CommandFailure("Unknown format: \(name)" + name.suggestion(among: names))
   }
 }

@@ -18,14 +18,25 @@ public final class ConsulClient: Sendable {
   public let configuration: ClientConfiguration
   private let transport: any Transport
   private let token: String?
+  private let observer: Observer?
+
+  /// Sees each complete response before the caller does.
+  package typealias Observer = @Sendable (APIResponse, APIRequest, ConsulClient) async -> Void
 
   /// - Throws: `ClientError.configuration` if a configured file cannot be used.
   public convenience init(_ configuration: ClientConfiguration) throws(ClientError) {
-    let token = try configuration.resolvedToken()
-    self.init(configuration, token: token, transport: try NetworkTransport(configuration))
+    try self.init(configuration, observer: nil)
   }
 
-  init(_ configuration: ClientConfiguration, token: String?, transport: any Transport) {
+  package convenience init(_ configuration: ClientConfiguration, observer: Observer?) throws(ClientError) {
+    let token = try configuration.resolvedToken()
+    self.init(configuration, token: token, transport: try NetworkTransport(configuration), observer: observer)
+  }
+
+  package var hasToken: Bool { token?.isEmpty == false }
+
+  init(_ configuration: ClientConfiguration, token: String?, transport: any Transport, observer: Observer? = nil) {
+    self.observer = observer
     self.configuration = configuration
     self.token = token
     self.transport = transport
@@ -41,7 +52,9 @@ public final class ConsulClient: Sendable {
   public func send(_ request: APIRequest) async throws -> APIResponse {
     let wire = wireRequest(for: request)
     do {
-      return try await transport.send(wire)
+      let response = try await transport.send(wire)
+      await observer?(response, request, self)
+      return response
     } catch {
       if Task.isCancelled { throw CancellationError() }
       if let error = error as? ClientError { throw error }

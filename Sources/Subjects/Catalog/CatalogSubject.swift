@@ -10,7 +10,7 @@ enum CatalogSubject: Subject {
     CatalogNodes.self, CatalogServices.self, CatalogServiceList.self, CatalogServiceNodes.self,
     CatalogNodeServices.self, CatalogNodeServiceList.self, CatalogByAddress.self, HealthServiceNodes.self,
     HealthServiceChecks.self, HealthNodeChecks.self, HealthChecksInState.self, NodeDetailsList.self,
-    NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self,
+    NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self, HealthProblems.self,
   ]
   static let writes: [any WriteRequest.Type] = [CatalogRegister.self, CatalogDeregister.self]
   static let endpoints = Endpoints.catalog + Endpoints.health

@@ -78,7 +78,7 @@ private struct Issuer {
         issuerPrivateKey: key.signer)
       return try SignedCertificate(certificate)
     } catch {
-      throw .signing(reason: "\(error)")
+      throw .signing(reason: CertificatesError.reason(of: error))
     }
   }
 
@@ -151,7 +151,7 @@ package struct SignedCertificate: Sendable {
     do {
       return try documents.map { try SignedCertificate(try Certificate(pemDocument: $0)) }
     } catch {
-      throw .malformed(what: "certificate", reason: "\(error)")
+      throw .malformed(what: "certificate", reason: CertificatesError.reason(of: error))
     }
   }
 

@@ -45,7 +45,7 @@ package struct SubjectName: Sendable, Equatable {
               : RelativeDistinguishedName.Attribute(type: attribute.identifier, utf8String: value)
           })
       } catch {
-        throw .malformed(what: "subject", reason: "\(error)")
+        throw .malformed(what: "subject", reason: CertificatesError.reason(of: error))
       }
     }
   }

@@ -1,3 +1,5 @@
+import SwiftASN1
+
 // Certificates: X.509 certificates as a CA issues them (RFC 5280).
 //
 // It owns private keys and their PEM encodings, certificate authorities and what they sign, and signing requests. It knows
@@ -30,5 +32,15 @@ package enum CertificatesError: Error, Equatable, CustomStringConvertible {
     case .badSignature: "the request is not signed by its own key"
     case .signing(let reason): "cannot sign: \(reason)"
     }
+  }
+}
+
+extension CertificatesError {
+  /// The libraries describe an error as `Type.code: reason file:line`, of which only the reason is for users.
+  static func reason(of error: any Error) -> String {
+    if error is ASN1Error { return "its encoding is invalid" }
+    let words = "\(error)".split(separator: " ")
+    let reason = words.drop { $0.hasSuffix(":") }.filter { !$0.contains(".swift:") }
+    return (reason.isEmpty ? words : reason).joined(separator: " ")
   }
 }

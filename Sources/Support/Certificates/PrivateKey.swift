@@ -39,7 +39,7 @@ package struct PrivateKey: Sendable {
       do {
         return PrivateKey(.rsa(try _RSA.Signing.PrivateKey(keySize: .init(bitCount: bits))))
       } catch {
-        throw .signing(reason: "\(error)")
+        throw .signing(reason: CertificatesError.reason(of: error))
       }
     }
   }

@@ -35,7 +35,7 @@ package struct SigningRequest: Sendable {
       try coder.serialize(request)
       der = coder.serializedBytes
     } catch {
-      throw .signing(reason: "\(error)")
+      throw .signing(reason: CertificatesError.reason(of: error))
     }
     publicKey = key.publicKey
     self.names = names
@@ -56,7 +56,7 @@ package struct SigningRequest: Sendable {
       let wanted = try request.attributes.extensionRequest?.extensions.subjectAlternativeNames
       names = wanted.map { AlternativeNames($0) } ?? AlternativeNames()
     } catch {
-      throw .malformed(what: "certificate request", reason: "\(error)")
+      throw .malformed(what: "certificate request", reason: CertificatesError.reason(of: error))
     }
     guard request.publicKey.isValidSignature(request.signature, for: request) else { throw .badSignature }
     der = document.derBytes

@@ -134,7 +134,8 @@ struct InterfaceCredentials: Sendable {
       // The key was parsed before, so what fails is matching it to the certificate.
       throw .certificate(.keyMismatch)
     } catch {
-      throw .unusable(interface: interface, reason: "\(error)")
+      throw .unusable(
+        interface: interface, reason: HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil))
     }
   }
 

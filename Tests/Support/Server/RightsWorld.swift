@@ -51,7 +51,9 @@ struct RightsWorld {
     node.service = service
     var check = HealthCheck()
     (check.node, check.checkID, check.status, check.name) = ("secret", "secret", "passing", "secret")
-    node.checks = [check]
+    node.checks = [check, check]
+    node.checks[1].checkID = "secret-warning"
+    node.checks[1].status = "warning"
     try await write(CatalogRegister(node))
     var gateway = CheckServiceNode()
     (gateway.node, gateway.service) = (Row(node.nodeRow), Row(service))

@@ -10,15 +10,17 @@ import Testing
     ("consul operator raft l", ["list-peers"]), ("consul operator raft list-peers -st", ["-stale"]),
     ("consul kv get -det", ["-detailed"]), ("consul nonsense ", []), ("consul", []),
     ("consul -auto", ["-autocomplete-install", "-autocomplete-uninstall"]),
+    ("consul config list -kind service-r", ["service-resolver", "service-router"]),
+    ("consul acl token list -format=", ["-format=json", "-format=pretty"]),
   ])
-  func possibleWordsAreSuggested(line: String, expected: [String]) {
-    #expect(Completion(tree: .root).candidates(line) == expected)
+  func possibleWordsAreSuggested(line: String, expected: [String]) async {
+    #expect(await Completion(tree: .root).candidates(line) == expected)
   }
 
-  @Test func textAfterTheCursorIsIgnored() {
-    #expect(Completion(tree: .root).candidates("consul ke get", point: 9) == ["keygen", "keyring"])
-    #expect(Completion(tree: .root).candidates("consul ke", point: -3).isEmpty)
-    #expect(Completion(tree: .root).candidates("consul ke", point: 999) == ["keygen", "keyring"])
+  @Test func textAfterTheCursorIsIgnored() async {
+    #expect(await Completion(tree: .root).candidates("consul ke get", point: 9) == ["keygen", "keyring"])
+    #expect(await Completion(tree: .root).candidates("consul ke", point: -3).isEmpty)
+    #expect(await Completion(tree: .root).candidates("consul ke", point: 999) == ["keygen", "keyring"])
   }
 
   @Test func startupFilesAreChangedOnceAndRestored() throws {

@@ -16,8 +16,8 @@ struct ProgramTests {
       arguments: words, environment: Environment([:]), console: captured.console)
     #expect(code == 127)
     #expect(captured.out.isEmpty)
-    #expect(
-      captured.err.hasPrefix("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n"))
+    #expect(captured.err.hasPrefix("Usage: consul [--version] [--help] <command> [<args>]\n"))
+    #expect(captured.err.contains(words.isEmpty ? "\nAvailable commands are:\n" : "\nUnknown command"))
   }
 
   @Test("Requested help goes to standard output", arguments: ["-h", "-help", "--help"])
@@ -43,7 +43,7 @@ struct ProgramTests {
       arguments: words, environment: Environment([:]), console: captured.console)
     #expect(code == 1)
     #expect(captured.out.isEmpty)
-    #expect(captured.err.contains("\nSubcommands:\n"))
+    #expect(captured.err.contains(words.count == 1 ? "\nSubcommands:\n" : "\nUnknown command \"bogus\".\n"))
   }
 
   @Test("Commands are sorted alphabetically and can all be created")
@@ -65,16 +65,14 @@ struct ProgramTests {
     check(CommandTree.root.entries)
   }
 
-  @Test("An unknown flag is reported with a list of all flags")
+  @Test("An unknown flag is reported with the nearest one")
   func wrongFlag() async {
     let (code, out, err) = await runProgram("keygen", "-bogus")
     #expect(code == 1)
     #expect(out.isEmpty)
-    #expect(err == "flag provided but not defined: -bogus\nUsage:\n")
-    let watch = await runProgram("kv", "get", "-nonsense", "a")
-    #expect(watch.err.hasPrefix("flag provided but not defined: -nonsense\nUsage:\n  -base64\n    \t"))
-    #expect(watch.err.contains("  -separator string\n    \t"))
-    #expect(watch.err.contains("(default \"/\")\n"))
+    #expect(err.hasPrefix("flag provided but not defined: -bogus\nUsage: consul keygen"))
+    let lines = await runProgram("kv", "get", "-recurs", "a").err.split(separator: "\n")
+    #expect(lines.count == 4 && lines[2] == "Did you mean -recurse?")
   }
 
   @Test(

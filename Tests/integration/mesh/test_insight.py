@@ -26,6 +26,11 @@ def test_troubleshoot_examines_the_upstreams_of_a_proxy(mesh):
     assert 'Healthy endpoints for cluster "api.default.dc1' in examine("-upstream-ip=240.0.0.1")
     assert "! No healthy endpoints" in examine("-upstream-envoy-id=absent")
     assert "! No listener" in examine("-upstream-envoy-id=unknown")
+    mesh.consul("intention", "create", "-deny", "web", "api")
+    denied = examine("-upstream-envoy-id=api")
+    assert "! Intentions do not allow web to call api: the intention web => api denies it" in denied and "looks healthy" not in denied
+    unasked = mesh.consul("troubleshoot", "proxy", admin, "-upstream-envoy-id=api", f"-http-addr={mesh.at(1)}")
+    assert "? Intentions for api were not checked" in unasked
 
 
 def test_a_builtin_proxy_says_what_its_first_configuration_waits_for(binary):

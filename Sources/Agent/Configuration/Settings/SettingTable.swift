@@ -65,6 +65,14 @@ final class SettingNode: Sendable {
     guard let name = byFoldedName[key.lowercased()], let member = members[name] else { return nil }
     return (name, member)
   }
+
+  /// The ending of a message about an unknown path: the nearest name in the same block, if one is close.
+  func suggestion(for path: String) -> String {
+    let parts = path.split(separator: ".", maxSplits: 1).map(String.init)
+    guard parts.count == 2 else { return path.suggestion(among: members.keys) }
+    guard case .block(let inner)? = member(parts[0])?.member else { return "" }
+    return inner.suggestion(for: parts[1])
+  }
 }
 
 extension Setting {

@@ -5,5 +5,5 @@ extension Endpoints {
   /// The whole API.
   static let all: [Endpoint] =
     Subjects.endpoints + events + snapshots + status + agent + agentServices + agentChecks + agentHealth + internalUI
-    + operations
+    + interface + operations
 }

@@ -137,7 +137,7 @@ enum InternalUI {
   }
 
   /// Large summaries are built on the thread pool, so as not to block the event loop for more than a millisecond.
-  private static func summarize<Summary: Sendable>(
+  static func summarize<Summary: Sendable>(
     _ rows: Int, on loop: any EventLoop, _ make: @escaping @Sendable () -> Summary,
     then answer: @escaping @Sendable (Summary) -> Void
   ) {

@@ -74,8 +74,9 @@ final class Gate: Sendable {
         let rest = UnsafeRawBufferPointer(rebasing: path[suffix...])
         return admit(request, memory, index, path: path, suffix: rest)
       case .needsSlash:
-        return .respond(redirect(head, memory, to: PercentEncoding.asciiPath(path) + "/"))
-      case .none: return .respond(StartPage(api).respond(head, path: String(decoding: path, as: UTF8.self)))
+        let target = Redirect.location(PercentEncoding.asciiPath(path) + "/", from: head, memory)
+        return .respond(redirect(head, memory, to: target))
+      case .none: return .respond(StartPage(api).respond(head, memory))
       }
     }
   }

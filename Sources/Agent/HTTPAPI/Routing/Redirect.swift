@@ -15,6 +15,13 @@ enum Redirect {
     return DirectResponse(head: head, body: "<a href=\"\(escaped(location))\">\(status.reason)</a>.\n\n")
   }
 
+  /// For browsers, `path` relative to the request's folder, so that they keep the prefix of a proxy. It must lie in that folder.
+  static func location(_ path: String, from head: RequestHead, _ memory: UnsafeRawBufferPointer) -> String {
+    guard head.header("accept", in: memory)?.text(in: memory).contains("text/html") == true else { return path }
+    let depth = head.path.bytes(in: memory).count { $0 == UInt8(ascii: "/") }
+    return "./" + path.split(separator: "/", omittingEmptySubsequences: false).dropFirst(depth).joined(separator: "/")
+  }
+
   /// Escapes a string for HTML.
   static func escaped(_ text: String) -> String {
     var result = ""

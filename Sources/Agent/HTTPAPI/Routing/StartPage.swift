@@ -7,10 +7,14 @@ struct StartPage {
 
   init(_ api: API) { self.api = api }
 
-  func respond(_ head: RequestHead, path: String) -> DirectResponse {
+  func respond(_ head: RequestHead, _ memory: UnsafeRawBufferPointer) -> DirectResponse {
+    let path = String(decoding: head.path.bytes(in: memory), as: UTF8.self)
     let settings = api.settings
     if path == "/" {
-      if settings.uiEnabled { return Redirect.respond(head.method, .movedPermanently, to: settings.uiPath) }
+      if settings.uiEnabled {
+        return Redirect.respond(
+          head.method, .movedPermanently, to: Redirect.location(settings.uiPath, from: head, memory))
+      }
       return plain(
         .ok,
         "Consul Agent: the web interface is off. Start the agent with -ui or ui_config.enabled to serve it.")

@@ -13,8 +13,13 @@ enum BuiltInInterface {
     head.headers = [
       ("Content-Security-Policy", policy), ("X-Content-Type-Options", "nosniff"), ("Referrer-Policy", "no-referrer"),
     ]
-    guard let asset = api.settings.ui.assets[request.suffix] else { return exchange.text(head, page(api)) }
-    head.contentType = .other(UserInterfaceFiles.contentType(request.suffix))
+    // The page names its assets relative to itself, since a proxy may have put a prefix before every path.
+    let parts = request.suffix.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    let name = request.query.has("v") ? parts.last ?? "" : request.suffix
+    guard let asset = api.settings.ui.assets[name] else {
+      return exchange.text(head, page(api, firstPart: parts.first ?? ""))
+    }
+    head.contentType = .other(UserInterfaceFiles.contentType(name))
     head.headers.append(("Vary", "Accept-Encoding"))
     // Behind a load balancer, the page may have come from an agent of another release.
     if request.query["v"] == asset.version { head.headers.append(("Cache-Control", "max-age=31536000, immutable")) }
@@ -22,14 +27,15 @@ enum BuiltInInterface {
     exchange.bytes(head, exchange.acceptsGzip ? asset.gzip : asset.plain)
   }
 
-  private static func page(_ api: API) -> String {
+  /// - Parameter firstPart: of the path below the interface. The script finds the prefix by it.
+  private static func page(_ api: API, firstPart: String) -> String {
     let settings = api.settings
     if settings.ui.assets.isEmpty { return document(head: "", body: absence) }
     func link(_ name: String) -> String {
-      Redirect.escaped("\(settings.uiPath)\(name)?v=\(settings.ui.assets[name]?.version ?? "")")
+      Redirect.escaped("\(name)?v=\(settings.ui.assets[name]?.version ?? "")")
     }
     let facts: KeyValuePairs = [
-      "root": settings.uiPath, "datacenter": api.backend.datacenter, "node": api.nodeName,
+      "root": settings.uiPath, "first": firstPart, "datacenter": api.backend.datacenter, "node": api.nodeName,
       "version": api.control.version.human, "acls": String(settings.aclEnabled),
       "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
       "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,

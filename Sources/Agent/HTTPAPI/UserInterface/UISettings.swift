@@ -18,6 +18,7 @@ package struct UISettings: Sendable {
   package var assets: [String: Asset] = [:]
   package var metricsProvider = ""
   package var metricsProxy: MetricsProxy?
+  package var tap: TrafficTap?
   /// The link to a service's dashboard, with `{{Service.Name}}` and `{{Datacenter}}` in it.
   package var serviceDashboard = ""
 

@@ -1,4 +1,7 @@
+import ConsulClient
+import Model
 import ProconsulAgentConfiguration
+import ProconsulDataPlane
 import ProconsulHTTPAPI
 import ProconsulWebUI
 
@@ -10,11 +13,21 @@ extension UISettings {
       gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
   }
 
+  private static let sidecarReader: TrafficTap.Reader = { host, port, identity, onLine in
+    do {
+      try await Tap.follow(host: host, port: port, as: identity) { onLine($0?.json ?? "") }
+      return "it has closed the tap"
+    } catch {
+      return plainReason(of: error)
+    }
+  }
+
   init(_ settings: RuntimeConfiguration.UserInterface) {
     self.init()
     assets = Self.embedded
     metricsProvider = settings.metricsProvider
     serviceDashboard = settings.dashboardURLTemplates["service"] ?? ""
+    if settings.enabled { tap = TrafficTap(Self.sidecarReader) }
     let proxy = settings.metricsProxy
     if !proxy.baseURL.isEmpty, settings.enabled || !settings.directory.isEmpty {
       metricsProxy = MetricsProxy(

@@ -16,12 +16,13 @@ extension ACLCommands {
         reverse the decision.
 
             $ consul acl explain -accessor-id 986193 key write app/port
+            $ consul acl explain 'key:write on "app/port"'
             $ consul acl explain -request "PUT /v1/kv/app/port"
         """,
       clientFlags: ClientFlags.query, flags: [ACLFormat.flag.any, explainAccessor.any, explainRequest.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let words = invocation.arguments
+      let words = rightWords(invocation.arguments)
       let request = invocation[explainRequest]
       guard request.isEmpty ? (2...3).contains(words.count) : words.isEmpty else {
         throw CommandFailure("Must specify either -request, or a resource and an access", showsHelp: true)
@@ -45,6 +46,16 @@ extension ACLCommands {
       format.print(response, text(response), invocation.console)
       return response["Allow"]?.bool == true ? 0 : 2
     }
+  }
+
+  /// Resource, access and name, also from the spelling of this command's output and of denials: `key:write on "app/port"`.
+  static func rightWords(_ arguments: [String]) -> [String] {
+    guard arguments.first?.contains(":") == true,
+      let match = arguments.joined(separator: " ").wholeMatch(of: #/'?(\w+):(\w+)'?(?: +(?:on +)?(.*))?/#)
+    else { return arguments }
+    let name = String(match.3 ?? "")
+    let unquoted = name.hasPrefix("\"") ? (try? Dynamic(json: Array(name.utf8)))?.string : nil
+    return [String(match.1), String(match.2), unquoted ?? name]
   }
 
   private static func text(_ response: Dynamic) -> String {

@@ -6,14 +6,14 @@ import Model
 enum ACLFormat: Sendable {
   case pretty, json
 
-  static let flag = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  static let flag = ReportFormat.flag
   static let meta = Flag.bool("meta", "Also show the content hash and the indexes.")
 
   init(_ invocation: Invocation) throws {
     switch invocation[Self.flag] {
     case "pretty": self = .pretty
     case "json": self = .json
-    case let other: throw CommandFailure("Unknown format: \(other)")
+    case let other: throw ReportFormat.unknown(other)
     }
   }
 

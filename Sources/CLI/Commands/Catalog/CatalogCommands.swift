@@ -18,7 +18,9 @@ enum CatalogCommands {
       .command("datacenters", "Lists all known datacenters") { datacenters },
       .command("doctor", "Finds and removes what should not be in the catalog") { DoctorCommand.command },
       .command("nodes", "Lists the nodes of a datacenter") { nodes },
-      .command("service", "Lists the instances of a service with their health") { ServiceInstancesCommand.command },
+      .command("service", "Lists the instances of a service with their health") {
+        ServiceInstancesCommand.command.offering(.services)
+      },
       .command("services", "Lists the services of a datacenter") { services },
     ])
 
@@ -46,7 +48,8 @@ enum CatalogCommands {
   private static let nodeMeta = Flag.map(
     "node-meta", "Show only nodes with this metadata. May be given several times.")
   private static let service = Flag.string(
-    "service", placeholder: "id or name", "Show only nodes with this service.")
+    "service", placeholder: "id or name", "Show only nodes with this service."
+  ).offering(.services)
 
   static var nodes: Command {
     Command(
@@ -108,6 +111,7 @@ enum CatalogCommands {
   // MARK: - Services
 
   private static let node = Flag.string("node", placeholder: "id or name", "Show only the services of this node.")
+    .offering(.nodes)
   private static let tags = Flag.bool("tags", "Show the tags of each service.")
 
   static var services: Command {

@@ -1,6 +1,7 @@
 import ConsulClient
 import Model
 
+import struct ProconsulSubjects.CatalogCheckup
 import struct ProconsulSubjects.Diagnosis
 
 /// `consul catalog doctor`
@@ -22,7 +23,7 @@ enum DoctorCommand {
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       var checkup = try await explaining("Error reading the catalog") { try await read(client, invocation.console) }
       let removable = invocation[clean] ? checkup.abandoned.filter { !checkup.isServer($0) } : []
       let members = Set(checkup.members.map(\.name))
@@ -53,6 +54,9 @@ enum DoctorCommand {
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
       console.err("[WARN] The token may not read all nodes and services; the others are not examined.")
     }
-    return CatalogCheckup(nodes: nodes, members: try await client.agent.members())
+    let members = try await client.agent.members().map {
+      CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])
+    }
+    return CatalogCheckup(nodes: nodes, members: members)
   }
 }

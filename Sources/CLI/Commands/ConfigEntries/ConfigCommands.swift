@@ -20,8 +20,10 @@ enum ConfigCommands {
       .command("write", "Creates or updates a config entry") { write },
     ])
 
-  private static let kind = Flag.string("kind", "Kind of the entry, such as service-defaults.")
-  private static let name = Flag.string("name", "Name of the entry.")
+  private static let kind = Flag.string("kind", "Kind of the entry, such as service-defaults.").offering(
+    .fixed(ConfigEntryKind.allCases.map(\.rawValue)))
+  private static let name = Flag.string("name", "Name of the entry.").offering(
+    ValueSource { _, invocation in try await ValueSource.names("Name", "/v1/config/\(invocation[kind])", invocation) })
   private static let cas = Flag.bool("cas", "Apply only if the entry's modify index is still -modify-index.")
   private static let modifyIndex = Flag<UInt64>.uint(
     "modify-index", "Expected modify index for -cas; 0 if the entry must not exist.")

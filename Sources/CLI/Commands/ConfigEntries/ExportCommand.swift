@@ -3,7 +3,7 @@ import Model
 
 /// `consul services export`: lets services of other clusters use a service.
 enum ExportCommand {
-  private static let name = Flag.string("name", "Name of the service (required).")
+  private static let name = Flag.string("name", "Name of the service (required).").offering(.services)
   private static let peers = Flag.string(
     "consumer-peers", "Peers that may use the service, separated by commas (required).")
   private static let partitions = Flag.string(

@@ -3,7 +3,7 @@ import Model
 
 /// `consul services exported-services`
 enum ExportedServicesCommand {
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let format = ReportFormat.flag
   private static let filter = Flag.string("filter", "Filter expression for the services.")
 
   static var command: Command {

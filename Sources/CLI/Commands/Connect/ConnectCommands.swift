@@ -13,7 +13,7 @@ enum ConnectCommands {
       .command("proxies", "Lists the proxies that an agent serves") { ProxiesCommand.command },
       .command("proxy", "Runs the built-in proxy as a sidecar or gateway") { ProxyCommand.command },
       .command("redirect-traffic", "Sends the traffic of a host through its proxy") { RedirectTrafficCommand.command },
-      .command("tap", "Shows the live requests of a service") { TapCommand.command },
+      .command("tap", "Shows the live requests of a service") { TapCommand.command.offering(.services) },
     ])
 }
 
@@ -33,7 +33,7 @@ enum CertificateAuthorityCommands {
       about: "Shows the configuration of the Connect CA as JSON.",
       clientFlags: ClientFlags.query
     ) { invocation in
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       let configuration = try await explaining("Error querying CA configuration") {
         try await client.mesh.authorityConfiguration(invocation.queryOptions)
       }
@@ -70,7 +70,7 @@ enum CertificateAuthorityCommands {
         members["ForceWithoutCrossSigning"] = true
         configuration = .object(members)
       }
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       try await explaining("Error setting CA configuration") { [configuration] in
         try await client.mesh.setAuthorityConfiguration(configuration)
       }

@@ -3,7 +3,7 @@ import Model
 
 /// `consul connect expose`: exposes a service through an ingress gateway.
 enum ExposeCommand {
-  private static let service = Flag.string("service", "Service to expose (required).")
+  private static let service = Flag.string("service", "Service to expose (required).").offering(.services)
   private static let gateway = Flag.string("ingress-gateway", "Service name of the ingress gateway (required).")
   private static let port = Flag<Int>.int("port", "Port of the gateway's listener (required).")
   private static let transport = Flag.string("protocol", default: "tcp", "Protocol of the listener.")
@@ -31,7 +31,7 @@ enum ExposeCommand {
       if invocation[port] == 0 {
         throw CommandFailure("Missing -port: pass the port on which the gateway should listen")
       }
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       try await open(invocation, client)
       try await allow(invocation, client)
       return 0

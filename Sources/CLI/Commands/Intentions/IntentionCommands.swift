@@ -14,12 +14,12 @@ enum IntentionCommands {
           $ consul intention match db
       """,
     entries: [
-      .command("check", "Checks whether one service may connect to another") { check },
-      .command("create", "Creates intentions") { IntentionCreate.command },
-      .command("delete", "Deletes an intention") { delete },
-      .command("get", "Shows an intention") { get },
+      .command("check", "Checks whether one service may connect to another") { check.offering(.services) },
+      .command("create", "Creates intentions") { IntentionCreate.command.offering(.services) },
+      .command("delete", "Deletes an intention") { delete.offering(.services) },
+      .command("get", "Shows an intention") { get.offering(.services) },
       .command("list", "Lists the intentions") { list },
-      .command("match", "Shows the intentions for a service") { match },
+      .command("match", "Shows the intentions for a service") { match.offering(.services) },
     ])
 
   static var check: Command {

@@ -18,15 +18,15 @@ enum KVCommands {
       For the options of a subcommand, use -h.
       """,
     entries: [
-      .command("delete", "Deletes entries from the KV store") { delete },
-      .command("diff", "Shows how entries have changed since an index") { diff },
-      .command("export", "Exports a tree of the KV store as JSON") { export },
-      .command("get", "Reads or lists entries of the KV store") { get },
-      .command("history", "Lists who changed entries, and when") { history },
+      .command("delete", "Deletes entries from the KV store") { delete.offering(.keys) },
+      .command("diff", "Shows how entries have changed since an index") { diff.offering(.keys) },
+      .command("export", "Exports a tree of the KV store as JSON") { export.offering(.keys) },
+      .command("get", "Reads or lists entries of the KV store") { get.offering(.keys) },
+      .command("history", "Lists who changed entries, and when") { history.offering(.keys) },
       .command("import", "Imports a tree from JSON into the KV store") { `import` },
-      .command("purge", "Removes former values from the history") { purge },
-      .command("put", "Writes an entry of the KV store") { put },
-      .command("rollback", "Gives entries the values of an earlier index") { rollback },
+      .command("purge", "Removes former values from the history") { purge.offering(.keys) },
+      .command("put", "Writes an entry of the KV store") { put.offering(.keys) },
+      .command("rollback", "Gives entries the values of an earlier index") { rollback.offering(.keys) },
     ])
 
   /// Keys do not start with a slash, so a leading one is dropped.

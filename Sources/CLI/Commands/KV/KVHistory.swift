@@ -23,7 +23,7 @@ extension KVCommands {
 
   private static let before = Flag<UInt64?>.optionalUInt("before", "Only changes with a lower index.")
   private static let limit = Flag.int("limit", default: 50, "How many changes to list.")
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let format = ReportFormat.flag
 
   static var history: Command {
     Command(
@@ -40,7 +40,7 @@ extension KVCommands {
     ) { invocation in
       let key = try selectedKey(invocation)
       guard ["pretty", "json"].contains(invocation[format]) else {
-        throw CommandFailure("Unknown format: \(invocation[format])")
+        throw ReportFormat.unknown(invocation[format])
       }
       let kv = try invocation.client().kv
       let page = try await explaining("Error reading the history") {

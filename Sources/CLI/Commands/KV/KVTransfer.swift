@@ -22,6 +22,9 @@ extension KVCommands {
       let pairs = try await explaining("Error querying Consul agent") {
         try await kv.list(prefix: prefix, invocation.queryOptions).value
       }
+      if pairs.isEmpty, invocation.hiddenResults.areKnown {
+        throw CommandFailure("Error! Nothing was exported: the token may not read the keys under \(prefix.goQuoted)")
+      }
       invocation.console.out(KVTransfer.text(of: pairs))
       return 0
     }

@@ -22,6 +22,7 @@ enum KubernetesCommands {
   static let namespaces = Flag.strings(
     "mesh-namespace", placeholder: "name", "A namespace whose pods may join the mesh; by default all. May be repeated.")
   static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
+    .offering(.logLevels)
   static let json = Flag.bool("log-json", "Log JSON, one record per line.")
 
   /// Sends the log to standard output.

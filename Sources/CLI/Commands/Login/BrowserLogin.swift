@@ -17,7 +17,7 @@ enum BrowserLogin {
     let listener = try CallbackListener(address)
     defer { listener.close() }
     let nonce = Identifier.random()
-    let client = try invocation.client()
+    let client = try invocation.quietClient()
     let url = try await explaining("Error logging in") {
       try await client.acl.beginLogin(
         authMethod: method, redirectURI: "http://\(address)/oidc/callback", clientNonce: nonce, meta: meta)

@@ -50,7 +50,7 @@ enum LoginCommand {
           invocation, method: invocation[method], listener: invocation[listener], meta: invocation[meta])
       } else {
         let bearer = try await bearerToken(invocation)
-        let client = try invocation.client()
+        let client = try invocation.quietClient()
         token = try await explaining("Error logging in") {
           try await client.acl.login(authMethod: invocation[method], bearerToken: bearer, meta: invocation[meta])
         }
@@ -90,7 +90,7 @@ enum LoginCommand {
       guard invocation.arguments.isEmpty else {
         throw CommandFailure("This command takes only flags: remove the other arguments")
       }
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       try await explaining("Error destroying token") { try await client.acl.logout() }
       return 0
     }

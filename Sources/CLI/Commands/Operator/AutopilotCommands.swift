@@ -103,7 +103,7 @@ enum AutopilotCommands {
 
   // MARK: - Health
 
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty or json.")
+  private static let format = ReportFormat.flag
 
   static var state: Command {
     Command(
@@ -113,7 +113,7 @@ enum AutopilotCommands {
       flags: [format.any]
     ) { invocation in
       let kind = invocation[format]
-      guard kind == "pretty" || kind == "json" else { throw CommandFailure("Unknown format: \(kind)") }
+      guard kind == "pretty" || kind == "json" else { throw ReportFormat.unknown(kind) }
       let client = try invocation.client()
       let state = try await explaining("Error querying Autopilot state") {
         try await client.operator.autopilotState(invocation.queryOptions)

@@ -6,7 +6,7 @@ extension SnapshotCommands {
   private static let depth = Flag.int(
     "kvdepth", default: 2, "Number of key levels to group by. Used with -kvdetails. The default is 2.")
   private static let filter = Flag.string("kvfilter", "Include only keys with this prefix. Used with -kvdetails.")
-  private static let format = Flag.string("format", default: "pretty", "Output format: pretty (default) or json.")
+  private static let format = ReportFormat.flag
 
   static var inspect: Command {
     Command(
@@ -31,7 +31,7 @@ extension SnapshotCommands {
       switch invocation[format] {
       case "pretty": invocation.console.out(statistics.table)
       case "json": invocation.console.out(statistics.json)
-      case let other: throw CommandFailure("Unknown format: \(other)")
+      case let other: throw ReportFormat.unknown(other)
       }
       return 0
     }

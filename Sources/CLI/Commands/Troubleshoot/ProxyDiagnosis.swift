@@ -19,16 +19,18 @@ struct ProxyDiagnosis {
     case good(String)
     /// A problem, with advice on what to check next.
     case problem(String, advice: [String])
+    /// What could not be examined, and how it can be.
+    case unknown(String, advice: [String])
   }
 
-  let findings: [Finding]
+  var findings: [Finding]
 
   init(of target: Target, in proxy: some ProxyFacts, at time: Timestamp) {
     findings = Self.state(of: proxy, at: time) + Self.path(to: target, in: proxy)
   }
 
-  var isGood: Bool {
-    findings.allSatisfy { if case .good = $0 { true } else { false } }
+  var hasProblem: Bool {
+    findings.contains { if case .problem = $0 { true } else { false } }
   }
 
   /// The findings that affect all upstreams.
@@ -116,6 +118,7 @@ struct ProxyDiagnosis {
       switch finding {
       case .good(let text): [" ✓ " + text]
       case .problem(let text, let advice): [" ! " + text] + advice.map { "   -> " + $0 }
+      case .unknown(let text, let advice): [" ? " + text] + advice.map { "   -> " + $0 }
       }
     }
   }

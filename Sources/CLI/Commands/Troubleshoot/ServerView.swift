@@ -1,8 +1,8 @@
 import ConsulClient
 import Model
+import ProconsulMeshRules
 
-/// What the servers know about a proxy's upstreams, to compare with what Envoy has. `consul troubleshoot` adds it when a
-/// flag names the agent or the query.
+/// What the servers know about a proxy's upstreams, to compare with what the proxy has.
 struct ServerView {
   /// A service that an Envoy cluster leads to.
   struct Target: Equatable {
@@ -23,28 +23,84 @@ struct ServerView {
   private let client: ConsulClient
   private let options: QueryOptions
 
-  /// Nil without any of the flags: these commands also work where no agent can be reached.
-  init?(_ invocation: Invocation) throws {
+  init(_ invocation: Invocation) throws {
+    client = try invocation.impatientClient(.seconds(5))
+    options = invocation.queryOptions
+  }
+
+  /// Whether a flag names the agent or the query.
+  static func isRequested(by invocation: Invocation) -> Bool {
     let flags = [
       ClientFlags.address, ClientFlags.token, ClientFlags.tokenFile, ClientFlags.authorityFile,
       ClientFlags.authorityDirectory, ClientFlags.certificate, ClientFlags.key, ClientFlags.serverName,
       ClientFlags.datacenter,
     ]
-    guard invocation[ClientFlags.stale] || flags.contains(where: { invocation[$0] != nil }) else { return nil }
-    client = try invocation.client()
-    options = invocation.queryOptions
+    return invocation[ClientFlags.stale] || flags.contains { invocation[$0] != nil }
   }
 
-  /// A line for each service behind these upstreams. An agent that does not answer is part of the picture, not a failure.
-  func lines(for upstreams: [EnvoyReport.Upstream], of source: String?) async throws -> [String] {
+  /// What intentions say about each service behind these upstreams. The proxy at the other end enforces them, so this one
+  /// cannot tell.
+  func verdicts(for upstreams: [EnvoyReport.Upstream], of source: String?) async throws -> [ProxyDiagnosis.Finding] {
+    let targets = Self.targets(of: upstreams)
+    guard let source, !targets.isEmpty else {
+      let advice = "Run \"consul intention check\" in the cluster of the upstream"
+      return upstreams.isEmpty ? [] : [.unknown("Intentions were not checked for this upstream", advice: [advice])]
+    }
+    var findings: [ProxyDiagnosis.Finding] = []
+    for target in targets {
+      do {
+        findings.append(try await verdict(from: source, to: target))
+      } catch let error as ClientError {
+        findings.append(
+          .unknown(
+            "Intentions for \(target.service) were not checked: \(error)",
+            advice: [
+              "Name an agent with -http-addr, and with -token a token that has service:read for \(target.service)"
+            ]))
+      }
+    }
+    return findings
+  }
+
+  private func verdict(from source: String, to target: Target) async throws -> ProxyDiagnosis.Finding {
+    let options = options(for: target)
+    let call = "\(source) to call \(target.service)"
+    if try await client.intentions.check(source: source, destination: target.service, options) {
+      return .good("Intentions allow \(call)")
+    }
+    let inspect = "Run \"consul intention match \(target.service)\" to see them"
+    guard let all = try? await client.intentions.match(target.service, by: "destination", options) else {
+      return .problem("Intentions do not allow \(call), or only some of its requests", advice: [inspect])
+    }
+    let deciding = IntentionDecision(source: source, among: all, allowsByDefault: false).intention
+    if deciding?.permissions.isEmpty == false {
+      return .unknown("Intentions allow \(call) with some requests only", advice: [inspect])
+    }
+    let cause = deciding.map { "the intention \($0.sourceName) => \($0.destinationName) denies it" }
+    return .problem(
+      "Intentions do not allow \(call): \(cause ?? "none matches, and the default is deny")",
+      advice: ["To allow it, run \"consul intention create -replace -allow \(source) \(target.service)\""])
+  }
+
+  private static func targets(of upstreams: [EnvoyReport.Upstream]) -> [Target] {
     var targets: [Target] = []
     for target in upstreams.flatMap(\.clusters).compactMap(Target.init) where !targets.contains(target) {
       targets.append(target)
     }
+    return targets
+  }
+
+  private func options(for target: Target) -> QueryOptions {
+    var options = options
+    options.datacenter = client.configuration.datacenter ?? target.datacenter
+    return options
+  }
+
+  /// A line for each service behind these upstreams. An agent that does not answer is part of the picture, not a failure.
+  func lines(for upstreams: [EnvoyReport.Upstream], of source: String?) async throws -> [String] {
     var lines = ["==> Catalog and intentions"]
-    for target in targets {
-      var options = options
-      options.datacenter = client.configuration.datacenter ?? target.datacenter
+    for target in Self.targets(of: upstreams) {
+      let options = options(for: target)
       var facts = [try await fact("instances") { try await instances(of: target.service, options) }]
       if let source {
         facts.append(try await fact("intentions") { try await intention(from: source, to: target.service, options) })

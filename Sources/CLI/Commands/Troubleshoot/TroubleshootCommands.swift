@@ -68,7 +68,8 @@ enum TroubleshootCommands {
   private static func showServerView(
     of upstreams: [EnvoyReport.Upstream], in envoy: some ProxyFacts, _ invocation: Invocation
   ) async throws {
-    guard let view = try ServerView(invocation) else { return }
+    guard ServerView.isRequested(by: invocation) else { return }
+    let view = try ServerView(invocation)
     invocation.console.out(Lines.join(try await view.lines(for: upstreams, of: envoy.service)))
   }
 
@@ -126,7 +127,8 @@ enum TroubleshootCommands {
     Command(
       usage: "Usage: consul troubleshoot proxy (-upstream-ip <ip>|-upstream-envoy-id <envoy-id>) [options]",
       about: """
-        Examines certificates, configuration and endpoints of the proxy on this host for one upstream.
+        Examines certificates, configuration and endpoints of the proxy on this host for one upstream, and asks the
+        agent whether intentions allow the call.
 
             $ consul troubleshoot proxy -upstream-ip 240.0.0.1
 
@@ -140,17 +142,19 @@ enum TroubleshootCommands {
       let target: ProxyDiagnosis.Target =
         invocation[address].isEmpty ? .name(invocation[name]) : .address(invocation[address])
       let envoy = try await report(invocation)
-      let diagnosis = ProxyDiagnosis(of: target, in: envoy, at: WallClock.now())
+      let upstreams = envoy.upstreams.filter(target.matches)
+      var diagnosis = ProxyDiagnosis(of: target, in: envoy, at: WallClock.now())
+      diagnosis.findings += try await ServerView(invocation).verdicts(for: upstreams, of: envoy.service)
       invocation.console.out(Lines.join(["==> Validation"] + diagnosis.lines))
-      if diagnosis.isGood {
+      if !diagnosis.hasProblem {
         invocation.console.out(
           """
           This proxy looks healthy. If requests still fail:
-          -> Run "consul intention check" to see whether the upstream accepts this service
+          -> Run "consul connect tap" or read the upstream's log to see how they end
           -> With a transparent proxy, compare the address that the program resolves with -upstream-ip
           """)
       }
-      try await showServerView(of: envoy.upstreams.filter(target.matches), in: envoy, invocation)
+      try await showServerView(of: upstreams, in: envoy, invocation)
       return 0
     }
   }

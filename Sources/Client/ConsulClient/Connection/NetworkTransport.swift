@@ -75,8 +75,7 @@ struct NetworkTransport: Transport {
       if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(error.host): no such host" }
       return dial + "connect: unreachable"
     case ChannelError.connectTimeout: return dial + "i/o timeout"
-    case HTTPParserError.invalidEOFState: return "unexpected EOF"
-    default: return pool.security?.cause(of: error) ?? "\(error)"
+    default: return pool.security?.cause(of: error) ?? plainReason(of: error)
     }
   }
 

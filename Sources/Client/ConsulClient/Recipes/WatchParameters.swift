@@ -15,7 +15,7 @@ public enum WatchError: Error, Equatable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .missingType: "Watch type must be specified"
-    case .unknownType(let type): "Unsupported watch type: \(type)"
+    case .unknownType(let type): "Unsupported watch type: \(type)" + type.suggestion(among: Watch.typeNames)
     case .missing(let name): "Must specify a single \(name) to watch"
     case .notA(let type, let parameter): "Expecting \(parameter) to be a \(type)"
     case .surplus(let names): "Invalid parameters: [\(names.joined(separator: " "))]"
@@ -25,6 +25,9 @@ public enum WatchError: Error, Equatable, CustomStringConvertible {
 }
 
 extension Watch {
+  /// The types that the command line offers.
+  package static let typeNames = ["key", "keyprefix", "services", "nodes", "service", "checks", "event"]
+
   /// Creates a watch from the parameters common to configuration files and the command line.
   ///
   /// - Parameters:

@@ -41,7 +41,8 @@ extension ConfigEntry {
     guard let kind = ConfigEntryKind(rawValue: name) else {
       // Clients match this phrase to detect servers that do not know a kind.
       let text = "\(MatchedPhrase.unknownEntryKind): \(name)"
-      throw ConfigEntryError(EnterpriseMesh.refusal(ofKind: name).map { "\(text): \($0)" } ?? text)
+      throw ConfigEntryError(
+        EnterpriseMesh.refusal(ofKind: name).map { "\(text): \($0)" } ?? text + ConfigEntryKind.suggestion(for: name))
     }
     return kind
   }
@@ -57,4 +58,9 @@ extension ServiceIntentions {
       sources[index].legacyUpdateTime = nil
     }
   }
+}
+
+extension ConfigEntryKind {
+  /// The ending of a message about an unknown kind.
+  package static func suggestion(for name: String) -> String { name.suggestion(among: allCases.map(\.rawValue)) }
 }

@@ -9,6 +9,8 @@ struct EntryReader {
   private var problems: [String] = []
   /// Paths of unknown fields.
   private var unknown: [String] = []
+  /// By path, the ending of the message that names the nearest field.
+  private var suggestions: [String: String] = [:]
 
   init(_ kind: ConfigEntryKind, blocks: Bool) {
     underscores = kind.traits.acceptsSnakeCase
@@ -39,7 +41,7 @@ struct EntryReader {
       return text + ": namespaces are not supported; remove the key"
     }
     if let reason = EnterpriseMesh.refusal(ofField: path) { return "\(text): \(reason)" }
-    return text
+    return text + (suggestions[path] ?? "")
   }
 
   // MARK: Records
@@ -52,7 +54,9 @@ struct EntryReader {
       guard let index = index(of: key, in: fields) else {
         // Clients of newer releases send null for the Enterprise fields that they do not use.
         let isUnused = value == .null && EnterpriseMesh.refusal(ofField: key) != nil
-        if !isUnused { unknownKeys.append(Self.member(path, key)) }
+        if isUnused { continue }
+        unknownKeys.append(Self.member(path, key))
+        if suggestions.count < 20 { suggestions[Self.member(path, key)] = key.suggestion(among: fields.map(\.name)) }
         continue
       }
       written.append((index, value))

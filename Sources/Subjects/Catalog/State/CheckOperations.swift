@@ -21,7 +21,9 @@ extension StateTransaction {
       check.serviceName = service.service
       check.serviceTags = service.tags
     }
-    if let old = checkRow(check.checkID, node: node)?.value {
+    let old = checkRow(check.checkID, node: node)?.value
+    noteStatus(of: check, before: old?.status)
+    if let old {
       check.createIndex = old.createIndex
       check.modifyIndex = old.modifyIndex
       if check == old { return }
@@ -50,6 +52,7 @@ extension StateTransaction {
   mutating func removeCheck(_ id: String, node: NodeKey) {
     guard let removed = tables.checks.remove(node.bytes(of: id), owner: owner)?.value else { return }
     detach(removed)
+    forgetFailureTime(of: removed)
     checkChanged(removed)
     if removed.serviceID.isEmpty { bumpIndex(IndexName.services, of: node.peer) }
     destroySessions(ofCheck: id, node: node)

@@ -38,7 +38,8 @@ enum ConfigEntries {
     let options = request.readOptions(exchange)
     if kindName.isEmpty { return listAll(options, exchange) }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
-      return exchange.failRead(HTTPError.server("\(MatchedPhrase.unknownEntryKind): \(kindName)"))
+      return exchange.failRead(
+        HTTPError.server("\(MatchedPhrase.unknownEntryKind): \(kindName)" + ConfigEntryKind.suggestion(for: kindName)))
     }
     guard let name else {
       let filter = request.query["filter"] ?? ""
@@ -85,7 +86,7 @@ enum ConfigEntries {
     let (kindName, name) = target(request)
     guard let name else { throw .notFound("The path names no config entry; use /v1/config/KIND/NAME") }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
-      throw .badRequest("\(MatchedPhrase.unknownEntryKind): \(kindName)")
+      throw .badRequest("\(MatchedPhrase.unknownEntryKind): \(kindName)" + ConfigEntryKind.suggestion(for: kindName))
     }
     let expected = try request.unsignedParameter("cas")
     exchange.write(ConfigEntryDelete(kind, name, expectedIndex: expected), datacenter: "") { isDeleted in

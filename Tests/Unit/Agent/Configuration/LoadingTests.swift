@@ -125,6 +125,8 @@ import Testing
     let error = #expect(throws: ConfigurationError.self) {
       try ConfigurationLoader.services(in: ["nameless.json"], host: host)
     }
-    #expect(error?.description == "failed to parse nameless.json: 1 error occurred:\n\t* invalid config key port\n\n")
+    #expect(
+      error?.description
+        == "failed to parse nameless.json: 1 error occurred:\n\t* invalid config key port; did you mean \"ports\"?\n\n")
   }
 }

@@ -32,6 +32,8 @@ import Testing
     var meets: [Permission] = []
     var refusal = Refusal.status(403)
     var success = 200
+    /// For `hidden`: what only an authorized response has, if that is not the name "secret".
+    var mark: String?
     /// Whether an authorized request waits for something that this suite lacks, so that it fails late or stays open.
     var isAwaited = false
     /// Whether the response is an endless stream.
@@ -347,6 +349,15 @@ import Testing
     // Never there.
     "GET /v1/internal/ui/metrics-proxy/": [Case(needs: [.serviceReadAll, .nodeReadAll], success: 404)],
     "GET /v1/internal/ui/catalog-overview": [Case(needs: instance, refusal: .hidden)],
+    "GET /v1/internal/ui/problems": [Case(needs: [.nodeRead("lost")], refusal: .hidden, mark: "lost")],
+    "GET /v1/internal/ui/catalog-doctor": [Case(needs: [.nodeRead("lost")], refusal: .hidden, mark: "lost")],
+    "GET /v1/internal/ui/instances": [Case(needs: instance, refusal: .hidden)],
+    "GET /v1/internal/ui/callers": [
+      Case(needs: [.serviceRead("secret-proxy"), .nodeRead("secret")], refusal: .hidden)
+    ],
+    "POST /v1/internal/ui/parse/": open,
+    "POST /v1/internal/ui/match-permissions": open,
+    "GET /v1/internal/ui/tap/": [Case(path: "secret", needs: [.serviceWrite("secret")], success: 404)],
     "GET /v1/internal/ui/exported-services": [Case(needs: [.meshRead])],
     "GET /v1/operator/raft/configuration": [Case(needs: [.operatorRead])],
     "DELETE /v1/operator/raft/peer": [Case(path: "?id=a", needs: [.operatorWrite], success: 500)],
@@ -479,6 +490,13 @@ import Testing
     var entry = KVEntry()
     entry.key = "secret"
     backend.apply(.kvs(KVSRequest(op: .set, entry: entry)))
+    var lost = RegisterRequest()
+    lost.node = "lost"
+    lost.address = "192.0.2.3"
+    lost.checks = [HealthCheck()]
+    lost.checks[0].node = lost.node
+    lost.checks[0].checkID = "serfHealth"
+    backend.apply(.register(lost))
     var session = SessionRequest()
     session.op = "create"
     (session.session.id, session.session.node) = (Self.session, "secret")
@@ -592,7 +610,8 @@ import Testing
     }
     switch item.refusal {
     case .status(let status): #expect(response.status == status, what)
-    case .hidden: #expect([200, 404].contains(response.status) && !response.body.contains("\"secret\""), what)
+    case .hidden:
+      #expect([200, 404].contains(response.status) && !response.body.contains(item.mark ?? "\"secret\""), what)
     case .withoutNodes: #expect(response.status == 200 && response.body.contains("\"Nodes\":[]"), what)
     }
   }
@@ -605,7 +624,7 @@ import Testing
     let what: Comment = "\(route)\(item.path): \(response.status) \(response.body)"
     #expect(response.status == item.success, what)
     if case .hidden = item.refusal {
-      #expect(response.body.contains("\"secret") || response.body.contains("\"s1\""), what)
+      #expect(response.body.contains(item.mark ?? "\"secret") || response.body.contains("\"s1\""), what)
     }
   }
 }

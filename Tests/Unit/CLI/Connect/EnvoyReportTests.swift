@@ -52,7 +52,7 @@ struct EnvoyReportTests {
   @Test("An upstream that works passes all checks")
   func good() throws {
     let diagnosis = ProxyDiagnosis(of: .name("db"), in: try Self.report(), at: Self.now)
-    #expect(diagnosis.isGood)
+    #expect(!diagnosis.hasProblem)
     #expect(
       diagnosis.lines == [
         " ✓ Certificates are valid", " ✓ Envoy has 0 rejected configurations",

@@ -141,6 +141,7 @@ import Testing
     read(instance) { _ in HealthServiceNodes(service: "secret") },
     read([.nodeRead("secret")]) { _ in HealthNodeChecks(node: "secret") },
     read([.nodeRead("secret")]) { _ in HealthChecksInState(status: "any") },
+    read([.nodeRead("secret")]) { _ in HealthProblems() },
     // The check is the node's: of the service there is none.
     read([.nodeRead("secret")], .silent, secret: "") { _ in HealthServiceChecks(service: "secret") },
     read([.nodeRead("secret")]) { _ in CoordinateNodes() },

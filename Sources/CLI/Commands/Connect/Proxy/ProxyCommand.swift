@@ -8,6 +8,7 @@ import ProconsulTelemetry
 /// `consul connect proxy`: runs the built-in proxy with the configuration that the agent has for it.
 enum ProxyCommand {
   private static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
+    .offering(.logLevels)
   private static let json = Flag.bool("log-json", "Log JSON, one record per line.")
   private static let admin = Flag.string("admin-bind", "Address and port on which /ready and /metrics are answered.")
   private static let concurrency = Flag<Int>.int(

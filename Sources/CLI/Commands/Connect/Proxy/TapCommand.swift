@@ -22,7 +22,7 @@ enum TapCommand {
       guard let name = invocation.arguments.first else {
         throw CommandFailure("Missing SERVICE argument", showsHelp: true)
       }
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       let sidecars = try await client.perform(APIRequest("GET", "/v1/catalog/connect/\(name)")).json().array?
         .filter { $0["ServiceKind"]?.string == ServiceKind.connectProxy }
       guard let sidecars, !sidecars.isEmpty else {
@@ -72,7 +72,7 @@ enum TapCommand {
       invocation.console.err("\(name) has closed the tap")
     } catch {
       if Task.isCancelled { return }
-      invocation.console.err("Cannot tap \(name): \(error)")
+      invocation.console.err("Cannot tap \(name): \(describe(error))")
     }
   }
 

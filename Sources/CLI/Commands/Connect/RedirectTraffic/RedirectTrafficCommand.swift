@@ -103,7 +103,7 @@ enum RedirectTrafficCommand {
       throw CommandFailure("-redirect-all-dns requires -consul-dns-ip or -consul-dns-port")
     }
     if !proxy.isEmpty {
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       try await explaining("Error preparing the redirection rules") {
         let found = try await explaining("cannot read the proxy's registration from the agent") {
           try await client.mesh.registration(of: proxy, onNode: invocation[ProxyChoice.nodeName])

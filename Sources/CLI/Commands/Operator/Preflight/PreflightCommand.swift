@@ -24,7 +24,7 @@ enum PreflightCommand {
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)
       guard invocation[rate] > 0 else { throw CommandFailure("-rate is too low: choose 1 or more") }
-      let client = try invocation.client()
+      let client = try invocation.quietClient()
       let hasToken = try client.configuration.resolvedToken()?.isEmpty == false
       var survey = PreflightSurvey(
         PacedReader(rate: invocation[rate]) { try await client.send($0) }, hasToken: hasToken)

@@ -14,8 +14,12 @@ import Testing
       "the config entry has no Kind; add one, such as \"service-defaults\""),
     Refusal(#"{"Kind": 3, "Name": "web"}"#, "Kind must be a string, such as \"service-defaults\""),
     Refusal(#"{"Kind": "", "Name": "web"}"#, "invalid config entry kind: "),
-    Refusal(#"{"Kind": "service-default", "Name": "web"}"#, "invalid config entry kind: service-default"),
-    Refusal(#"{"Kind": "Service-Defaults", "Name": "web"}"#, "invalid config entry kind: Service-Defaults"),
+    Refusal(
+      #"{"Kind": "service-default", "Name": "web"}"#,
+      #"invalid config entry kind: service-default; did you mean "service-defaults"?"#),
+    Refusal(
+      #"{"Kind": "Service-Defaults", "Name": "web"}"#,
+      #"invalid config entry kind: Service-Defaults; did you mean "service-defaults"?"#),
     Refusal(
       #"{"Kind": "control-plane-request-limit", "Name": "limit"}"#,
       "invalid config entry kind: control-plane-request-limit"),
@@ -134,6 +138,6 @@ import Testing
   @Test func `the API gateway kinds only accept one spelling`() {
     #expect(
       preparation(of: #"{"kind": "inline-certificate", "name": "c", "private_key": "k"}"#)
-        == "1 error occurred:\n\t* invalid config key \"private_key\"\n\n")
+        == "1 error occurred:\n\t* invalid config key \"private_key\"; did you mean \"PrivateKey\"?\n\n")
   }
 }

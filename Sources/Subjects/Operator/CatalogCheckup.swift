@@ -1,19 +1,25 @@
-import ConsulClient
 import Model
 
-import struct ProconsulSubjects.Diagnosis
-
 /// Compares the catalog with the members of the cluster. A pure core.
-struct CatalogCheckup {
+package struct CatalogCheckup {
   /// A node with what is registered on it.
-  struct Entry: Record {
-    var name = ""
+  package struct Entry: Record {
+    package var name = ""
     var address = ""
-    var services: [NodeService] = []
+    package var services: [NodeService] = []
     var checks: [HealthCheck] = []
-    var peerName = ""
+    package var peerName = ""
 
-    static let schema = Schema<Entry>("NodeInfo") {
+    package init() {}
+
+    package init(_ details: NodeDetails) {
+      name = details.node.value.node
+      address = details.node.value.address
+      services = details.services.map(\.value)
+      checks = details.checks.map(\.value)
+    }
+
+    package static let schema = Schema<Entry>("NodeInfo") {
       $0.field("PeerName", \.peerName)
       $0.field("Node", \.name)
       $0.field("Address", \.address)
@@ -22,14 +28,38 @@ struct CatalogCheckup {
     }
   }
 
-  var nodes: [Entry]
-  var members: [AgentMember]
+  /// An agent as gossip knows it.
+  package struct Member {
+    package let name: String
+    let isAlive: Bool
+    let id: String?
+    let isServer: Bool
 
-  private var alive: [AgentMember] { members.filter { $0.status == 1 } }
+    /// - Parameters:
+    ///   - status: Serf's number.
+    ///   - id: the tag of that name.
+    ///   - role: the tag of that name.
+    package init(name: String, status: Int, id: String?, role: String?) {
+      self.name = name
+      self.id = id
+      isAlive = status == 1
+      isServer = role == "consul"
+    }
+  }
+
+  package var nodes: [Entry]
+  package var members: [Member]
+
+  package init(nodes: [Entry], members: [Member]) {
+    self.nodes = nodes
+    self.members = members
+  }
+
+  private var alive: [Member] { members.filter(\.isAlive) }
 
   /// Nodes whose agent has failed according to both the leader and gossip. External nodes have no agent, and so no
   /// `serfHealth`.
-  var abandoned: [Entry] {
+  package var abandoned: [Entry] {
     let names = Set(alive.map { $0.name.folded })
     return nodes.filter { node in
       !names.contains(node.name.folded)
@@ -38,12 +68,12 @@ struct CatalogCheckup {
   }
 
   /// Also consults gossip, because the token may not be allowed to read the service.
-  func isServer(_ node: Entry) -> Bool {
+  package func isServer(_ node: Entry) -> Bool {
     node.services.contains { $0.id == "consul" }
-      || members.contains { $0.tags["role"] == "consul" && $0.name == node.name }
+      || members.contains { $0.isServer && $0.name == node.name }
   }
 
-  var findings: [Diagnosis.Finding] { goneAgents + duplicates + clashes }
+  package var findings: [Diagnosis.Finding] { goneAgents + duplicates + clashes }
 
   private var goneAgents: [Diagnosis.Finding] {
     abandoned.map { node in
@@ -51,8 +81,8 @@ struct CatalogCheckup {
       return Diagnosis.Finding(
         "agent gone", .warning, "The agent of \(node.name) (\(node.address)) is gone. Instances: \(instances).",
         remedy: isServer(node)
-          ? "It is a server, which -clean leaves alone: see `consul operator diagnose`."
-          : "Start it again, or remove the node with -clean.")
+          ? "It is a server, which `consul catalog doctor -clean` leaves alone: see `consul operator diagnose`."
+          : "Start it again, or remove the node with `consul catalog doctor -clean`.")
     }
   }
 
@@ -72,7 +102,7 @@ struct CatalogCheckup {
           "Run `consul services deregister -id=ID` at all of their agents but one; otherwise it gets more than its share."
       )
     }
-      + shared(alive.compactMap { member in member.tags["id"].map { ($0, member.name) } }).map {
+      + shared(alive.compactMap { member in member.id.map { ($0, member.name) } }).map {
         Diagnosis.Finding(
           "duplicate id", .warning, "Several agents have the node id \($0): \($1).",
           remedy: "Delete node-id in the data directory of the copy, and restart it.")

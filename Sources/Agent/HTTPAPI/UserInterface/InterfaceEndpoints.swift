@@ -1,0 +1,110 @@
+import Model
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulSubjects
+
+/// What the built-in web interface reads beyond Consul's API.
+extension Endpoints {
+  static let interface: [Endpoint] = [
+    Endpoint(
+      "/v1/internal/ui/problems", [],
+      Route(
+        .get, .servers, InterfaceViews.problems,
+        doc: .init(
+          "Lists the checks that do not pass, since when, and the instances that they affect.",
+          needs: "node:read, service:read", isAddition: true))),
+    Endpoint(
+      "/v1/internal/ui/catalog-doctor", [],
+      Route(
+        .get, .servers, InterfaceViews.doctor,
+        doc: .init("Lists the findings of `consul catalog doctor`.", needs: "node:read, service:read", isAddition: true)
+      )),
+    Endpoint(
+      "/v1/internal/ui/instances", [],
+      Route(
+        .get, .servers, InterfaceViews.search,
+        doc: .init(
+          "Finds up to 50 instances by name, ID, address, tag or metadata.", needs: "service:read and node:read",
+          parameters: ["search"], isAddition: true))),
+    Endpoint(
+      "/v1/internal/ui/callers", [],
+      Route(
+        .get, .servers, InterfaceViews.callers,
+        doc: .init(
+          "Lists the mesh's services and gateways with their upstreams.", needs: "service:read and node:read",
+          isAddition: true))),
+    Endpoint(
+      "/v1/internal/ui/parse/", [],
+      Route(
+        .post, .open, DraftChecks.parse,
+        doc: .init(
+          "Parses the body as `hcl`, `rules` or a `config-entry`, and stores nothing.", suffix: ":syntax",
+          isAddition: true))),
+    Endpoint(
+      "/v1/internal/ui/match-permissions", [],
+      Route(
+        .post, .open, DraftChecks.matchPermissions,
+        doc: .init("Finds the first of the body's intention permissions that applies to a request.", isAddition: true))),
+    Endpoint(
+      "/v1/internal/ui/tap/", [],
+      Route(
+        .get, .requires { _, request in .serviceWrite(request.suffix) }, TrafficTap.follow,
+        doc: .init(
+          "Streams the requests of a service's built-in sidecars for 30 seconds.", suffix: ":service",
+          needs: "service:write", isAddition: true))),
+  ]
+}
+
+private enum InterfaceViews {
+  static func problems(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    exchange.read(HealthProblems(), options) { answer in
+      exchange.list(exchange.head(answer, options), answer.value) { $1.encodeJSON(&$0) }
+    }
+  }
+
+  static func doctor(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    guard ["", api.backend.datacenter].contains(request.datacenter) else {
+      throw .badRequest("Only an agent of datacenter \(request.datacenter.goQuoted) can examine its catalog")
+    }
+    let options = request.readOptions(exchange)
+    exchange.read(NodeDetailsList(), options) { answer in
+      InternalUI.summarize(answer.value.reduce(0) { $0 + 1 + $1.services.count }, on: exchange.loop) {
+        let nodes = answer.value.filter(\.node.value.peerName.isEmpty).map { CatalogCheckup.Entry($0) }
+        // The token may read a member if it may read the node of that name.
+        let readable = Set(nodes.map(\.name.folded))
+        let members = (api.control.members(wan: false) ?? []).filter { readable.contains($0.name.folded) }.map {
+          CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])
+        }
+        return Diagnosis(CatalogCheckup(nodes: nodes, members: members).findings)
+      } then: { diagnosis in
+        exchange.json(exchange.head(answer, options)) { diagnosis.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  static func search(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let text = request.query["search"] ?? ""
+    guard text.utf8.count <= InstanceSearch.textBytesMax else {
+      throw .badRequest("?search is longer than \(InstanceSearch.textBytesMax) bytes")
+    }
+    list(request.readOptions(exchange), exchange) { InstanceSearch(text).matches(among: $0.instances) }
+  }
+
+  static func callers(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    list(request.readOptions(exchange), exchange) { MeshCaller.all(of: $0.instances, $0.gateways) }
+  }
+
+  private static func list<Element: Record>(
+    _ options: QueryOptions, _ exchange: Exchange, _ make: @escaping @Sendable (ServiceDump.Reply) -> [Element]
+  ) {
+    exchange.read(ServiceDump(), options) { answer in
+      InternalUI.summarize(answer.value.instances.count, on: exchange.loop) {
+        make(answer.value)
+      } then: { elements in
+        exchange.list(exchange.head(answer, options), elements) { $1.encodeJSON(&$0) }
+      }
+    }
+  }
+}

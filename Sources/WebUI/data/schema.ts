@@ -1,0 +1,898 @@
+// The JSON of the API's records. `make docs` writes this file from their schemas.
+
+export interface ACLAuthMethod {
+  MaxTokenTTL?: string;
+  Name: string;
+  Type: string;
+  DisplayName?: string;
+  Description?: string;
+  TokenLocality?: string;
+  TokenNameFormat?: string;
+  Config: unknown;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ACLBindingRule {
+  ID: string;
+  Description: string;
+  AuthMethod: string;
+  Selector: string;
+  BindType: string;
+  BindName: string;
+  BindVars?: ACLTemplatedPolicyVariables;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ACLLink {
+  ID: string;
+  Name: string;
+}
+
+export interface ACLNodeIdentity {
+  NodeName: string;
+  Datacenter: string;
+}
+
+export interface ACLPolicy {
+  ID: string;
+  Name: string;
+  Description: string;
+  Rules: string;
+  Datacenters?: string[];
+  Hash: string | null;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ACLRole {
+  ID: string;
+  Name: string;
+  Description: string;
+  Policies?: ACLLink[];
+  ServiceIdentities?: ACLServiceIdentity[];
+  NodeIdentities?: ACLNodeIdentity[];
+  TemplatedPolicies?: ACLTemplatedPolicy[];
+  Hash: string | null;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ACLServiceIdentity {
+  ServiceName: string;
+  Datacenters?: string[];
+}
+
+export interface ACLTemplatedPolicy {
+  TemplateID?: string;
+  TemplateName: string;
+  TemplateVariables?: ACLTemplatedPolicyVariables;
+  Datacenters?: string[];
+}
+
+export interface ACLTemplatedPolicyVariables {
+  name?: string;
+}
+
+export interface ACLToken {
+  AccessorID: string;
+  SecretID: string;
+  Name?: string;
+  Description: string;
+  Policies?: ACLLink[];
+  Roles?: ACLLink[];
+  ServiceIdentities?: ACLServiceIdentity[];
+  NodeIdentities?: ACLNodeIdentity[];
+  TemplatedPolicies?: ACLTemplatedPolicy[];
+  Local: boolean;
+  AuthMethod?: string;
+  ExpirationTime?: string;
+  ExpirationTTL?: string;
+  CreateTime: string;
+  Hash: string | null;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface AccessLogsConfig {
+  Enabled?: boolean;
+  DisableListenerLogs?: boolean;
+  Type?: string;
+  Path?: string;
+  JSONFormat?: string;
+  TextFormat?: string;
+}
+
+export interface AffectedInstance {
+  ID: string;
+  Service: string;
+  Address: string;
+  Port: number;
+}
+
+export interface AgentMember {
+  Name: string;
+  Addr: string;
+  Port: number;
+  Tags: Record<string, string> | null;
+  Status: number;
+  ProtocolMin: number;
+  ProtocolMax: number;
+  ProtocolCur: number;
+  DelegateMin: number;
+  DelegateMax: number;
+  DelegateCur: number;
+}
+
+export interface CatalogNode {
+  ID: string;
+  Node: string;
+  Address: string;
+  Datacenter: string;
+  Partition?: string;
+  PeerName?: string;
+  TaggedAddresses: Record<string, string> | null;
+  Meta: Record<string, string> | null;
+  Locality?: Locality;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface CheckType {
+  CheckID?: string;
+  Name?: string;
+  Status?: string;
+  Notes?: string;
+  ScriptArgs?: string[];
+  HTTP?: string;
+  H2PING?: string;
+  H2PingUseTLS?: boolean;
+  Header?: Record<string, string[]>;
+  Method?: string;
+  Body?: string;
+  DisableRedirects?: boolean;
+  TCP?: string;
+  TCPUseTLS?: boolean;
+  UDP?: string;
+  Interval?: string;
+  AliasNode?: string;
+  AliasService?: string;
+  DockerContainerID?: string;
+  Shell?: string;
+  GRPC?: string;
+  OSService?: string;
+  GRPCUseTLS?: boolean;
+  TLSServerName?: string;
+  TLSSkipVerify?: boolean;
+  Timeout?: string;
+  TTL?: string;
+  SuccessBeforePassing?: number;
+  FailuresBeforeWarning?: number;
+  FailuresBeforeCritical?: number;
+  ProxyHTTP?: string;
+  ProxyGRPC?: string;
+  DeregisterCriticalServiceAfter?: string;
+  OutputMaxSize?: number;
+}
+
+export interface CompiledDiscoveryChain {
+  ServiceName: string;
+  Namespace: string;
+  Partition: string;
+  Datacenter: string;
+  CustomizationHash?: string;
+  Default?: boolean;
+  Protocol: string;
+  ServiceMeta?: Record<string, string>;
+  EnvoyExtensions?: EnvoyExtension[];
+  StartNode?: string;
+  Nodes?: Record<string, DiscoveryGraphNode>;
+  Targets?: Record<string, DiscoveryTarget>;
+  AutoVirtualIPs: string[];
+  ManualVirtualIPs: string[];
+  PortVirtualIPs?: Record<string, string[]>;
+}
+
+export interface ConnectProxyConfig {
+  EnvoyExtensions?: EnvoyExtension[];
+  DestinationServiceName?: string;
+  DestinationServiceID?: string;
+  LocalServiceAddress?: string;
+  LocalServicePort?: number;
+  LocalServicePorts?: ServicePort[];
+  LocalServiceSocketPath?: string;
+  Mode: string;
+  Config?: unknown;
+  Upstreams?: Upstream[];
+  MeshGateway: MeshGatewayConfig;
+  Expose: ExposeConfig;
+  TransparentProxy?: TransparentProxyConfig;
+  MutualTLSMode?: string;
+  AccessLogs?: AccessLogsConfig;
+}
+
+export interface Consumers {
+  Peers?: string[];
+}
+
+export interface CookieConfig {
+  Session?: boolean;
+  TTL?: number;
+  Path?: string;
+}
+
+export interface Coordinate {
+  Vec: number[];
+  Error: number;
+  Adjustment: number;
+  Height: number;
+}
+
+export interface Diagnosis {
+  Status: string;
+  Findings: Finding[];
+}
+
+export interface DiscoveryFailover {
+  Targets: string[] | null;
+  Policy?: FailoverPolicy;
+  Regions?: string[];
+}
+
+export interface DiscoveryGraphNode {
+  Type: string;
+  Name: string;
+  Routes?: DiscoveryRoute[];
+  Splits?: DiscoverySplit[];
+  Resolver?: DiscoveryResolver;
+  LoadBalancer?: LoadBalancer;
+}
+
+export interface DiscoveryResolver {
+  ConnectTimeout: string;
+  RequestTimeout?: number;
+  Default?: boolean;
+  Target: string;
+  Failover?: DiscoveryFailover;
+}
+
+export interface DiscoveryRoute {
+  Definition?: ServiceRoute;
+  NextNode?: string;
+}
+
+export interface DiscoverySplit {
+  Definition?: ServiceSplit;
+  Weight?: number;
+  NextNode?: string;
+}
+
+export interface DiscoveryTarget {
+  ConnectTimeout: string;
+  ID?: string;
+  Service?: string;
+  ServiceSubset?: string;
+  Namespace?: string;
+  Partition?: string;
+  Datacenter?: string;
+  Peer?: string;
+  Locality?: Locality;
+  MeshGateway: MeshGatewayConfig;
+  Subset: ServiceResolverSubset;
+  TransparentProxy: TransparentProxyConfig;
+  External?: boolean;
+  SNI?: string;
+  Name?: string;
+  PrioritizeByLocality?: LocalityPreference;
+}
+
+export interface EnvoyExtension {
+  Name: string;
+  Required: boolean;
+  Arguments: unknown | null;
+  ConsulVersion: string;
+  EnvoyVersion: string;
+}
+
+export interface ExportedService {
+  Name: string;
+  Namespace?: string;
+  Consumers: ServiceConsumer[] | null;
+}
+
+export interface ExportedServices {
+  Kind: string;
+  Name: string;
+  Services?: ExportedService[];
+  Meta?: Record<string, string>;
+  Hash?: number;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ExposeConfig {
+  Checks?: boolean;
+  Paths?: ExposePath[];
+}
+
+export interface ExposePath {
+  ListenerPort?: number;
+  Path?: string;
+  LocalPathPort?: number;
+  Protocol?: string;
+  ParsedFromCheck?: boolean;
+}
+
+export interface FailoverPolicy {
+  Mode?: string;
+  Regions?: string[];
+}
+
+export interface Finding {
+  Check: string;
+  Status: string;
+  Finding: string;
+  Remedy?: string;
+}
+
+export interface HTTPHeaderModifiers {
+  Add?: Record<string, string>;
+  Set?: Record<string, string>;
+  Remove?: string[];
+}
+
+export interface HashPolicy {
+  Field?: string;
+  FieldValue?: string;
+  CookieConfig?: CookieConfig;
+  SourceIP?: boolean;
+  Terminal?: boolean;
+}
+
+export interface HealthCheck {
+  Node: string;
+  CheckID: string;
+  Name: string;
+  Status: string;
+  Notes: string;
+  Output: string;
+  ServiceID: string;
+  ServiceName: string;
+  ServiceTags: string[];
+  Type: string;
+  Interval: string;
+  Timeout: string;
+  ExposedPort: number;
+  Definition: HealthCheckDefinition;
+  PeerName?: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface HealthCheckDefinition {
+  HTTP?: string;
+  TLSServerName?: string;
+  TLSSkipVerify?: boolean;
+  Header?: Record<string, string[]>;
+  Method?: string;
+  Body?: string;
+  DisableRedirects?: boolean;
+  TCP?: string;
+  TCPUseTLS?: boolean;
+  UDP?: string;
+  H2PING?: string;
+  OSService?: string;
+  H2PingUseTLS?: boolean;
+  Interval?: string;
+  OutputMaxSize?: number;
+  Timeout?: string;
+  DeregisterCriticalServiceAfter?: string;
+  ScriptArgs?: string[];
+  DockerContainerID?: string;
+  Shell?: string;
+  GRPC?: string;
+  GRPCUseTLS?: boolean;
+  AliasNode?: string;
+  AliasService?: string;
+  TTL?: string;
+  SessionName?: string;
+}
+
+export interface HealthProblem {
+  Check: HealthCheck;
+  Since?: string;
+  Instances: AffectedInstance[];
+}
+
+export interface InstanceMatch {
+  Node: string;
+  ID: string;
+  Service: string;
+  Address: string;
+  Labels: string[];
+}
+
+export interface Intention {
+  CreatedAt?: string;
+  UpdatedAt?: string;
+  ID?: string;
+  Description?: string;
+  SourcePartition?: string;
+  SourceNS: string;
+  SourceName: string;
+  SourcePeer?: string;
+  SourceSamenessGroup?: string;
+  DestinationPartition?: string;
+  DestinationNS: string;
+  DestinationName: string;
+  SourceType: string;
+  Action?: string;
+  Permissions?: IntentionPermission[];
+  JWT?: IntentionJWTRequirement;
+  Meta?: Record<string, string>;
+  Precedence: number;
+  Hash?: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface IntentionHTTPHeaderPermission {
+  Name: string;
+  Present?: boolean;
+  Exact?: string;
+  Prefix?: string;
+  Suffix?: string;
+  Contains?: string;
+  Regex?: string;
+  Invert?: boolean;
+  IgnoreCase?: boolean;
+}
+
+export interface IntentionHTTPPermission {
+  PathExact?: string;
+  PathPrefix?: string;
+  PathRegex?: string;
+  Header?: IntentionHTTPHeaderPermission[];
+  Methods?: string[];
+}
+
+export interface IntentionJWTClaimVerification {
+  Path?: string[];
+  Value?: string;
+}
+
+export interface IntentionJWTProvider {
+  Name?: string;
+  VerifyClaims?: IntentionJWTClaimVerification[];
+}
+
+export interface IntentionJWTRequirement {
+  Providers?: IntentionJWTProvider[];
+}
+
+export interface IntentionPermission {
+  Action: string;
+  HTTP?: IntentionHTTPPermission;
+  JWT?: IntentionJWTRequirement;
+}
+
+export interface IntentionSummary {
+  Allowed: boolean;
+  HasPermissions: boolean;
+  ExternalSource: string;
+  HasExact: boolean;
+  DefaultAllow: boolean;
+}
+
+export interface KVEntry {
+  LockIndex: number;
+  Key: string;
+  Flags: number;
+  Value: string | null;
+  Session?: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+  ExpirationTime?: string;
+}
+
+export interface LeastRequestConfig {
+  ChoiceCount?: number;
+}
+
+export interface LoadBalancer {
+  Policy?: string;
+  RingHashConfig?: RingHashConfig;
+  LeastRequestConfig?: LeastRequestConfig;
+  HashPolicies?: HashPolicy[];
+}
+
+export interface Locality {
+  Region?: string;
+  Zone?: string;
+}
+
+export interface LocalityPreference {
+  Mode?: string;
+}
+
+export interface MeshCaller {
+  Name: string;
+  CallsFreely: boolean;
+  Upstreams: Upstream[];
+}
+
+export interface MeshGatewayConfig {
+  Mode?: string;
+}
+
+export interface NodeCoordinate {
+  Node: string;
+  Segment: string;
+  Partition?: string;
+  Coord: Coordinate | null;
+}
+
+export interface NodeService {
+  Kind?: string;
+  ID: string;
+  Service: string;
+  Tags: string[];
+  Address: string;
+  TaggedAddresses?: Record<string, ServiceAddress>;
+  Meta: Record<string, string> | null;
+  Port?: number;
+  Ports?: ServicePort[];
+  SocketPath?: string;
+  Weights: Weights | null;
+  EnableTagOverride: boolean;
+  Proxy: ConnectProxyConfig;
+  Connect: ServiceConnect;
+  Locality?: Locality;
+  PeerName: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ParsedDraft {
+  Error?: string;
+  Warnings: string[];
+  JSON?: string;
+}
+
+export interface Peering {
+  ID: string;
+  Name: string;
+  Partition?: string;
+  DeletedAt?: string;
+  Meta?: Record<string, string>;
+  State: string;
+  PeerID?: string;
+  PeerCAPems?: string[];
+  PeerServerName?: string;
+  PeerServerAddresses?: string[];
+  ManualServerAddresses?: string[];
+  StreamStatus: PeeringStreamStatus | null;
+  CreateIndex: number;
+  ModifyIndex: number;
+  Remote: PeeringRemote | null;
+}
+
+export interface PeeringRemote {
+  Partition: string;
+  Datacenter: string;
+  Locality?: Locality;
+}
+
+export interface PeeringServiceMeta {
+  SNI: string[];
+  SpiffeID: string[];
+  Protocol: string;
+}
+
+export interface PeeringStreamStatus {
+  ImportedServices: string[] | null;
+  ExportedServices: string[] | null;
+  LastHeartbeat: string | null;
+  LastReceive: string | null;
+  LastSend: string | null;
+  Problem?: string;
+}
+
+export interface PermissionMatch {
+  Position: number | null;
+}
+
+export interface RaftPeer {
+  ID: string;
+  Node: string;
+  Address: string;
+  Leader: boolean;
+  ProtocolVersion: string;
+  Voter: boolean;
+  LastIndex: number;
+}
+
+export interface ResolvedExportedService {
+  Service: string;
+  Consumers: Consumers;
+}
+
+export interface RingHashConfig {
+  MinimumRingSize?: number;
+  MaximumRingSize?: number;
+}
+
+export interface RollbackOutcome {
+  Restored: string[];
+  Deleted: string[];
+  Skipped: string[];
+}
+
+export interface ServiceAddress {
+  Address: string;
+  Port: number;
+}
+
+export interface ServiceConnect {
+  Native?: boolean;
+  SidecarService?: ServiceDefinition;
+  PeerMeta?: PeeringServiceMeta;
+}
+
+export interface ServiceConsumer {
+  Partition?: string;
+  Peer?: string;
+  SamenessGroup?: string;
+}
+
+export interface ServiceDefinition {
+  Kind?: string;
+  ID?: string;
+  Name?: string;
+  Tags?: string[];
+  Address?: string;
+  TaggedAddresses?: Record<string, ServiceAddress>;
+  Meta?: Record<string, string>;
+  Port?: number;
+  Ports?: ServicePort[];
+  SocketPath?: string;
+  Check?: CheckType;
+  Checks?: CheckType[];
+  Weights?: Weights;
+  Token?: string;
+  EnableTagOverride?: boolean;
+  Proxy?: ConnectProxyConfig;
+  Connect?: ServiceConnect;
+  Locality?: Locality;
+}
+
+export interface ServicePort {
+  Name: string;
+  Port: number;
+  Default: boolean;
+}
+
+export interface ServiceResolver {
+  ConnectTimeout?: string;
+  RequestTimeout?: string;
+  Kind: string;
+  Name: string;
+  DefaultSubset?: string;
+  Subsets?: Record<string, ServiceResolverSubset>;
+  Redirect?: ServiceResolverRedirect;
+  Failover?: Record<string, ServiceResolverFailover>;
+  LoadBalancer?: LoadBalancer;
+  PrioritizeByLocality?: LocalityPreference;
+  Meta?: Record<string, string>;
+  Hash?: number;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface ServiceResolverFailover {
+  Service?: string;
+  ServiceSubset?: string;
+  Namespace?: string;
+  Datacenters?: string[];
+  Targets?: ServiceResolverFailoverTarget[];
+  Policy?: FailoverPolicy;
+  SamenessGroup?: string;
+}
+
+export interface ServiceResolverFailoverTarget {
+  Service?: string;
+  ServiceSubset?: string;
+  Partition?: string;
+  Namespace?: string;
+  Datacenter?: string;
+  Peer?: string;
+}
+
+export interface ServiceResolverRedirect {
+  Service?: string;
+  ServiceSubset?: string;
+  Namespace?: string;
+  Partition?: string;
+  Datacenter?: string;
+  Peer?: string;
+  SamenessGroup?: string;
+}
+
+export interface ServiceResolverSubset {
+  Filter?: string;
+  OnlyPassing?: boolean;
+}
+
+export interface ServiceRoute {
+  Match?: ServiceRouteMatch;
+  Destination?: ServiceRouteDestination;
+}
+
+export interface ServiceRouteDestination {
+  RequestTimeout?: string;
+  IdleTimeout?: string;
+  Service?: string;
+  ServiceSubset?: string;
+  Namespace?: string;
+  Partition?: string;
+  PrefixRewrite?: string;
+  NumRetries?: number;
+  RetryOnConnectFailure?: boolean;
+  RetryOn?: string[];
+  RetryOnStatusCodes?: number[];
+  RequestHeaders?: HTTPHeaderModifiers;
+  ResponseHeaders?: HTTPHeaderModifiers;
+}
+
+export interface ServiceRouteHTTPMatch {
+  PathExact?: string;
+  PathPrefix?: string;
+  PathRegex?: string;
+  CaseInsensitive?: boolean;
+  Header?: ServiceRouteHTTPMatchHeader[];
+  QueryParam?: ServiceRouteHTTPMatchQueryParam[];
+  Methods?: string[];
+}
+
+export interface ServiceRouteHTTPMatchHeader {
+  Name: string;
+  Present?: boolean;
+  Exact?: string;
+  Prefix?: string;
+  Suffix?: string;
+  Regex?: string;
+  Invert?: boolean;
+}
+
+export interface ServiceRouteHTTPMatchQueryParam {
+  Name: string;
+  Present?: boolean;
+  Exact?: string;
+  Regex?: string;
+}
+
+export interface ServiceRouteMatch {
+  HTTP?: ServiceRouteHTTPMatch;
+}
+
+export interface ServiceSplit {
+  Weight: number;
+  Service?: string;
+  ServiceSubset?: string;
+  Namespace?: string;
+  Partition?: string;
+  RequestHeaders?: HTTPHeaderModifiers;
+  ResponseHeaders?: HTTPHeaderModifiers;
+}
+
+export interface ServiceSplitter {
+  Kind: string;
+  Name: string;
+  Splits: ServiceSplit[] | null;
+  Meta?: Record<string, string>;
+  Hash?: number;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface Session {
+  ID: string;
+  Name: string;
+  Node: string;
+  LockDelay: number;
+  Behavior: string;
+  TTL: string;
+  NodeChecks: string[];
+  ServiceChecks: SessionServiceCheck[] | null;
+  Checks?: string[];
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface SessionServiceCheck {
+  ID: string;
+  Namespace: string;
+}
+
+export interface TapFailure {
+  Proxy: string;
+  Error: string;
+}
+
+export interface TransparentProxyConfig {
+  OutboundListenerPort?: number;
+  DialedDirectly?: boolean;
+}
+
+export interface UIGatewayConfig {
+  AssociatedServiceCount?: number;
+}
+
+export interface UINeighbor {
+  Kind?: string;
+  Name: string;
+  Datacenter: string;
+  Tags: string[] | null;
+  Nodes: string[] | null;
+  ExternalSources: string[] | null;
+  InstanceCount: number;
+  ChecksPassing: number;
+  ChecksWarning: number;
+  ChecksCritical: number;
+  GatewayConfig: UIGatewayConfig;
+  TransparentProxy: boolean;
+  ConnectNative: boolean;
+  PeerName?: string;
+  Source: string;
+  Intention: IntentionSummary;
+}
+
+export interface UIServiceListing {
+  Kind?: string;
+  Name: string;
+  Datacenter: string;
+  Tags: string[] | null;
+  Nodes: string[] | null;
+  ExternalSources: string[] | null;
+  InstanceCount: number;
+  ChecksPassing: number;
+  ChecksWarning: number;
+  ChecksCritical: number;
+  GatewayConfig: UIGatewayConfig;
+  TransparentProxy: boolean;
+  ConnectNative: boolean;
+  PeerName?: string;
+  ConnectedWithProxy: boolean;
+  ConnectedWithGateway: boolean;
+}
+
+export interface UITopology {
+  Protocol: string;
+  TransparentProxy: boolean;
+  Upstreams: UINeighbor[];
+  Downstreams: UINeighbor[];
+  FilteredByACLs: boolean;
+}
+
+export interface Upstream {
+  DestinationType: string;
+  DestinationNamespace?: string;
+  DestinationPartition?: string;
+  DestinationPeer?: string;
+  DestinationName: string;
+  DestinationPort?: string;
+  Datacenter: string;
+  LocalBindAddress?: string;
+  LocalBindPort?: number;
+  LocalBindSocketPath?: string;
+  LocalBindSocketMode?: string;
+  Config?: unknown;
+  MeshGateway: MeshGatewayConfig;
+  CentrallyConfigured?: boolean;
+}
+
+export interface Weights {
+  Passing: number;
+  Warning: number;
+}
