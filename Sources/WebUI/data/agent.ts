@@ -3,16 +3,34 @@ import { remembered, Store } from "./store";
 export const container = document.getElementById("app") as HTMLElement;
 
 /** What the agent wrote into the page. */
-export const agent = container.dataset as Record<
-  "root" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard",
+const facts = container.dataset as Record<
+  "root" | "first" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard",
   string
 >;
+
+/** What a proxy puts before all paths of the agent, such as `/consul`. */
+function findPrefix(): string {
+  const path = location.pathname;
+  const place = facts.first ? path.indexOf(facts.root + encodeURIComponent(facts.first)) : path.lastIndexOf(facts.root);
+  return path.slice(0, Math.max(place < 0 ? path.indexOf(facts.root) : place, 0));
+}
+
+export const prefix = findPrefix();
+export const agent = { ...facts, root: prefix + facts.root };
 export const hasACLs = agent.acls === "true";
+
+/** Why requests do not reach the agent. */
+export interface Outage {
+  since: Date;
+  cause: "network" | "login" | "proxy";
+  text: string;
+}
 
 export const token = remembered("token");
 export const datacenter = new Store(agent.datacenter);
-/** Since when the agent has not answered. */
-export const goneSince = new Store<Date | undefined>(undefined);
+export const outage = new Store<Outage | undefined>(undefined);
+/** Since when the datacenter is known to have no leader. */
+export const leaderlessSince = new Store<Date | undefined>(undefined);
 /** Counts the changes made from this page, so that what cannot wait for changes is read again. */
 export const writes = new Store(0);
 
@@ -26,7 +44,7 @@ export interface Call {
 }
 
 export class Failure extends Error {
-  /** `status` is 0 where the agent did not answer. */
+  /** `status` is 0 where the request did not reach the agent. */
   constructor(
     readonly status: number,
     message: string,
@@ -48,47 +66,107 @@ export function url(texts: TemplateStringsArray, ...values: (string | number)[])
 }
 
 export const withQuery = (path: string, query: string): string => `${path}${path.includes("?") ? "&" : "?"}${query}`;
-export const inDatacenter = (path: string): string =>
-  datacenter.value === agent.datacenter || path.includes("/metrics-proxy/")
-    ? path
-    : withQuery(path, url`dc=${datacenter.value}`);
+export const isOwnDatacenter = (): boolean => datacenter.value === agent.datacenter;
+/** The path as the browser has to ask for it. */
+export const located = (path: string): string =>
+  prefix +
+  (isOwnDatacenter() || path.includes("/metrics-proxy/") ? path : withQuery(path, url`dc=${datacenter.value}`));
 export const bodyText = (call: Call): string | undefined =>
   typeof call.body === "string" ? call.body : JSON.stringify(call.body);
 export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** The flags of keys have 64 bits, which locks use and numbers here would round. */
-const withExactFlags = (text: string) => text.replace(/([{,]\s*"Flags":\s*)(\d{16,})/g, '$1"$2"');
+function obstructed(cause: Outage["cause"], text: string): Failure {
+  if (outage.value?.text !== text) outage.set({ since: outage.value?.since ?? new Date(), cause, text });
+  return new Failure(0, text);
+}
+
+/** The failure for a response that does not come from the agent's API, but from whatever stands before it. */
+function foreignAnswer(response: Response, path: string): Failure | undefined {
+  if (response.type === "opaqueredirect") {
+    // The agent redirects odd paths to clean ones, which name something else.
+    if (/\/\/|\/\.\.?(\/|$)/.test(decodeURIComponent(path.split("?")[0])))
+      return new Failure(400, "This name cannot be part of a URL.");
+    return obstructed("login", "A proxy asks you to sign in again.");
+  }
+  const { status, headers } = response;
+  const type = headers.get("Content-Type") ?? "";
+  if (headers.has("X-Consul-Default-Acl-Policy") || (response.ok && type.includes("json"))) return undefined;
+  if (status === 404 && headers.has("X-Content-Type-Options") && type.startsWith("text/plain")) {
+    return new Failure(501, `This agent does not have ${path.split("?")[0]}.`);
+  }
+  if (status === 404)
+    return obstructed("proxy", `Nothing serves the API at ${prefix}/v1/. The proxy has to pass it on to the agent.`);
+  if (response.ok || [401, 407].includes(status) || (status === 403 && type.includes("html"))) {
+    return obstructed("login", "A proxy asks you to sign in again.");
+  }
+  // The agent refuses some requests in plain text before they reach its API.
+  if (type.startsWith("text/plain") && ![502, 504].includes(status)) return undefined;
+  return obstructed("proxy", `A proxy answers with ${status} instead of the agent.`);
+}
+
+/** Sends a request, and returns once the head of the agent's response is there. */
+export async function begin(call: Call, signal?: AbortSignal, secret = token.value): Promise<Response> {
+  const needsStale = !call.method && leaderlessSince.value && !/[?&]stale\b|\/metrics-proxy\//.test(call.path);
+  const response = await fetch(located(needsStale ? withQuery(call.path, "stale") : call.path), {
+    method: call.method,
+    body: bodyText(call),
+    headers: secret ? { "X-Consul-Token": secret } : {},
+    signal,
+    cache: "no-store",
+    redirect: "manual",
+  }).catch(() => Promise.reject(unreachable(signal)));
+  const failure = foreignAnswer(response, call.path);
+  if (failure) throw failure;
+  outage.set(undefined);
+  return response;
+}
+
+function unreachable(signal?: AbortSignal): Failure {
+  const text = "The agent does not answer.";
+  return signal?.aborted ? new Failure(0, text) : obstructed("network", text);
+}
+
+/** Numbers have 53 bits here. Larger integers keep their digits when they are written again. */
+export function parseExactly(text: string): unknown {
+  const { rawJSON } = JSON as { rawJSON?(digits: string): unknown };
+  if (!rawJSON || !/[:,[]\s*-?\d{16}/.test(text)) return JSON.parse(text);
+  return JSON.parse(text, (_, value, context?: { source?: string }) =>
+    context?.source && Number.isInteger(value) && !Number.isSafeInteger(value) ? rawJSON(context.source) : value,
+  );
+}
+
+/** The flags of keys have 64 bits, which locks use. Large ones become texts. */
+export const parseKeys = (text: string): unknown =>
+  JSON.parse(text.replace(/([{,]\s*"[Ff]lags":\s*)(\d{16,})/g, '$1"$2"'));
+
+/** A transaction that fails answers in JSON. */
+function complaint(text: string): string {
+  if (!/^{\s*"Results"/.test(text)) return text;
+  return (JSON.parse(text) as { Errors: { What: string }[] }).Errors.map(({ What }) => What).join("\n");
+}
 
 export async function send<Value>(call: Call, signal?: AbortSignal, secret = token.value): Promise<Answer<Value>> {
-  const headers = new Headers(secret ? { "X-Consul-Token": secret } : {});
-  let response: Response, text: string;
-  try {
-    // The agent redirects odd paths to clean ones, which name something else.
-    response = await fetch(inDatacenter(call.path), {
-      method: call.method,
-      body: bodyText(call),
-      headers,
-      signal,
-      cache: "no-store",
-      redirect: "manual",
-    });
-    text = await response.text();
-  } catch {
-    if (!signal?.aborted) goneSince.set(goneSince.value ?? new Date());
-    throw new Failure(0, "The agent does not answer.");
-  }
-  goneSince.set(undefined);
-  if (response.type === "opaqueredirect") throw new Failure(400, "This name cannot be part of a URL.");
+  const response = await begin(call, signal, secret);
+  const text = await response.text().catch(() => Promise.reject(unreachable(signal)));
   const isAbsent =
     response.status === 404 ||
     (response.status === 403 && text.startsWith("token does not exist") && !call.path.includes("/self"));
-  if (!response.ok && (call.method || !isAbsent)) throw new Failure(response.status, text || response.statusText);
+  if (!response.ok && (call.method || !isAbsent))
+    throw new Failure(response.status, complaint(text) || response.statusText);
+  const parse = call.path.startsWith("/v1/kv")
+    ? parseKeys
+    : call.path.startsWith("/v1/config/")
+      ? parseExactly
+      : JSON.parse;
   return {
-    value: response.ok && text ? JSON.parse(call.path.startsWith("/v1/kv/") ? withExactFlags(text) : text) : null,
+    value: response.ok && text ? (parse(text) as Value) : null,
     index: Number(response.headers.get("X-Consul-Index")),
     isFiltered: response.headers.has("X-Consul-Results-Filtered-By-Acls"),
   };
 }
+
+/** Reads once. Null for what does not exist. */
+export const read = async <Value>(path: string): Promise<Value | null> => (await send<Value>({ path })).value;
 
 /** Makes a change. One whose compare-and-set fails is an error. */
 export async function write<Value>(call: Call): Promise<Value | null> {

@@ -1,4 +1,4 @@
-import { agent, bodyText, Call, datacenter, hasACLs, inDatacenter } from "./agent";
+import { agent, bodyText, Call, datacenter, hasACLs, located } from "./agent";
 
 const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
@@ -10,7 +10,7 @@ export function curlLine(call: Call): string {
     call.method && `-X ${call.method}`,
     hasACLs && '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"',
     body !== undefined && `--data-raw ${quoted(body)}`,
-    quoted(location.origin + inDatacenter(call.path)),
+    quoted(location.origin + located(call.path)),
   ]
     .filter(Boolean)
     .join(" ");

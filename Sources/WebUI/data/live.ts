@@ -1,13 +1,13 @@
 import { useEffect, useState } from "react";
-import { Answer, Failure, reasonOf, send, token, withQuery, writes } from "./agent";
+import { Answer, Failure, leaderlessSince, reasonOf, send, token, withQuery, writes } from "./agent";
 import { Store, useStore } from "./store";
 
 /** The latest answer. `value` is undefined before the first one, and stays as it was while the agent is in trouble. */
 export type Live<Value> = Partial<Answer<Value>> & { failure?: Failure };
 
 /** Milliseconds between reads that cannot wait for a change. */
-const pollIntervals = { soon: 3000, seldom: 15000 };
-/** How soon a change has to show. What is read `seldom` holds no connection. */
+const pollIntervals = { soon: 3000, seldom: 15000, rarely: 60000 };
+/** How soon a change has to show. Only what is needed `soon` holds a connection. */
 type Urgency = keyof typeof pollIntervals;
 /** Milliseconds from one blocking query to the next, however often the answer changes. */
 const blockingInterval = 1000;
@@ -50,7 +50,7 @@ async function follow<Value>(
       blocking.add(signal);
       if (waitsFor) await pause(blockingInterval - (performance.now() - began));
     } else {
-      await pause(pollIntervals[urgency]);
+      await pause(pollIntervals[news.failure?.status === 0 ? "soon" : urgency]);
     }
   } while (!signal.aborted && allowance.value > 0);
 }
@@ -65,6 +65,8 @@ function useFollowed<Value>(
 ): Live<Value> & { question?: string } {
   const [state, setState] = useState<Live<Value> & { question?: string }>({});
   const [secret, written, slots] = [useStore(token), useStore(writes), useStore(allowance)];
+  // A read that waits for a leader begins again as a stale one.
+  const leaderless = useStore(leaderlessSince);
   useEffect(() => {
     if (question === undefined) return;
     const end = new AbortController();
@@ -75,7 +77,7 @@ function useFollowed<Value>(
       (news) => setState((before) => ({ ...(before.question === question ? before : {}), ...news, question })),
     );
     return () => end.abort();
-  }, [question, read, urgency, secret, written, slots, version]);
+  }, [question, read, urgency, secret, written, slots, leaderless, version]);
   return state;
 }
 

@@ -1,125 +1,31 @@
-// The records of the API that several views show, with the fields that they use.
+// Answers that the agent composes from the records in schema.ts, and what several views derive from records.
 
+import { ACLToken, CatalogNode, HealthCheck, KVEntry, NodeService, UIServiceListing } from "./schema";
 import { hostPort } from "./text";
 
-export type Health = "passing" | "warning" | "critical";
-export type Metadata = Record<string, string> | null;
-
-export interface Check {
-  Node: string;
-  CheckID: string;
-  Name: string;
-  Status: Health;
-  Notes: string;
-  Output: string;
-  Type: string;
-  ServiceID: string;
-  ServiceName: string;
-}
-
-export interface CatalogNode {
-  ID: string;
-  Node: string;
-  Address: string;
-  Meta: Metadata;
-  TaggedAddresses: Metadata;
-}
-
-export interface Upstream {
-  DestinationType?: string;
-  DestinationName: string;
-  DestinationPort?: string;
-  DestinationPeer?: string;
-  Datacenter?: string;
-  LocalBindAddress?: string;
-  LocalBindPort?: number;
-  LocalBindSocketPath?: string;
-}
-
-export interface Service {
-  Kind?: string;
-  ID: string;
-  Service: string;
-  Address: string;
-  Port?: number;
-  Tags: string[] | null;
-  Meta: Metadata;
-  Ports?: { Name: string; Port: number; Default: boolean }[];
-  Proxy?: { DestinationServiceID?: string; Upstreams?: Upstream[] };
-}
+export type Health = "passing" | "maintenance" | "warning" | "critical";
 
 /** A service with named ports has no `Port`. */
-export const defaultPort = ({ Port, Ports }: Service): number | undefined =>
+export const defaultPort = ({ Port, Ports }: NodeService): number | undefined =>
   Port || Ports?.find((one) => one.Default)?.Port;
 
 export interface Instance {
   Node: CatalogNode;
-  Service: Service;
-  Checks: Check[];
+  Service: NodeService;
+  Checks: HealthCheck[];
 }
 
 export const instanceAddress = ({ Node, Service }: Instance): string =>
   hostPort(Service.Address || Node.Address, defaultPort(Service));
 export const instanceIdentity = ({ Node, Service }: Instance): string => `${Node.Node}/${Service.ID}`;
 
-export interface ServiceSummary {
-  /** Set for services imported from a peer. */
-  PeerName?: string;
-  Kind?: string;
-  Name: string;
-  Tags: string[] | null;
-  Nodes: string[] | null;
-  InstanceCount: number;
-  ChecksPassing: number;
-  ChecksWarning: number;
-  ChecksCritical: number;
-  ConnectNative: boolean;
-  ConnectedWithProxy?: boolean;
-  ConnectedWithGateway?: boolean;
-}
-
-export interface Intention {
-  SourceName: string;
-  SourcePeer?: string;
-  DestinationName: string;
-  Action?: "allow" | "deny";
-  Permissions?: unknown[];
-  Description?: string;
-  Precedence?: number;
-  /** Only those that were written through the older endpoints have one. */
-  ID?: string;
-}
-
-export interface ACLLink {
-  ID: string;
-  Name: string;
-}
+/** A service with its checks counted, as topologies and gateways list it. */
+export type ServiceSummary = Omit<UIServiceListing, "ConnectedWithProxy" | "ConnectedWithGateway">;
 
 /** What tokens and roles get their rights from. */
-export interface Grants {
-  Policies?: ACLLink[] | null;
-  Roles?: ACLLink[] | null;
-  ServiceIdentities?: { ServiceName: string; Datacenters?: string[] }[];
-  NodeIdentities?: { NodeName: string; Datacenter: string }[];
-  TemplatedPolicies?: { TemplateName: string; TemplateVariables?: { Name: string } }[];
-}
+export type Grants = Partial<
+  Pick<ACLToken, "Policies" | "Roles" | "ServiceIdentities" | "NodeIdentities" | "TemplatedPolicies">
+>;
 
-export interface Token extends Grants {
-  AccessorID?: string;
-  SecretID?: string;
-  Description: string;
-  Local?: boolean;
-  AuthMethod?: string;
-  CreateTime?: string;
-  ExpirationTime?: string;
-  ExpirationTTL?: string;
-}
-
-export interface RaftServer {
-  ID: string;
-  Node: string;
-  Address: string;
-  Leader: boolean;
-  Voter: boolean;
-  LastIndex: number;
-}
+/** `Flags` are a text where they are too large for a number. A key that is not UTF-8 has `KeyBase64`. */
+export type StoredKey = Omit<KVEntry, "Flags"> & { Flags: number | string; KeyBase64?: string };

@@ -22,3 +22,16 @@ export function matching<Item>(items: Item[], search: string, text: (item: Item)
     return words.every((word) => all.includes(word));
   });
 }
+
+/** The time of day, and the date unless it is today. */
+export function clock(time: string | Date): string {
+  const date = new Date(time);
+  const day = date.toDateString() === new Date().toDateString() ? {} : ({ month: "short", day: "numeric" } as const);
+  return date.toLocaleString(undefined, { ...day, hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+}
+
+export const since = (time?: string | Date): string | undefined => time && `since ${clock(time)}`;
+
+/** The first few, and how many more there are. */
+export const listed = (names: string[], shownMax = 8): string =>
+  names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ` and ${names.length - shownMax} more` : "");

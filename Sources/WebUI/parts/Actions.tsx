@@ -1,25 +1,36 @@
 import { ReactNode, useState } from "react";
-import { Call, write } from "../data/agent";
+import { Call, reasonOf, write } from "../data/agent";
 import { Right, useMayWrite } from "../data/rights";
-import { CommandLines } from "./Commands";
+import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
-import { Problem, useAttempt } from "./Form";
+import { Problem, useAttempt, Warnings } from "./Form";
 
 /** Buttons for a token that has the right, and the name of the right for others. */
-export function IfAllowed({ right, children }: { right: Right; children: ReactNode }): JSX.Element | null {
+export function IfAllowed({
+  right,
+  otherwise,
+  children,
+}: {
+  right: Right;
+  otherwise?: ReactNode;
+  children: ReactNode;
+}): JSX.Element | null {
   const isAllowed = useMayWrite(right);
   if (isAllowed === undefined) return null;
   if (isAllowed) return <>{children}</>;
   return (
-    <span className="muted">
-      Read-only: needs <code>{right[0]}:write</code>
-      {right[1] && (
-        <>
-          {" "}
-          on <code>{right[1]}</code>
-        </>
-      )}
-    </span>
+    <>
+      {otherwise}
+      <span className="muted">
+        Read-only: needs <code>{right[0]}:write</code>
+        {right[1] && (
+          <>
+            {" "}
+            on <code>{right[1]}</code>
+          </>
+        )}
+      </span>
+    </>
   );
 }
 
@@ -28,14 +39,23 @@ interface RemovalProps {
   subject: string;
   call: Call;
   done?(): void;
+  /** Returns warnings, or throws if it must not be removed. */
+  review?(): Promise<string[]>;
   /** What depends on it. */
   children: ReactNode;
 }
 
-export function Removal({ verb = "Delete", subject, call, done, children }: RemovalProps): JSX.Element {
+export function Removal({ verb = "Delete", subject, call, done, review, children }: RemovalProps): JSX.Element {
   // The call as it was when the user asked: its compare-and-set must not follow later changes.
-  const [asked, setAsked] = useState<Call>();
+  const [asked, setAsked] = useState<{ call: Call; warnings?: string[]; refusal?: string }>();
   const attempt = useAttempt();
+  const ask = async () => {
+    try {
+      setAsked({ call, warnings: await review?.() });
+    } catch (error) {
+      setAsked({ call, refusal: reasonOf(error) });
+    }
+  };
   const remove = async (call: Call) => {
     await write(call);
     setAsked(undefined);
@@ -43,20 +63,28 @@ export function Removal({ verb = "Delete", subject, call, done, children }: Remo
   };
   return (
     <>
-      <button onClick={() => attempt.run(() => setAsked(call))}>{verb}…</button>
+      <button onClick={() => attempt.run(ask)}>{verb}…</button>
       {asked && (
         <Dialog title={`${verb} ${subject}?`} close={() => setAsked(undefined)}>
-          <div>{children}</div>
-          <details>
-            <summary>Command line</summary>
-            <CommandLines call={asked} />
-          </details>
-          <Problem text={attempt.problem} />
-          <div className="bar">
-            <button className="danger" disabled={attempt.isBusy} onClick={() => attempt.run(() => remove(asked))}>
-              {verb}
-            </button>
-          </div>
+          {asked.refusal ? (
+            <Problem text={asked.refusal} />
+          ) : (
+            <>
+              <Warnings texts={asked.warnings} />
+              <div>{children}</div>
+              <CommandDetails call={asked.call} />
+              <Problem text={attempt.problem} />
+              <div className="bar">
+                <button
+                  className="danger"
+                  disabled={attempt.isBusy}
+                  onClick={() => attempt.run(() => remove(asked.call))}
+                >
+                  {asked.warnings?.length ? `${verb} anyway` : verb}
+                </button>
+              </div>
+            </>
+          )}
         </Dialog>
       )}
     </>

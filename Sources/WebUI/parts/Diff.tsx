@@ -20,6 +20,17 @@ function changes(before: string, after: string): string[] {
   return hunks.flatMap((hunk, place) => (place ? [" ⋯", ...hunk.lines] : hunk.lines));
 }
 
+/** Shows the characters that have no glyph, so that a change of one is seen. */
+function visible(line: string): string {
+  return line
+    .replace(/ +(?=\r?$)/, (spaces) => "·".repeat(spaces.length))
+    .replace(/[\p{Cc}\p{Cf}\u00a0\u2028\u2029]/gu, (character) => {
+      if (character === "\t") return "⇥\t";
+      const code = character.codePointAt(0) ?? 0;
+      return code < 32 ? String.fromCharCode(0x2400 + code) : `⟨U+${code.toString(16).toUpperCase().padStart(4, "0")}⟩`;
+    });
+}
+
 export function Diff({ before, after }: { before: string; after: string }): JSX.Element {
   const lines = useMemo(() => changes(before, after), [before, after]);
   if (!lines.length) return <p className="muted">The content does not change.</p>;
@@ -29,7 +40,7 @@ export function Diff({ before, after }: { before: string; after: string }): JSX.
         const Line = line[0] === "+" ? "ins" : line[0] === "-" ? "del" : "span";
         return (
           <Line key={place}>
-            {line[0]} {line.slice(1)}
+            {line[0]} {visible(line.slice(1))}
           </Line>
         );
       })}

@@ -2,12 +2,12 @@ import { ReactNode, useEffect, useState } from "react";
 import { Call, Failure, send, write } from "../data/agent";
 import { useLive } from "../data/live";
 import { Right } from "../data/rights";
-import { go, isUnsaved, mayLeave } from "../shell/route";
+import { go, listQuery, markSaved, mayLeave, useUnsaved } from "../shell/route";
 import { IfAllowed, Removal } from "./Actions";
-import { CommandLines, Commands } from "./Commands";
+import { CommandDetails, Commands } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
-import { Problem, useAttempt } from "./Form";
+import { Problem, useAttempt, Warnings } from "./Form";
 import { Loaded, Notice } from "./Loaded";
 
 export interface FormProps<Draft> {
@@ -27,6 +27,14 @@ export interface Kind<Stored, Draft> {
   draft(stored: Stored): Draft | undefined;
   /** What diffs show. Versions with the same text are the same. */
   text(draft: Draft): string;
+  /** What else can be typed into a new one, which diffs do not show. */
+  typed?(draft: Draft): string;
+  /** The draft as it is reviewed and saved, for kinds that take several notations. */
+  convert?(draft: Draft): Promise<Draft>;
+  /** Warnings about saving a draft or, without one, about deleting. Throws if that must not be done. */
+  review?(draft: Draft | null, over: Stored | null): Promise<string[]>;
+  /** Why it can be neither edited nor deleted. */
+  protection?(stored: Stored): string | undefined;
   /** Throws for a draft that cannot be sent. `over` is null for a new one. */
   save(draft: Draft, over: Stored | null): Call;
   /** Where a new one would be read, for kinds that the agent would overwrite. */
@@ -36,18 +44,20 @@ export interface Kind<Stored, Draft> {
   remove(stored: Stored): Call;
   View(props: { stored: Stored }): JSX.Element;
   Form(props: FormProps<Draft>): JSX.Element;
+  /** More buttons for a token that may write. */
+  Actions?(props: { stored: Stored }): JSX.Element;
   /** What follows from deleting it. */
   Dependents(props: { stored: Stored }): JSX.Element;
 }
 
-function Heading({ title, back, children }: { title: string; back: string; children?: ReactNode }): JSX.Element {
+export function Heading({ title, back, children }: { title: string; back: string; children?: ReactNode }): JSX.Element {
   // On a narrow screen the details open above the list.
   useEffect(() => void scrollTo(0, 0), []);
   return (
     <div className="bar">
       <h2 className="gap">{title}</h2>
       {children}
-      <a className="button plain back" href={back + location.search}>
+      <a className="button plain back" href={back + listQuery()}>
         Close
       </a>
     </div>
@@ -73,16 +83,13 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
   // The version that the draft began with, and the newest one that is known.
   const [base, setBase] = useState(current);
   const [latest, setLatest] = useState(current);
-  const [reviewed, setReviewed] = useState<Call>();
+  const [reviewed, setReviewed] = useState<{ draft: Draft; call: Call; warnings: string[] }>();
   const [isSaved, setSaved] = useState(false);
   const attempt = useAttempt();
   const hasConflict = !attempt.isBusy && textOf(latest) !== textOf(base);
   const isChanged = kind.text(draft) !== (textOf(base) ?? kind.text(initial));
   useEffect(() => setLatest(current), [current]);
-  useEffect(() => {
-    isUnsaved.set(isChanged);
-    return () => isUnsaved.set(false);
-  }, [isChanged]);
+  useUnsaved(isChanged || (!read && kind.typed?.(draft) !== kind.typed?.(initial)));
 
   const restart = (stored: Stored | null) => {
     const fresh = stored && kind.draft(stored);
@@ -91,14 +98,19 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
     setBase(stored);
     setLatest(stored);
   };
-  const create = async () => {
+  const review = async () => {
+    const converted = (await kind.convert?.(draft)) ?? draft;
+    const call = kind.save(converted, latest);
+    setReviewed({ draft: converted, call, warnings: (await kind.review?.(converted, latest)) ?? [] });
+  };
+  const create = async (draft: Draft) => {
     if (kind.occupied && (await send({ path: kind.occupied(draft) })).value)
       throw new Failure(409, `This ${kind.noun} exists already.`);
     const answer = await write<Stored>(kind.save(draft, null));
-    isUnsaved.set(false);
+    markSaved();
     go(kind.page(draft, answer), true);
   };
-  const update = async (read: Call, goesOn: boolean) => {
+  const update = async (draft: Draft, read: Call, goesOn: boolean) => {
     // Not every kind has compare-and-set, so each is compared here first.
     const { value: stored } = await send<Stored>(read);
     if (textOf(stored) !== textOf(base)) return setLatest(stored);
@@ -107,8 +119,8 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
     restart((await send<Stored>(read)).value);
     setSaved(true);
   };
-  const save = (goesOn: boolean) =>
-    attempt.run(() => (read ? update(read, goesOn) : create())).then(() => setReviewed(undefined));
+  const save = (draft: Draft, goesOn: boolean) =>
+    attempt.run(() => (read ? update(draft, read, goesOn) : create(draft))).then(() => setReviewed(undefined));
 
   return (
     <>
@@ -128,7 +140,7 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
         className="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          void attempt.run(() => setReviewed(kind.save(draft, latest)));
+          void attempt.run(review);
         }}
       >
         <kind.Form
@@ -152,17 +164,15 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
       </form>
       {reviewed && (
         <Dialog title={`Save this ${kind.noun}?`} close={() => setReviewed(undefined)}>
-          <Diff before={textOf(base) ?? ""} after={kind.text(draft)} />
-          <details>
-            <summary>Command line</summary>
-            <CommandLines call={reviewed} />
-          </details>
+          <Warnings texts={reviewed.warnings} />
+          <Diff before={textOf(base) ?? ""} after={kind.text(reviewed.draft)} />
+          <CommandDetails call={reviewed.call} />
           <div className="bar">
-            <button className="primary" disabled={attempt.isBusy} onClick={() => save(false)}>
-              Save
+            <button className="primary" disabled={attempt.isBusy} onClick={() => save(reviewed.draft, false)}>
+              {reviewed.warnings.length ? "Save anyway" : "Save"}
             </button>
-            {read && (
-              <button disabled={attempt.isBusy} onClick={() => save(true)}>
+            {read && !reviewed.warnings.length && (
+              <button disabled={attempt.isBusy} onClick={() => save(reviewed.draft, true)}>
                 Save and keep editing
               </button>
             )}
@@ -182,7 +192,14 @@ export function Creation<Stored, Draft>({ kind, initial }: { kind: Kind<Stored, 
   );
 }
 
-function Opened<Stored, Draft>({ kind, read }: { kind: Kind<Stored, Draft>; read: Call }): JSX.Element {
+interface EditableProps<Stored, Draft> {
+  kind: Kind<Stored, Draft>;
+  read: Call;
+  /** Shown if it does not exist. */
+  absence?: ReactNode;
+}
+
+function Opened<Stored, Draft>({ kind, read, absence }: EditableProps<Stored, Draft>): JSX.Element {
   const live = useLive<Stored>(read.path);
   const [edited, setEdited] = useState<{ stored: Stored; draft: Draft }>();
   // A draft outlives the token that it was begun with.
@@ -205,12 +222,13 @@ function Opened<Stored, Draft>({ kind, read }: { kind: Kind<Stored, Draft>; read
         if (!stored)
           return (
             <Notice title={`No such ${kind.noun}`}>
+              {absence}
               <a className="back" href={kind.listPage()}>
                 Back to the list
               </a>
             </Notice>
           );
-        const draft = kind.draft(stored);
+        const [draft, protection] = [kind.draft(stored), kind.protection?.(stored)];
         return (
           <>
             <Heading title={kind.title(stored)} back={kind.listPage()}>
@@ -219,14 +237,24 @@ function Opened<Stored, Draft>({ kind, read }: { kind: Kind<Stored, Draft>; read
             <kind.View stored={stored} />
             <div className="bar">
               <IfAllowed right={kind.right(stored)}>
-                {draft && (
+                {draft && !protection && (
                   <button className="primary" onClick={() => setEdited({ stored, draft })}>
                     Edit
                   </button>
                 )}
-                <Removal subject={kind.title(stored)} call={kind.remove(stored)} done={() => go(kind.listPage())}>
-                  <kind.Dependents stored={stored} />
-                </Removal>
+                {kind.Actions && <kind.Actions stored={stored} />}
+                {protection ? (
+                  <span className="muted">{protection}</span>
+                ) : (
+                  <Removal
+                    subject={kind.title(stored)}
+                    call={kind.remove(stored)}
+                    done={() => go(kind.listPage())}
+                    review={async () => (await kind.review?.(null, stored)) ?? []}
+                  >
+                    <kind.Dependents stored={stored} />
+                  </Removal>
+                )}
               </IfAllowed>
             </div>
           </>
@@ -237,6 +265,6 @@ function Opened<Stored, Draft>({ kind, read }: { kind: Kind<Stored, Draft>; read
 }
 
 /** Opens for reading. Editing is a second step, shows its diff before saving, and never overwrites unseen changes. */
-export function Editable<Stored, Draft>(props: { kind: Kind<Stored, Draft>; read: Call }): JSX.Element {
+export function Editable<Stored, Draft>(props: EditableProps<Stored, Draft>): JSX.Element {
   return <Opened key={props.read.path} {...props} />;
 }

@@ -30,6 +30,18 @@ export function Problem({ text }: { text: string }): JSX.Element | null {
   ) : null;
 }
 
+export function Warnings({ texts = [] }: { texts?: string[] }): JSX.Element {
+  return (
+    <>
+      {texts.map((text, place) => (
+        <p key={place} className="banner warning" role="alert">
+          {text}
+        </p>
+      ))}
+    </>
+  );
+}
+
 export function Form({
   action,
   submit,
@@ -99,7 +111,7 @@ export function Field({
   );
 }
 
-export function Choice({ label, value, set, options }: Input & { options: string[] }): JSX.Element {
+export function Choice({ label, value, set, options }: Input & { options: readonly string[] }): JSX.Element {
   return (
     <label className="field">
       <span>{label}</span>
@@ -109,5 +121,50 @@ export function Choice({ label, value, set, options }: Input & { options: string
         ))}
       </select>
     </label>
+  );
+}
+
+interface RowsProps<Item> {
+  noun: string;
+  items: Item[];
+  set(items: Item[]): void;
+  /** What a new row begins with. */
+  blank: Item;
+  /** Whether rows can be moved, because their order matters. */
+  isOrdered?: boolean;
+  /** The fields of a row. */
+  children(item: Item, change: (change: Partial<Item>) => void): ReactNode;
+}
+
+/** A list that is edited in place, so that nothing typed waits for an "Add". */
+export function Rows<Item>({ noun, items, set, blank, isOrdered, children }: RowsProps<Item>): JSX.Element {
+  return (
+    <>
+      {items.map((item, place) => (
+        <div key={place} className="bar fields form-row" role="group" aria-label={`${noun} ${place + 1}`}>
+          {children(item, (change) => set(items.map((other, at) => (at === place ? { ...other, ...change } : other))))}
+          {isOrdered && place > 0 && (
+            <button
+              type="button"
+              onClick={() => set([...items.slice(0, place - 1), item, items[place - 1], ...items.slice(place + 1)])}
+            >
+              Move up
+            </button>
+          )}
+          <button
+            type="button"
+            aria-label={`Remove ${noun} ${place + 1}`}
+            onClick={() => set(items.filter((_, at) => at !== place))}
+          >
+            Remove {noun}
+          </button>
+        </div>
+      ))}
+      <div className="bar">
+        <button type="button" onClick={() => set([...items, blank])}>
+          Add a {noun}
+        </button>
+      </div>
+    </>
   );
 }

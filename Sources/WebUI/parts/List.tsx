@@ -1,8 +1,4 @@
-import { ReactNode, useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
-import { hasACLs, token } from "../data/agent";
-import { matching } from "../data/text";
-import { useParameter } from "../shell/route";
-import { LoginButton, Notice } from "./Loaded";
+import { ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 
 export interface Row {
   to: string;
@@ -19,7 +15,7 @@ export interface Row {
   branch?: { depth: number; isOpen?: boolean; toggle?(): void };
 }
 
-interface ListProps<Item> {
+export interface ListProps<Item> {
   label: string;
   items: Item[];
   id(item: Item): string;
@@ -112,69 +108,5 @@ export function List<Item>({ label, items, id, row, empty, reorders }: ListProps
         ))}
       </ul>
     </div>
-  );
-}
-
-export function Search({ label }: { label: string }): JSX.Element {
-  const [search, setSearch] = useParameter("filter");
-  return (
-    <input
-      type="search"
-      aria-label={`Search ${label}`}
-      placeholder={`Search ${label}   /`}
-      spellCheck={false}
-      value={search}
-      onChange={({ target }) => setSearch(target.value)}
-    />
-  );
-}
-
-/** Switches a parameter of the address on and off. */
-export function Toggle({ name, children }: { name: string; children: string }): JSX.Element {
-  const [value, set] = useParameter(name);
-  return (
-    <button aria-pressed={!!value} onClick={() => set(value ? "" : "1")}>
-      {children}
-    </button>
-  );
-}
-
-/** Nothing is there, nothing matches, or nothing may be seen. `children` say how to get the first one. */
-export function Empty({ label, children }: { label: string; children: ReactNode }): JSX.Element {
-  if (location.search)
-    return (
-      <Notice title={`No ${label} match`}>
-        <a href={location.pathname}>Clear the search and filters</a>
-      </Notice>
-    );
-  if (hasACLs && !token.value)
-    return (
-      <Notice title={`No ${label} to be seen without a token`}>
-        <LoginButton />
-      </Notice>
-    );
-  return <Notice title={`No ${label}`}>{children}</Notice>;
-}
-
-export function SearchedList<Item>({
-  items,
-  text,
-  filters,
-  empty,
-  ...list
-}: ListProps<Item> & { text(item: Item): string; filters?: ReactNode }): JSX.Element {
-  const [search] = useParameter("filter");
-  const found = useMemo(() => matching(items, search, text), [items, search, text]);
-  return (
-    <>
-      <div className="bar">
-        <Search label={list.label} />
-        {filters}
-        <span className="muted" role="status">
-          {location.search && `${found.length.toLocaleString()} found`}
-        </span>
-      </div>
-      <List {...list} items={found} empty={<Empty label={list.label}>{empty}</Empty>} />
-    </>
   );
 }

@@ -1,12 +1,12 @@
 import { useEffect, useState } from "react";
 import { agent, datacenter, reasonOf, send, token } from "../data/agent";
 import { useLive } from "../data/live";
-import { Token } from "../data/records";
+import { ACLToken } from "../data/schema";
 import { remembered, useStore } from "../data/store";
 import { Dialog } from "../parts/Dialog";
 import { Field, Form } from "../parts/Form";
 import { asksForLogin, Notice } from "../parts/Loaded";
-import { go } from "./route";
+import { go, mayLeave } from "./route";
 
 const method = remembered("auth-method");
 const pendingLogin = "proconsul.login";
@@ -34,7 +34,7 @@ async function returnFromProvider(): Promise<void> {
     throw new Error(answer.get("error_description") ?? `The provider said: ${answer.get("error")}`);
   datacenter.set(pending.datacenter);
   const body = { ...pending.login, State: answer.get("state"), Code: answer.get("code") };
-  const { value } = await send<Token>({ method: "POST", path: "/v1/acl/oidc/callback", body }, undefined, "");
+  const { value } = await send<ACLToken>({ method: "POST", path: "/v1/acl/oidc/callback", body }, undefined, "");
   token.set(value?.SecretID ?? "");
   go(pending.back, true);
 }
@@ -74,8 +74,9 @@ function LoginDialog(): JSX.Element {
 /** Who is logged in. */
 export function Account(): JSX.Element {
   const secret = useStore(token);
-  const { value: own, failure } = useLive<Token>(secret ? "/v1/acl/token/self?stale" : undefined, "seldom");
+  const { value: own, failure } = useLive<ACLToken>(secret ? "/v1/acl/token/self?stale" : undefined, "seldom");
   const logOut = () => {
+    if (!mayLeave()) return;
     // The token of a login is of no use to anybody afterwards. If it cannot be destroyed, it is forgotten all the same.
     if (own?.AuthMethod) send({ method: "POST", path: "/v1/acl/logout" }).catch(() => undefined);
     token.set("");

@@ -1,8 +1,9 @@
 import { Component, ReactNode, useEffect, useLayoutEffect } from "react";
-import { agent, datacenter, goneSince, hasACLs, reasonOf } from "../data/agent";
+import { agent, datacenter, hasACLs, outage, reasonOf } from "../data/agent";
 import { useLive } from "../data/live";
 import { remembered, useStore } from "../data/store";
 import { Notice } from "../parts/Loaded";
+import { Banners } from "./Banners";
 import { Keyboard } from "./Keyboard";
 import { Account, callbackPath, LoginCallback } from "./Login";
 import { places } from "./places";
@@ -23,7 +24,7 @@ class Boundary extends Component<{ children: ReactNode }, { problem: string }> {
 
 export function Shell(): JSX.Element {
   const [name = "", ...path] = usePath();
-  const [here, gone, colours] = [useStore(datacenter), useStore(goneSince), useStore(theme)];
+  const [here, gone, colours] = [useStore(datacenter), useStore(outage), useStore(theme)];
   const datacenters = useLive<string[]>("/v1/catalog/datacenters", "seldom").value ?? [];
   const place = places.find((place) => place.path === name);
   useLayoutEffect(() => void (document.documentElement.dataset.theme = colours), [colours]);
@@ -52,6 +53,9 @@ export function Shell(): JSX.Element {
             <option key={name}>{name}</option>
           ))}
         </select>
+        <a className="button finder" href={page("search")}>
+          Search <kbd className="wide-only">Ctrl K</kbd>
+        </a>
         <span className="gap" />
         <Keyboard />
         <select aria-label="Theme" value={colours} onChange={({ target }) => theme.set(target.value)}>
@@ -62,11 +66,13 @@ export function Shell(): JSX.Element {
         {hasACLs && <Account />}
       </header>
       <nav className="places" aria-label="Places">
-        {places.map(({ path, title }) => (
-          <a key={path} href={page(path)} aria-current={path === name ? "page" : undefined}>
-            {title}
-          </a>
-        ))}
+        {places
+          .filter(({ path }) => path !== "search")
+          .map(({ path, title }) => (
+            <a key={path} href={page(path)} aria-current={path === name ? "page" : undefined}>
+              {title}
+            </a>
+          ))}
         <small className="muted wide-only">
           {agent.node}
           <br />
@@ -74,12 +80,7 @@ export function Shell(): JSX.Element {
         </small>
       </nav>
       <main className={gone && "stale"}>
-        {gone && (
-          <p className="banner critical" role="alert">
-            The agent {agent.node} has not answered since {gone.toLocaleTimeString()}. This is what it last said. The
-            page keeps trying; any other agent with the web interface shows the same datacenter.
-          </p>
-        )}
+        <Banners />
         <Boundary key={`${here}/${name}`}>
           {place ? (
             <place.View path={path} />

@@ -4,9 +4,11 @@ import { Sessions } from "../views/cluster/Sessions";
 import { ConfigEntries } from "../views/config/ConfigEntries";
 import { Intentions } from "../views/intentions/Intentions";
 import { Keys } from "../views/keys/Keys";
+import { Mesh } from "../views/mesh/Mesh";
 import { Nodes } from "../views/nodes/Nodes";
-import { Overview } from "../views/Overview";
+import { Overview } from "../views/overview/Overview";
 import { Peers } from "../views/peers/Peers";
+import { Search } from "../views/Search";
 import { Services } from "../views/services/Services";
 
 interface Place {
@@ -23,10 +25,12 @@ export const places: Place[] = [
   { path: "services", title: "Services", key: "s", View: Services },
   { path: "nodes", title: "Nodes", key: "n", View: Nodes },
   { path: "kv", title: "Keys", key: "k", View: Keys },
+  { path: "mesh", title: "Mesh", key: "t", View: Mesh },
   { path: "intentions", title: "Intentions", key: "i", View: Intentions },
   { path: "acls", title: "Access", key: "a", View: Access },
   { path: "config", title: "Config", key: "c", View: ConfigEntries },
   { path: "sessions", title: "Sessions", key: "l", View: Sessions },
   { path: "peers", title: "Peers", key: "p", View: Peers },
   { path: "cluster", title: "Cluster", key: "m", View: Cluster },
+  { path: "search", title: "Search", key: "f", View: Search },
 ];

@@ -1,5 +1,7 @@
+import { useEffect } from "react";
 import { agent, datacenter } from "../data/agent";
 import { Store, useStore } from "../data/store";
+import { fromConsul } from "./bookmarks";
 
 function decoded(part: string): string {
   try {
@@ -9,17 +11,45 @@ function decoded(part: string): string {
   }
 }
 
+/** Replaces an address of Consul's interface, whose early releases had the path after `#`. */
+function followBookmark(): void {
+  const path = location.pathname.slice(agent.root.length) || location.hash.replace(/^#\/?/, "");
+  const parts = path.split("/").map(decoded);
+  const own = fromConsul(parts, agent.datacenter);
+  if (own.join("/") === parts.join("/") && !location.hash.startsWith("#/")) return;
+  history.replaceState(null, "", agent.root + own.map(encodeURIComponent).join("/") + location.search);
+}
+
 function read(): URL {
   const [first, second] = location.pathname.slice(agent.root.length).split("/");
   if (first && !(first === "oidc" && second === "callback")) datacenter.set(decoded(first));
   return new URL(location.href);
 }
 
+followBookmark();
 const address = new Store(read());
 
-/** Whether an editor holds changes that would be lost. */
-export const isUnsaved = new Store(false);
-export const mayLeave = (): boolean => !isUnsaved.value || confirm("Discard your unsaved changes?");
+/** The forms that hold changes which would be lost. */
+const unsaved = new Set<object>();
+export const mayLeave = (): boolean => !unsaved.size || confirm("Discard your unsaved changes?");
+/** Call it after saving, before leaving the form. */
+export const markSaved = (): void => unsaved.clear();
+
+/** Makes the browser ask before a changed form is left. */
+export function useUnsaved(isChanged: boolean): void {
+  useEffect(() => {
+    const form = {};
+    if (isChanged) unsaved.add(form);
+    return () => void unsaved.delete(form);
+  });
+}
+
+/** The query of the address without what concerns the open item, for links within a list. */
+export function listQuery(): string {
+  const query = new URLSearchParams(location.search);
+  query.delete("view");
+  return String(query) && `?${query}`;
+}
 
 /** The address of a page in the current datacenter. */
 export const page = (...parts: string[]): string =>
@@ -52,7 +82,7 @@ export function useParameter(name: string): [string, (value: string) => void] {
 
 addEventListener("popstate", () => (mayLeave() ? address.set(read()) : history.pushState(null, "", address.value)));
 addEventListener("beforeunload", (event) => {
-  if (isUnsaved.value) event.preventDefault();
+  if (unsaved.size) event.preventDefault();
 });
 addEventListener("click", (event) => {
   const to = (event.target as Element).closest("a")?.getAttribute("href");

@@ -1,9 +1,10 @@
 """A tab in which no script may fail, no policy may be violated, and nothing may be asked of another host."""
 import contextlib
+import itertools
 import os
 import re
 from collections.abc import Iterator
-from typing import Self
+from typing import Literal, Self
 
 from harness import DEADLINE, PROJECT, program
 from playwright import sync_api
@@ -15,6 +16,7 @@ expect.set_options(timeout=DEADLINE * 1000)
 
 # The agents of these tests are in 127.79.0.0/16.
 FOREIGN = re.compile(r"^(?!http://127\.79\.[\d.]+[:/])")
+SCHEMES: tuple[Literal["light", "dark"], ...] = ("light", "dark")
 BUNDLE = PROJECT / "Sources/WebUI/embedded/.bundle"
 
 
@@ -40,6 +42,7 @@ class Browser:
         self.context.set_default_timeout(DEADLINE * 1000)
         self.page = self.context.new_page()
         self.page.on("pageerror", lambda error: self.problems.append(str(error)))
+        self.clicks = 0
         self.page.on("console", self._note_violation)
         self.context.route(FOREIGN, self._refuse)
         if os.environ.get("UI_FRESH"):
@@ -87,6 +90,12 @@ class Browser:
     def press(self, *names: str) -> None:
         for name in names:
             self.control(name).click()
+            self.clicks += 1
+
+    def choose(self, label: str, option: str) -> None:
+        """Counts as two clicks, as it is with a mouse."""
+        self.page.get_by_label(label, exact=True).last.select_option(option)
+        self.clicks += 2
 
     def fill(self, label: str, text: str) -> None:
         self.page.get_by_label(label, exact=True).fill(text)
@@ -95,9 +104,22 @@ class Browser:
         self.page.locator(".code.editable .CodeMirror").evaluate(
             "(element, text) => { element.CodeMirror.execCommand('selectAll'); element.CodeMirror.replaceSelection(text) }", text)
 
-    def save(self) -> None:
-        self.press("Review and save…", "Save")
+    def save(self, warning: str | None = None) -> None:
+        self.press("Review and save…")
+        if warning:
+            self.sees(warning, "dialog")
+        self.press("Save anyway" if warning else "Save")
         expect(self.control("Edit")).to_be_visible()
+
+    def pictures(self, name: str) -> None:
+        """With UI_PICTURES, the page on a phone and on a desk, light and dark."""
+        if not (folder := os.environ.get("UI_PICTURES")):
+            return
+        for width, scheme in itertools.product((375, 1440), SCHEMES):
+            self.page.set_viewport_size({"width": width, "height": 800})
+            self.page.emulate_media(color_scheme=scheme)
+            self.page.screenshot(path=f"{folder}/{name}-{width}-{scheme}.png")
+        self.page.emulate_media(color_scheme="light")
 
     def picture(self, name: str, is_documented: bool = False) -> None:
         if folder := os.environ.get("UI_PICTURES"):

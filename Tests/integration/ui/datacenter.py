@@ -44,7 +44,8 @@ class Query(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.requests.append((self.path, self.headers))
         value = "38" if "quantile" in self.path else "0.6" if "rq_xx" in self.path else "120"
-        sample = {"metric": {"consul_source_service": "web", "consul_destination_service": "api"}, "value": [0, value]}
+        sample = {"metric": {"consul_source_service": "web", "consul_destination_service": "api",
+                             "consul_destination_service_subset": "v1"}, "value": [0, value]}
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"data": {"result": [sample]}}).encode())
@@ -82,15 +83,16 @@ class Datacenter:
         return self.find(f"/v1/kv/{key}?raw")
 
     def instance(self, name: str, number: int = 1, status: str = "passing", output: str = "HTTP GET /health: 200 OK",
-                 tags: Sequence[str] = (), upstreams: Sequence[str] | None = None) -> None:
+                 tags: Sequence[str] = (), upstreams: Sequence[str] | None = None, version: str = "v1") -> None:
         node, identifier = {"Node": f"app-{number}", "Address": f"192.0.2.{number}"}, f"{name}-{number}"
         self.put("/v1/catalog/register", {
-            **node, "Service": {"Service": name, "ID": identifier, "Port": 8080, "Tags": list(tags), "Meta": {"version": "v1"}},
+            **node, "Service": {"Service": name, "ID": identifier, "Port": 8080, "Tags": list(tags), "Meta": {"version": version}},
             "Check": {"CheckID": f"health:{identifier}", "Name": "HTTP health", "ServiceID": identifier, "Status": status, "Output": output}})
         if upstreams is not None:
             listed = [{"DestinationName": to, "LocalBindPort": 9000 + place} for place, to in enumerate(upstreams)]
             self.put("/v1/catalog/register", {**node, "Service": {
                 "Kind": "connect-proxy", "Service": f"{name}-sidecar-proxy", "ID": f"{identifier}-sidecar-proxy", "Port": 21000,
+                "Meta": {"version": version},
                 "Proxy": {"DestinationServiceName": name, "DestinationServiceID": identifier, "Upstreams": listed}}})
 
     def _register_services(self) -> None:

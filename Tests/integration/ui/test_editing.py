@@ -12,6 +12,7 @@ from .datacenter import MANAGEMENT
 
 def run_line(browser, dc, tool):
     """Runs the command line that the open dialog offers."""
+    browser.page.locator("dialog summary").click()
     line = browser.page.locator("dialog .copyable pre", has_text=f"{tool} ").first.text_content()
     variables = {**os.environ, "CONSUL_HTTP_ADDR": dc.url, "CONSUL_HTTP_TOKEN": MANAGEMENT}
     result = subprocess.run(["sh", "-c", f'consul() {{ "{dc.agent.binary}" "$@"; }}; {line}'], env=variables, capture_output=True, check=False)
@@ -121,7 +122,8 @@ def test_intentions_are_created_changed_and_deleted(browser, dc):
     browser.save()
     assert dc.find(path)["Action"] == "allow"
     browser.press("Edit")
-    browser.page.get_by_label("Action").select_option("by request")
+    browser.choose("Action", "by request")
+    browser.press("GET")
     browser.save()
     assert dc.find(path)["Permissions"][0]["HTTP"]["Methods"] == ["GET"]
     browser.press("Delete…", "Delete")
@@ -130,7 +132,7 @@ def test_intentions_are_created_changed_and_deleted(browser, dc):
     older = dc.agent.call("POST", "/v1/connect/intentions", {"SourceName": "web", "DestinationName": "redis", "Action": "allow", "Meta": {"a": "b"}})
     browser.open("intentions/exact/redis/web")
     browser.press("Edit")
-    browser.page.get_by_label("Action").select_option("deny")
+    browser.choose("Action", "deny")
     browser.save()
     stored = dc.find(f"/v1/connect/intentions/{older['ID']}")
     assert (stored["Action"], stored["Meta"]) == ("deny", {"a": "b"}), stored
@@ -167,7 +169,7 @@ def test_policies_roles_and_tokens_are_made_and_explained(browser, dc):
     browser.open("acls/policies/create")
     browser.fill("Name", "shop")
     browser.type_code('key_prefix "shop/" {\n  policy = = "write"\n}\n')
-    browser.press("Review and save…", "Save")
+    browser.press("Review and save…")
     expect(browser.page.locator(".CodeMirror-code > div").nth(1).locator(".line-problem")).to_be_visible()
     browser.picture("policy-error")
     browser.type_code('key_prefix "shop/" {\n  policy = "write"\n}\n')
@@ -179,7 +181,7 @@ def test_policies_roles_and_tokens_are_made_and_explained(browser, dc):
     browser.save()
     browser.press("Tokens", "New token")
     browser.fill("Expires after", "1h")
-    browser.save()
+    browser.save(warning="has no grants")
     accessor = browser.page.url.rsplit("/", 1)[1]
     browser.press("Edit")
     browser.page.get_by_label("Grant", exact=True).select_option("role")
@@ -191,7 +193,7 @@ def test_policies_roles_and_tokens_are_made_and_explained(browser, dc):
     browser.press("Reveal")
     browser.sees(secret)
     browser.press("Explain what it may do")
-    for question, answer in ("key write other", "Denied"), ("PUT /v1/kv/shop/a", "Allowed"):
+    for question, answer in ("key write other", "Denied"), ('key:read on "shop/a"', "Allowed"), ("key:write other", "Denied"), ("PUT /v1/kv/shop/a", "Allowed"):
         browser.fill("Right or request", question)
         browser.page.keyboard.press("Enter")
         browser.sees(answer)

@@ -15,7 +15,7 @@ VIEWS = {
         "overview": "connection refused", "services": "disk 91%", "services/payments/instances": "connection refused",
         "services/api/topology": "p99", "services/api/routing": "90%", "services/api/upstreams": "127.0.0.1:9000",
         "services/api/intentions": "web → api", "services/api/tags": "version = v1", "config/service-splitter/api": "Splits",
-        "peers": "to east",
+        "peers": "to east", "services/api/canary": "0 of 0", "mesh": "✕ denied", "search?filter=api": "config entry",
     },
     "nodes_and_keys": {
         "nodes": "192.0.2.3", "nodes/app-3": "connection refused", "nodes/app-3/service-instances": "payments-3",
@@ -27,12 +27,12 @@ VIEWS = {
         "intentions/exact/payments/api": "/charge", "intentions/test/api/reports": "Denied by", "intentions/create": "Review",
         "acls/tokens/{token}": "Reveal", "acls/tokens/create": "Expires", "acls/policies/{policy}": "node_prefix",
         "acls/roles/{role}": "Grants", "acls/auth-methods": "No auth methods", "acls/binding-rules/create": "BindType",
-        "acls/explain": "Right or request",
+        "acls/explain": "Right or request", "acls/team": "Or expires at",
     },
 }
 # The rest of axe's report is large, and slow to bring over.
 VIOLATIONS = "axe.run({resultTypes: ['violations']}).then(report => report.violations)"
-DOCUMENTED = {"services-1440", "services-api-topology-1440", "services-api-routing-1440", "overview-320"}
+DOCUMENTED = {"services-1440", "services-api-topology-1440", "services-api-routing-1440", "services-api-canary-1440", "overview-320"}
 
 
 def fits(page):
@@ -48,11 +48,12 @@ def test_every_view_is_accessible_and_fits_the_screen(browser, dc, section):
     for path, text in VIEWS[section].items():
         browser.open(path.format(**identifiers), text)
         browser.misses("Loading…")
+        browser.pictures(re.sub(r"\W+", "-", path))
         page.evaluate(AXE_SCRIPT)
         for width, scheme in (1440, "light"), (320, "dark"):
             page.set_viewport_size({"width": width, "height": 640})
             page.emulate_media(color_scheme=scheme)
-            name = re.sub(r"/{\w+}", "", path).replace("/", "-") + f"-{width}"
+            name = re.sub(r"/{\w+}|\?.*", "", path).replace("/", "-") + f"-{width}"
             findings += [f"{name}: {found['id']} {found['nodes'][0]['html'][:90]}"
                          for found in page.evaluate(VIOLATIONS) if found["impact"] in ("serious", "critical")]
             findings += [] if fits(page) else [f"{name} is wider than the screen"]
@@ -144,7 +145,7 @@ def test_markup_in_any_field_is_shown_as_text(browser, dc):
     browser.page.set_viewport_size({"width": 320, "height": 640})
     for path in (
         "overview", "services", f"services/{name}", f"services/{name}/tags", "services/caller/topology", "services/caller/upstreams",
-        "services/caller/routing", "nodes", f"nodes/{name}", f"nodes/{name}/metadata", f"nodes/{name}/service-instances",
+        "services/caller/routing", "mesh", "search?filter=planted", "nodes", f"nodes/{name}", f"nodes/{name}/metadata", f"nodes/{name}/service-instances",
         f"kv/{name}/{name}/edit", f"intentions/exact/{name}/{name}", "config/service-router/caller", f"sessions/{session}",
         f"acls/policies/{policy}", f"acls/roles/{role}", f"acls/tokens/{token['AccessorID']}", "acls/auth-methods/marked",
         f"acls/binding-rules/{rule}",
@@ -177,12 +178,27 @@ def test_the_page_says_that_its_agent_is_gone_and_recovers(browser, binary):
         browser.misses("has not answered")
 
 
-def test_a_peering_shows_its_imports_and_its_problem(browser, dc):
+def test_a_peering_is_established_and_shows_its_imports_and_its_problem(browser, dc):
     with Agent(dc.agent.binary, "127.79.0.2", {"datacenter": "east", "ports": {"grpc_tls": 8503}}) as east:
         east.register("ledger", "ledger-1", "192.0.2.77", 80)
-        token = wait_until("a token", lambda: east.cli("peering", "generate-token", "-name=shop", check=False).stdout.strip())
-        dc.agent.cli("peering", "establish", "-name=east", f"-peering-token={token}", token=MANAGEMENT)
-        east.cli("services", "export", "-name=ledger", "-consumer-peers=shop")
+        wait_until("the mesh has a root", lambda: east.get("/v1/connect/ca/roots")["Roots"])
+        browser.page.goto(f"{east.url}/ui/east/peers")
+        browser.press("New peering")
+        browser.fill("Name for the other cluster", "shop")
+        browser.press("Generate a token")
+        token = browser.page.locator(".copyable pre").text_content()
+        browser.page.goto(f"{east.url}/ui/east/peers/shop")
+        browser.fill("Service to export", "ledger")
+        browser.press("Export…", "Save")
+        browser.sees("to shop")
+        browser.open("peers")
+        browser.press("New peering")
+        browser.fill("Name for the other cluster", "east")
+        browser.fill("Its token, if you have one", token)
+        browser.press("Establish")
+        browser.sees("active")
+        browser.sees("ledger")
+        browser.pictures("peering")
         browser.open("peers/east", "active")
         browser.page.get_by_text("ledger", exact=True).click()
         browser.sees("192.0.2.77:80")

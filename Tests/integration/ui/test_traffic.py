@@ -38,3 +38,15 @@ def test_the_topology_shows_the_traffic_of_both_kinds_of_proxy(browser, binary):
         browser.page.goto(f"{agent.url}/ui/dc1/services/api/topology")
         figures = r"/s · [\d.]+% errorsp99 [\d.,]+ ms"
         expect(browser.page.locator(".graph")).to_contain_text(re.compile(f"{figures}.*{figures}"))
+
+        browser.page.goto(f"{agent.url}/ui/dc1/mesh?filter=builtin")
+        browser.page.locator(".graph .label").click()
+
+        def shows_request():
+            ask(mesh.at(9191 + KINDS.index("builtin")), "/orders/7")
+            return "GET /orders/7" in browser.page.locator("main").inner_text()
+
+        wait_until("the request appears behind the arrow", shows_request)
+        browser.pictures("live-requests")
+        browser.choose("Seen by the sidecars of", "api")
+        browser.sees("Cannot tap api-sidecar-proxy")

@@ -1,10 +1,13 @@
 import { hasACLs } from "../../data/agent";
+import { IfAllowed } from "../../parts/Actions";
 import { Notice } from "../../parts/Loaded";
 import { Page, Tabs } from "../../parts/Page";
+import { page } from "../../shell/route";
 import { Explain } from "./Explain";
 import { authMethods, bindingRules } from "./logins";
 import { policies } from "./policies";
 import { roles } from "./roles";
+import { Team } from "./Team";
 import { tokens } from "./tokens";
 
 const tabs = {
@@ -16,7 +19,7 @@ const tabs = {
   explain: "Explain",
 };
 
-export function Access({ path: [tab, id] }: { path: string[] }): JSX.Element {
+export function Access({ path: [tab, id, original] }: { path: string[] }): JSX.Element {
   if (!hasACLs)
     return (
       <Page title="Access">
@@ -26,11 +29,32 @@ export function Access({ path: [tab, id] }: { path: string[] }): JSX.Element {
         </Notice>
       </Page>
     );
+  if (tab === "team")
+    return (
+      <Page
+        title="Access for a team"
+        back={["Access", page("acls")]}
+        summary="A policy, a role with it, and a first token."
+      >
+        <Team />
+      </Page>
+    );
   const shown = [tokens, policies, roles, authMethods, bindingRules].find(({ plural }) => plural === (tab || "tokens"));
   return (
-    <Page title="Access" call={shown?.list} summary={shown?.purpose ?? "Why a token may or may not do something."}>
+    <Page
+      title="Access"
+      call={shown?.list}
+      summary={shown?.purpose ?? "Why a token may or may not do something."}
+      actions={
+        <IfAllowed right={["acl"]}>
+          <a className="button" href={page("acls", "team")}>
+            Access for a team
+          </a>
+        </IfAllowed>
+      }
+    >
       <Tabs base={["acls"]} tabs={tabs} current={shown?.plural ?? "explain"} />
-      {shown ? <shown.View id={id} /> : <Explain key={id} id={id} />}
+      {shown ? <shown.View id={id} original={original} /> : <Explain key={id} id={id} />}
     </Page>
   );
 }

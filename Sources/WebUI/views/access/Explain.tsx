@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { Call, send } from "../../data/agent";
-import { CommandLines, Copyable } from "../../parts/Commands";
+import { CommandDetails, Copyable } from "../../parts/Commands";
 import { Field, Form } from "../../parts/Form";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
@@ -24,8 +24,9 @@ interface Explanation {
 
 /** `question` is a request, or a right as `consul acl explain` takes it. */
 function explaining(accessor: string, question: string): Call {
-  const [Resource, Access = "", ...rest] = question.split(" ");
-  const [Segment, isRequest] = [rest.join(" "), /^(\w+ )?\//.test(question)];
+  const [, Resource = question, Access = "", quoted, plain = ""] =
+    /^'?(\w+)[: ](\w+)'?(?: +(?:on +)?(?:(".*")|(.*)))?$/.exec(question) ?? [];
+  const [Segment, isRequest] = [quoted ? JSON.parse(quoted) : plain, /^(\w+ )?\//.test(question)];
   return {
     method: "POST",
     path: "/v1/acl/explain",
@@ -87,10 +88,7 @@ export function Explain({ id = "" }: { id?: string }): JSX.Element {
               </li>
             ))}
           </ul>
-          <details>
-            <summary>Command line</summary>
-            <CommandLines call={answer.call} />
-          </details>
+          <CommandDetails call={answer.call} />
         </>
       )}
     </>

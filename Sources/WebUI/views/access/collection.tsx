@@ -4,13 +4,16 @@ import { Right } from "../../data/rights";
 import { count, dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
 import { Creation, Editable, Kind } from "../../parts/Editable";
-import { SearchedList } from "../../parts/List";
+import { SearchedList, SearchedListProps } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Split } from "../../parts/Page";
-import { page } from "../../shell/route";
+import { listQuery, page } from "../../shell/route";
 
 interface Description<Stored, Draft>
-  extends Pick<Kind<Stored, Draft>, "title" | "draft" | "text" | "View" | "Form" | "Dependents"> {
+  extends Pick<
+    Kind<Stored, Draft>,
+    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection"
+  > {
   /** As paths and commands have them. */
   singular: string;
   plural: string;
@@ -18,6 +21,10 @@ interface Description<Stored, Draft>
   flag: string;
   id(stored: Stored): string;
   detail(stored: Stored): string;
+  aside?(stored: Stored): string;
+  orders?: SearchedListProps<Stored>["orders"];
+  /** A new one like it. */
+  clone?(stored: Stored): Draft;
   body(draft: Draft): unknown;
   /** The flags with which the command line saves it. */
   flags?(draft: Draft): string[];
@@ -31,7 +38,7 @@ export interface Collection {
   plural: string;
   list: Call;
   purpose: string;
-  View(props: { id?: string }): JSX.Element;
+  View(props: { id?: string; original?: string }): JSX.Element;
 }
 
 /** Tokens, policies, roles, auth methods and binding rules have the same routes and commands. */
@@ -55,11 +62,29 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
     },
     page: (_, answer) => page("acls", plural, answer ? idOf(answer) : ""),
     remove: (stored) => ({ method: "DELETE", ...call("delete", idOf(stored)) }),
+    Actions:
+      about.clone &&
+      (({ stored }) => (
+        <a className="button" href={page("acls", plural, "create", idOf(stored))}>
+          Clone
+        </a>
+      )),
   };
-  function View({ id }: { id?: string }): JSX.Element {
+  function Clone({ original }: { original: string }): JSX.Element {
+    return (
+      <Loaded live={useLive<Stored>(call("read", original).path, "rarely")}>
+        {(stored) => <Creation kind={kind} initial={(stored && about.clone?.(stored)) ?? about.initial} />}
+      </Loaded>
+    );
+  }
+  function View({ id, original }: { id?: string; original?: string }): JSX.Element {
     const detail =
       id === "create" ? (
-        <Creation kind={kind} initial={about.initial} />
+        original ? (
+          <Clone key={original} original={original} />
+        ) : (
+          <Creation kind={kind} initial={about.initial} />
+        )
       ) : (
         id && <Editable kind={kind} read={call("read", id)} />
       );
@@ -85,10 +110,12 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
                 </IfAllowed>
               }
               row={(one) => ({
-                to: page("acls", plural, idOf(one)) + location.search,
+                to: page("acls", plural, idOf(one)) + listQuery(),
                 name: about.title(one),
                 detail: about.detail(one),
+                aside: about.aside?.(one),
               })}
+              orders={about.orders}
             />
           )}
         </Loaded>

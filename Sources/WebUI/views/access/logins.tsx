@@ -1,21 +1,10 @@
 import { agent, url } from "../../data/agent";
+import { ACLAuthMethod, ACLBindingRule } from "../../data/schema";
 import { authored, dotted, json } from "../../data/text";
 import { Code } from "../../parts/Code";
 import { FormProps } from "../../parts/Editable";
 import { collection, Users } from "./collection";
 
-interface AuthMethod {
-  Name: string;
-  Type: string;
-  Description?: string;
-}
-interface BindingRule {
-  ID: string;
-  AuthMethod: string;
-  BindType: string;
-  BindName: string;
-  Selector?: string;
-}
 interface Draft {
   text: string;
 }
@@ -35,7 +24,7 @@ const asJSON = {
   ),
 };
 
-export const authMethods = collection<AuthMethod, Draft>({
+export const authMethods = collection<ACLAuthMethod, Draft>({
   ...asJSON,
   singular: "auth-method",
   plural: "auth-methods",
@@ -67,7 +56,7 @@ export const authMethods = collection<AuthMethod, Draft>({
   ),
 });
 
-export const bindingRules = collection<BindingRule, Draft>({
+export const bindingRules = collection<ACLBindingRule, Draft>({
   ...asJSON,
   singular: "binding-rule",
   plural: "binding-rules",

@@ -1,26 +1,40 @@
 import { url } from "../../data/agent";
+import { ACLPolicy } from "../../data/schema";
+import { parsed } from "../../data/syntax";
 import { Code } from "../../parts/Code";
 import { Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
+import { isBuiltIn, ownAccessWarnings } from "./guards";
+import { Rule, RuleRows, rulesText } from "./rules";
 
-interface Policy {
-  ID: string;
-  Name: string;
-  Description: string;
-  Rules: string;
-  Datacenters?: string[];
-}
+/** `added` are the rules of the builder, which follow the text. */
 interface Draft {
   Name: string;
   Description: string;
   Rules: string;
   datacenters: string;
+  added?: Rule[];
 }
 
+/** Throws for rules that the servers would refuse. */
+export async function ruleWarnings(rules: string): Promise<string[]> {
+  const { Error: problem, Warnings } = await parsed("rules", rules);
+  if (problem) throw new Error(problem);
+  return Warnings;
+}
+
+const allRules = ({ Rules, added = [] }: Draft) =>
+  Rules + (added.length && /[^\n]$/.test(Rules) ? "\n" : "") + rulesText(added);
+const draftOf = ({ Name, Description, Rules, Datacenters }: ACLPolicy): Draft => ({
+  Name,
+  Description,
+  Rules,
+  datacenters: Datacenters?.join(", ") ?? "",
+});
 const places = (draft: Draft) => draft.datacenters.split(/[\s,]+/).filter(Boolean);
 
-export const policies = collection<Policy, Draft>({
+export const policies = collection<ACLPolicy, Draft>({
   singular: "policy",
   plural: "policies",
   flag: "id",
@@ -28,28 +42,33 @@ export const policies = collection<Policy, Draft>({
   id: ({ ID }) => ID,
   title: ({ Name }) => Name,
   detail: ({ Description }) => Description,
-  initial: { Name: "", Description: "", Rules: 'key_prefix "app/" {\n  policy = "read"\n}\n', datacenters: "" },
-  draft: ({ Name, Description, Rules, Datacenters }) => ({
-    Name,
-    Description,
-    Rules,
-    datacenters: Datacenters?.join(", ") ?? "",
-  }),
+  initial: { Name: "", Description: "", Rules: "", datacenters: "" },
+  draft: draftOf,
+  clone: (stored) => ({ ...draftOf(stored), Name: `${stored.Name.replace("builtin/", "")}-copy` }),
+  protection: ({ ID }) => (isBuiltIn(ID) ? "Built in: it cannot be changed or deleted." : undefined),
+  review: async (draft, over) => [
+    ...(draft ? await ruleWarnings(allRules(draft)) : []),
+    ...(over ? await ownAccessWarnings("policy", over.ID, !draft) : []),
+  ],
   text: (draft) =>
-    [draft.Name, draft.Description, `valid in ${places(draft).join(", ") || "all datacenters"}`, "", draft.Rules].join(
-      "\n",
-    ),
+    [
+      draft.Name,
+      draft.Description,
+      `valid in ${places(draft).join(", ") || "all datacenters"}`,
+      "",
+      allRules(draft),
+    ].join("\n"),
   body: (draft) => ({
     Name: draft.Name,
     Description: draft.Description,
-    Rules: draft.Rules,
+    Rules: allRules(draft),
     Datacenters: places(draft),
   }),
   flags: (draft) => [
     `-name=${draft.Name}`,
     `-description=${draft.Description}`,
     ...places(draft).map((name) => `-valid-datacenter=${name}`),
-    `-rules=${draft.Rules}`,
+    `-rules=${allRules(draft)}`,
   ],
   View: ({ stored }) => (
     <>
@@ -76,6 +95,7 @@ export const policies = collection<Policy, Draft>({
       </div>
       <Field label="Description" value={draft.Description} set={(Description) => set({ Description })} />
       <Code label="Rules" language="HCL" text={draft.Rules} set={(Rules) => set({ Rules })} problem={problem} />
+      <RuleRows rules={draft.added ?? []} set={(added) => set({ added })} />
     </>
   ),
   Dependents: ({ stored: { ID } }) => (

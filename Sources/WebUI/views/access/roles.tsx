@@ -1,29 +1,35 @@
 import { url } from "../../data/agent";
-import { Grants } from "../../data/records";
+import { ACLRole } from "../../data/schema";
 import { authored, dotted } from "../../data/text";
 import { Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
-import { grantLinks, GrantsForm, grantTexts } from "./Grants";
+import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
+import { ownAccessWarnings, requireManager } from "./guards";
 
-interface Role extends Grants {
-  ID?: string;
-  Name: string;
-  Description: string;
-}
+type Draft = Partial<ACLRole> & GrantsDraft;
 
-export const roles = collection<Role, Role>({
+export const roles = collection<ACLRole, Draft>({
   singular: "role",
   plural: "roles",
   flag: "id",
   purpose: "Roles bundle policies and identities for many tokens.",
-  id: ({ ID = "" }) => ID,
+  id: ({ ID }) => ID,
   title: ({ Name }) => Name,
   detail: (role) => dotted(role.Description, ...grantTexts(role)),
   initial: { Name: "", Description: "" },
   draft: authored,
-  text: (draft) => [draft.Name, draft.Description, ...grantTexts(draft)].join("\n"),
-  body: (draft) => draft,
+  text: (draft) => [draft.Name, draft.Description, ...grantTexts(settled(draft))].join("\n"),
+  clone: (stored) => ({ ...authored(stored), ID: undefined, Name: `${stored.Name}-copy` }),
+  body: settled,
+  async review(draft, over) {
+    const grants = draft && settled(draft);
+    if (over) await requireManager(over.ID, grants);
+    return [
+      ...(over ? await ownAccessWarnings("role", over.ID, !draft) : []),
+      ...(grants && !grantTexts(grants).length ? ["This role grants nothing."] : []),
+    ];
+  },
   View: ({ stored }) => (
     <Facts facts={{ ID: <code>{stored.ID}</code>, Description: stored.Description, Grants: grantLinks(stored) }} />
   ),
@@ -34,7 +40,5 @@ export const roles = collection<Role, Role>({
       <GrantsForm grants={draft} set={set} />
     </>
   ),
-  Dependents: ({ stored: { ID = "" } }) => (
-    <Users fate="will lose it" paths={{ token: url`/v1/acl/tokens?role=${ID}` }} />
-  ),
+  Dependents: ({ stored: { ID } }) => <Users fate="will lose it" paths={{ token: url`/v1/acl/tokens?role=${ID}` }} />,
 });

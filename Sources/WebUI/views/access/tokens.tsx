@@ -1,17 +1,22 @@
 import { useState } from "react";
 import { token } from "../../data/agent";
-import { Token } from "../../data/records";
-import { authored, dotted, moment } from "../../data/text";
+import { ACLToken } from "../../data/schema";
+import { authored, clock, dotted, moment } from "../../data/text";
 import { Copyable } from "../../parts/Commands";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { page } from "../../shell/route";
 import { collection } from "./collection";
-import { grantLinks, GrantsForm, grantTexts } from "./Grants";
+import { Expiry, ExpiryFields, expiryMembers, expiryText } from "./Expiry";
+import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
+import { isBuiltIn, ownAccessWarnings, requireManager } from "./guards";
 
-const scope = ({ Local }: Token) => (Local ? "this datacenter" : "all datacenters");
+type Draft = Partial<ACLToken> & GrantsDraft & { expiry?: Expiry };
 
-function TokenView({ stored }: { stored: Token }): JSX.Element {
+const scope = ({ Local }: Draft) => (Local ? "this datacenter" : "all datacenters");
+const time = (text?: string) => (text ? Date.parse(text) : Number.MAX_SAFE_INTEGER);
+
+function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
   const [isRevealed, setRevealed] = useState(false);
   return (
     <>
@@ -21,7 +26,7 @@ function TokenView({ stored }: { stored: Token }): JSX.Element {
           "Secret ID":
             stored.SecretID !== "<hidden>" &&
             (isRevealed ? (
-              <Copyable text={stored.SecretID ?? ""} />
+              <Copyable text={stored.SecretID} />
             ) : (
               <button className="link" onClick={() => setRevealed(true)}>
                 Reveal
@@ -35,30 +40,74 @@ function TokenView({ stored }: { stored: Token }): JSX.Element {
         }}
       />
       <p>
-        <a href={page("acls", "explain", stored.AccessorID ?? "")}>Explain what it may do</a>
+        <a href={page("acls", "explain", stored.AccessorID)}>Explain what it may do</a>
       </p>
     </>
   );
 }
 
-export const tokens = collection<Token, Token>({
+export const tokens = collection<ACLToken, Draft>({
   singular: "token",
   plural: "tokens",
   flag: "accessor-id",
   purpose: "Tokens identify people and programs.",
-  id: ({ AccessorID = "" }) => AccessorID,
-  title: ({ Description, AccessorID = "" }) => Description || AccessorID,
+  id: ({ AccessorID }) => AccessorID,
+  title: ({ Description, AccessorID }) => Description || AccessorID,
   detail: (stored) => dotted(stored.SecretID === token.value && "your token", ...grantTexts(stored)),
+  aside: ({ CreateTime, ExpirationTime }) =>
+    ExpirationTime ? `expires ${clock(ExpirationTime)}` : `created ${new Date(CreateTime).toLocaleDateString()}`,
+  orders: {
+    CreateTime: { titles: ["Oldest first", "Newest first"], key: (one) => time(one.CreateTime) },
+    ExpirationTime: { titles: ["Expiring first", "Expiring last"], key: (one) => time(one.ExpirationTime) },
+  },
   initial: { Description: "" },
   // The secret stays out of the command lines that users copy.
   draft: (stored) => ({ ...authored(stored), SecretID: undefined }),
+  // A clone of a token that expires must not last for ever by accident.
+  clone: ({
+    Description,
+    Local,
+    Policies,
+    Roles,
+    ServiceIdentities,
+    NodeIdentities,
+    TemplatedPolicies,
+    CreateTime,
+    ExpirationTime,
+  }) => ({
+    Description: `Clone of ${Description}`,
+    Local,
+    Policies,
+    Roles,
+    ServiceIdentities,
+    NodeIdentities,
+    TemplatedPolicies,
+    expiry: { after: ExpirationTime && `${Math.round((time(ExpirationTime) - time(CreateTime)) / 60000)}m` },
+  }),
   text: (draft) =>
     [
       draft.Description,
-      `valid in ${scope(draft)}${draft.ExpirationTTL ? ` for ${draft.ExpirationTTL}` : ""}`,
-      ...grantTexts(draft),
+      dotted(`valid in ${scope(draft)}`, expiryText(draft.expiry ?? {})),
+      ...grantTexts(settled(draft)),
     ].join("\n"),
-  body: (draft) => draft,
+  body: ({ expiry, ...draft }) => ({ ...settled(draft), ...(expiry && expiryMembers(expiry)) }),
+  async review(draft, over) {
+    const grants = draft && settled(draft);
+    if (!grants && over && isBuiltIn(over.AccessorID))
+      throw new Error("The anonymous token is built in and cannot be deleted. Remove its grants instead.");
+    if (over) await requireManager(over.AccessorID, grants);
+    const isPowerless = grants && !grantTexts(grants).length;
+    return [
+      ...(over ? await ownAccessWarnings("token", over.AccessorID, !draft) : []),
+      ...(over && isBuiltIn(over.AccessorID)
+        ? isPowerless
+          ? []
+          : ["Every request without a token gets these grants."]
+        : isPowerless
+          ? ["This token has no grants, so the default policy decides all that it may do."]
+          : []),
+    ];
+  },
   View: TokenView,
   Form: ({ draft, set, isNew }) => (
     <>
@@ -71,12 +120,7 @@ export const tokens = collection<Token, Token>({
             value={scope(draft)}
             set={(text) => set({ Local: text === "this datacenter" })}
           />
-          <Field
-            label="Expires after"
-            placeholder="never, or such as 8h"
-            value={draft.ExpirationTTL}
-            set={(text) => set({ ExpirationTTL: text || undefined })}
-          />
+          <ExpiryFields expiry={draft.expiry ?? {}} set={(expiry) => set({ expiry })} />
         </div>
       )}
       <GrantsForm grants={draft} set={set} hasRoles />

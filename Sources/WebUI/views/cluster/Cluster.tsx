@@ -1,21 +1,16 @@
 import { agent, datacenter } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
-import { Health, RaftServer } from "../../data/records";
+import { Health } from "../../data/records";
+import { AgentMember, RaftPeer } from "../../data/schema";
 import { count, dotted, hostPort } from "../../data/text";
-import { List, SearchedList } from "../../parts/List";
+import { List } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page, Section } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 
-interface Member {
-  Name: string;
-  Addr: string;
-  Port: number;
-  Status: number;
-  Tags: Record<string, string | undefined>;
-}
 interface Autopilot {
   FailureTolerance: number;
   Servers: Record<string, { Healthy: boolean; LastContact: string; Version: string } | undefined>;
@@ -29,28 +24,29 @@ const states: [string, Health][] = [
   ["left", "warning"],
   ["failed", "critical"],
 ];
-const state = (member: Member) => states[member.Status] ?? states[0];
+const state = (member: AgentMember) => states[member.Status] ?? states[0];
 
 /** Of another datacenter, an agent knows the servers at most. */
 function Members(): JSX.Element {
   const isOwn = datacenter.value === agent.datacenter;
   return (
-    <Loaded live={useLive<Member[]>(isOwn ? "/v1/agent/members" : "/v1/agent/members?wan=1")}>
+    <Loaded live={useLive<AgentMember[]>(isOwn ? "/v1/agent/members" : "/v1/agent/members?wan=1")}>
       {(all) => (
         <SearchedList
           label="members"
-          items={worstFirst(all?.filter(({ Tags }) => Tags.dc === datacenter.value) ?? [], (one) => state(one)[1])}
+          items={worstFirst(all?.filter(({ Tags }) => Tags?.dc === datacenter.value) ?? [], (one) => state(one)[1])}
           id={({ Name }) => Name}
           text={(one) => dotted(one.Name, one.Addr, state(one)[0])}
           reorders
-          empty="Your token may read no node."
+          needs={[["node"]]}
+          empty="This agent knows no member of that datacenter."
           row={(one) => ({
             to: page("nodes", isOwn ? one.Name : one.Name.replace(/\.[^.]*$/, "")),
             name: one.Name,
             version: one.Status,
             state: <Status health={state(one)[1]}>{state(one)[0]}</Status>,
-            detail: dotted(hostPort(one.Addr, one.Port), one.Tags.role === "consul" ? "server" : "client"),
-            aside: one.Tags.build?.split(":")[0],
+            detail: dotted(hostPort(one.Addr, one.Port), one.Tags?.role === "consul" ? "server" : "client"),
+            aside: one.Tags?.build?.split(":")[0],
           })}
         />
       )}
@@ -61,7 +57,7 @@ function Members(): JSX.Element {
 export function Cluster(): JSX.Element {
   // Stale, because it is needed most when there is no leader.
   const path = "/v1/operator/raft/configuration?stale";
-  const raft = useLive<{ Servers: RaftServer[] }>(path);
+  const raft = useLive<{ Servers: RaftPeer[] }>(path);
   const health = useLive<Autopilot>("/v1/operator/autopilot/state");
   const autopilot = health.failure ? undefined : health.value;
   const servers = raft.value?.Servers ?? [];
@@ -77,8 +73,7 @@ export function Cluster(): JSX.Element {
     >
       {raft.value && !servers.some(({ Leader }) => Leader) && (
         <p className="banner critical" role="alert">
-          There is no leader, so nothing can be written. An election needs {count(quorum, "voter")} that can reach each
-          other.
+          An election needs {count(quorum, "voter")} that can reach each other.
         </p>
       )}
       <Section title="Raft">

@@ -1,23 +1,12 @@
 import { url } from "../../data/agent";
 import { useLive } from "../../data/live";
+import { Session } from "../../data/schema";
 import { dotted } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
-import { SearchedList } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Facts, Page, Split } from "../../parts/Page";
-import { go, page } from "../../shell/route";
-
-interface Session {
-  ID: string;
-  Name: string;
-  Node: string;
-  TTL: string;
-  Behavior: string;
-  /** Nanoseconds. */
-  LockDelay: number;
-  NodeChecks: string[] | null;
-  ServiceChecks: { ID: string }[] | null;
-}
+import { go, listQuery, page } from "../../shell/route";
 
 export function SessionList({ path }: { path: string }): JSX.Element {
   return (
@@ -28,13 +17,14 @@ export function SessionList({ path }: { path: string }): JSX.Element {
           items={sessions ?? []}
           id={({ ID }) => ID}
           text={({ ID, Name, Node }) => dotted(ID, Name, Node)}
+          needs={[["session"]]}
           empty={
             <>
               Programs create them to hold locks, as <code>consul lock</code> does.
             </>
           }
           row={({ ID, Name, Node, TTL }) => ({
-            to: page("sessions", ID) + location.search,
+            to: page("sessions", ID) + listQuery(),
             name: Name || ID,
             detail: dotted(Node, TTL && `TTL ${TTL}`),
           })}

@@ -4,10 +4,10 @@ import { useMayWrite } from "../../data/rights";
 import { count } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
 import { Creation, Editable } from "../../parts/Editable";
-import { SearchedList } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
-import { page } from "../../shell/route";
+import { listQuery, page } from "../../shell/route";
 import { entry, Entry, kindPaths, nameOf, readEntry, template } from "./entry";
 
 export function ConfigEntries({ path: [kind, name] }: { path: string[] }): JSX.Element {
@@ -41,9 +41,10 @@ export function ConfigEntries({ path: [kind, name] }: { path: string[] }): JSX.E
               items={entries}
               id={entry.title}
               text={entry.title}
+              needs={[["service"], ["mesh"]]}
               empty="They set protocols, routes and gateways of the service mesh. Most begin with service-defaults."
               row={(one) => ({
-                to: page("config", one.Kind, nameOf(one)) + location.search,
+                to: page("config", one.Kind, nameOf(one)) + listQuery(),
                 name: nameOf(one),
                 detail: one.Kind,
                 version: one.ModifyIndex,

@@ -1,16 +1,18 @@
-import { Call, url } from "../../data/agent";
+import { Call, parseExactly, url } from "../../data/agent";
 import { useEach } from "../../data/live";
 import { Right } from "../../data/rights";
+import { parsed } from "../../data/syntax";
 import { authored, json } from "../../data/text";
 import { Code } from "../../parts/Code";
 import { Kind } from "../../parts/Editable";
 import { Choice } from "../../parts/Form";
+import { Step } from "../../parts/Review";
 import { page } from "../../shell/route";
 
 export interface Entry {
   Kind: string;
   Name?: string;
-  ModifyIndex: number;
+  ModifyIndex?: number;
   Status?: unknown;
 }
 
@@ -53,6 +55,34 @@ export const readEntry = (kind: string, name: string): Call => ({
 const title = (entry: Entry) => `${entry.Kind}/${nameOf(entry)}`;
 const path = (entry: Entry) => readEntry(entry.Kind, nameOf(entry)).path;
 
+const isJSON = (text: string) => /^\s*\{/.test(text);
+const editableText = (stored: object) => json({ ...authored(stored), Status: undefined });
+
+function writing(text: string, index: number): Call {
+  return {
+    method: "PUT",
+    path: `/v1/config?cas=${index}`,
+    body: text,
+    cli: ["config write", "-cas", `-modify-index=${index}`, "-"],
+  };
+}
+
+/** The step that changes some fields of an entry, or creates it with them; none if they are as wanted. */
+export function entryStep(
+  Kind: string,
+  Name: string,
+  stored: Pick<Entry, "ModifyIndex"> | null,
+  fields: object,
+): Step[] {
+  const [before, after] = [
+    stored ? editableText(stored) : "",
+    editableText({ ...(stored ?? { Kind, Name }), ...fields }),
+  ];
+  return before === after
+    ? []
+    : [{ title: `${Kind}/${Name}`, before, after, call: writing(after, stored?.ModifyIndex ?? 0) }];
+}
+
 function Dependents({ stored }: { stored: Entry }): JSX.Element {
   const others = [...(useEach<Entry[]>(kindPaths).value?.values() ?? [])]
     .flatMap((list) => list ?? [])
@@ -77,20 +107,21 @@ export const entry: Kind<Entry, { kind: string; text: string }> = {
   title,
   right: ({ Kind, Name }): Right =>
     Kind === "service-intentions" ? ["intention", Name] : Kind.startsWith("service-") ? ["service", Name] : ["mesh"],
-  draft: (stored) => ({ kind: stored.Kind, text: json({ ...authored(stored), Status: undefined }) }),
+  draft: (stored) => ({ kind: stored.Kind, text: editableText(stored) }),
   text: ({ text }) => text,
+  async convert(draft) {
+    if (isJSON(draft.text)) return draft;
+    const { Error: problem, JSON: text = "" } = await parsed("config-entry", draft.text);
+    if (problem) throw new Error(problem);
+    return { ...draft, text: editableText(parseExactly(text) as object) };
+  },
+  review: async (draft) => (draft ? (await parsed("config-entry", draft.text)).Warnings : []),
   save({ text }, over) {
     const written: Entry = JSON.parse(text);
     if (!written?.Kind || !nameOf(written)) throw new Error("An entry needs a Kind and a Name.");
     if (over && title(written) !== title(over))
       throw new Error("Kind and Name cannot change. Create another entry instead.");
-    const index = over?.ModifyIndex ?? 0;
-    return {
-      method: "PUT",
-      path: `/v1/config?cas=${index}`,
-      body: text,
-      cli: ["config write", "-cas", `-modify-index=${index}`, "-"],
-    };
+    return writing(text, over?.ModifyIndex ?? 0);
   },
   occupied: ({ text }) => path(JSON.parse(text)),
   page: ({ text }) => page("config", JSON.parse(text).Kind, nameOf(JSON.parse(text))),
@@ -113,10 +144,21 @@ export const entry: Kind<Entry, { kind: string; text: string }> = {
           label="Start from"
           options={Object.keys(templates)}
           value={draft.kind}
-          set={(kind) => set(template(kind))}
+          set={(kind) =>
+            (draft.text === template(draft.kind).text || confirm("Replace what you have typed?")) && set(template(kind))
+          }
         />
       )}
-      <Code label="Entry" language="JSON" text={draft.text} set={(text) => set({ text })} problem={problem} />
+      <Code
+        label="Entry"
+        language={isJSON(draft.text) ? "JSON" : "HCL"}
+        text={draft.text}
+        set={(text) => set({ text })}
+        problem={problem}
+      />
+      <p className="muted">
+        JSON, or HCL as in the files of <code>consul config write</code>.
+      </p>
     </>
   ),
   Dependents,

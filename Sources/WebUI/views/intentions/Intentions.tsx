@@ -1,14 +1,14 @@
 import { ReactNode } from "react";
-import { agent } from "../../data/agent";
+import { agent, url } from "../../data/agent";
 import { useLive } from "../../data/live";
-import { Intention } from "../../data/records";
+import { Intention } from "../../data/schema";
 import { dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
 import { Creation, Editable } from "../../parts/Editable";
-import { SearchedList } from "../../parts/List";
+import { SearchedList, Selection } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
-import { page } from "../../shell/route";
+import { listQuery, page, useParameter } from "../../shell/route";
 import { intention, intentionDraft, intentionPage, readIntention, Verdict } from "./intention";
 import { Tester } from "./Tester";
 
@@ -24,6 +24,7 @@ export function NewIntention({ destination = "" }: { destination?: string }): JS
 
 /** All intentions, or those that concern a service, in the order in which they are asked. */
 export function IntentionList({ service, actions }: { service?: string; actions?: ReactNode }): JSX.Element {
+  const [access] = useParameter("access");
   const concerns = (one: Intention) =>
     !service || one.SourceName === service || [service, "*"].includes(one.DestinationName);
   return (
@@ -34,13 +35,26 @@ export function IntentionList({ service, actions }: { service?: string; actions?
           items={all?.filter(concerns) ?? []}
           id={(one) => dotted(one.SourcePeer, intention.title(one))}
           text={(one) => dotted(intention.title(one), one.Action, one.Description)}
-          filters={actions}
+          needs={[["intention", service]]}
+          keeps={(one) => !access || access.split(",").includes(one.Action ?? "app-aware")}
+          filters={
+            <>
+              <Selection
+                label="Action of the intentions"
+                name="access"
+                options={[
+                  ["", "Any action"],
+                  ["allow", "Allow"],
+                  ["deny", "Deny"],
+                  ["app-aware", "By request"],
+                ]}
+              />
+              {actions}
+            </>
+          }
           empty={`Until you write one, the default decides: ${agent.intentions}.`}
           row={(one) => ({
-            // Sources at peers can be changed in the config entry only.
-            to: one.SourcePeer
-              ? page("config", "service-intentions", one.DestinationName)
-              : intentionPage(one.SourceName, one.DestinationName) + location.search,
+            to: intentionPage(one) + (one.SourcePeer ? "" : listQuery()),
             name: intention.title(one),
             state: <Verdict intention={one} />,
             version: one.Action,
@@ -59,14 +73,14 @@ export function Intentions({ path }: { path: string[] }): JSX.Element {
       <Editable kind={intention} read={readIntention(source, destination)} />
     ) : action === "test" ? (
       <Tester key={path.join()} source={source} destination={destination} />
+    ) : action === "create" ? (
+      <Creation
+        key={path.join()}
+        kind={intention}
+        initial={intentionDraft({ SourceName: source, DestinationName: destination, Action: "allow" })}
+      />
     ) : (
-      action === "create" && (
-        <Creation
-          key={path.join()}
-          kind={intention}
-          initial={intentionDraft({ SourceName: source, DestinationName: destination, Action: "allow" })}
-        />
-      )
+      action && <Editable kind={intention} read={{ path: url`/v1/connect/intentions/${action}` }} />
     );
   return (
     <Page

@@ -1,46 +1,99 @@
-import { useState } from "react";
-import { url } from "../../data/agent";
+import { useEffect, useState } from "react";
+import { agent, reasonOf, send, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
-import { Intention } from "../../data/records";
+import { Intention, PermissionMatch } from "../../data/schema";
 import { IfAllowed } from "../../parts/Actions";
-import { CommandLines } from "../../parts/Commands";
-import { Field } from "../../parts/Form";
+import { CommandDetails } from "../../parts/Commands";
+import { Heading } from "../../parts/Editable";
+import { Field, Problem } from "../../parts/Form";
 import { Loaded } from "../../parts/Loaded";
 import { Status } from "../../parts/Status";
-import { page } from "../../shell/route";
+import { page, useParameter } from "../../shell/route";
+import { deciding } from "../mesh/calls";
 import { intention, intentionPage, useServiceNames } from "./intention";
+import { permissionText } from "./Permissions";
 
-function Decision({ source, destination }: { source: string; destination: string }): JSX.Element {
+const Outcome = ({ isAllowed }: { isAllowed?: boolean }) => (
+  <Status health={isAllowed ? "passing" : "critical"}>{isAllowed ? "Allowed" : "Denied"}</Status>
+);
+
+/** Which permission decides a request. The agent matches, since its regular expressions are those of the proxies. */
+function RequestTest({ intention: { Permissions = [] } }: { intention: Intention }): JSX.Element {
+  const [[method, setMethod], [path, setPath], [header, setHeader]] = [
+    useParameter("method"),
+    useParameter("path"),
+    useParameter("header"),
+  ];
+  const [, name, value] = /^([^:]+):?\s*(.*)$/.exec(header) ?? [];
+  const body = JSON.stringify({
+    Permissions,
+    Request: { Method: method.toUpperCase() || "GET", Path: path || "/", Headers: name && { [name.trim()]: value } },
+  });
+  const [answer, setAnswer] = useState<{ body: string; position?: number | null; problem?: string }>();
+  useEffect(() => {
+    const end = new AbortController();
+    send<PermissionMatch>({ method: "POST", path: "/v1/internal/ui/match-permissions", body }, end.signal).then(
+      ({ value }) => setAnswer({ body, position: value?.Position }),
+      (error) => end.signal.aborted || setAnswer({ body, problem: reasonOf(error) }),
+    );
+    return () => end.abort();
+  }, [body]);
+  const position = answer?.position ?? -1;
+  const permission = Permissions[position];
+  return (
+    <>
+      <div className="bar fields">
+        <Field label="Method" placeholder="GET" value={method} set={setMethod} />
+        <Field label="Path" placeholder="/" value={path} set={setPath} />
+        <Field label="Header" placeholder="name: value" value={header} set={setHeader} />
+      </div>
+      <Problem text={answer?.problem ?? ""} />
+      <p role="status" className="summary">
+        {answer?.body === body && !answer.problem && (
+          <>
+            <Outcome isAllowed={(permission?.Action ?? agent.intentions) === "allow"} />
+            {permission
+              ? ` by permission ${position + 1}: ${permissionText(permission)}`
+              : " by default: no permission matches this request."}
+          </>
+        )}
+      </p>
+    </>
+  );
+}
+
+export function Decision({ source, destination }: { source: string; destination: string }): JSX.Element {
   const path = url`/v1/connect/intentions/check?source=${source}&destination=${destination}`;
   const matches = useLive<Record<string, Intention[]>>(
     url`/v1/connect/intentions/match?by=destination&name=${destination}`,
-  ).value;
-  const deciding = matches?.[destination]?.find((one) => !one.SourcePeer && [source, "*"].includes(one.SourceName));
+  );
+  const found = deciding(matches.value?.[destination] ?? [], source, destination);
   return (
     <Loaded live={useLive<{ Allowed: boolean }>(path)}>
       {(answer) => (
         <>
           <p role="status">
-            {deciding?.Permissions ? (
+            {found?.Permissions ? (
               <Status health="warning">Decided for each request</Status>
             ) : (
-              <Status health={answer?.Allowed ? "passing" : "critical"}>
-                {answer?.Allowed ? "Allowed" : "Denied"}
-              </Status>
+              <Outcome isAllowed={answer?.Allowed} />
             )}
-            {deciding ? (
+            {found ? (
               <>
                 {" "}
-                by{" "}
-                <a href={intentionPage(deciding.SourceName, deciding.DestinationName)}>{intention.title(deciding)}</a>
+                by <a href={intentionPage(found)}>{intention.title(found)}</a>
               </>
             ) : (
-              matches && " by default: no intention matches."
+              matches.value && " by default: no intention matches."
             )}
+            {matches.failure?.status === 403 &&
+              !answer?.Allowed &&
+              ", or allowed for some requests only: seeing which needs intention:read."}
           </p>
-          <CommandLines call={{ path, cli: ["intention check", ...names(source, destination)] }} />
-          {(deciding?.SourceName !== source || deciding.DestinationName !== destination) && (
+          {found?.Permissions && <RequestTest intention={found} />}
+          <CommandDetails call={{ path, cli: ["intention check", ...names(source, destination)] }} />
+          {(found?.SourceName !== source || found.DestinationName !== destination) && (
             <div className="bar">
               <IfAllowed right={["intention", destination]}>
                 <a className="button" href={page("intentions", "create", destination, source)}>
@@ -61,12 +114,7 @@ export function Tester(initial: { source: string; destination: string }): JSX.El
   const services = useServiceNames();
   return (
     <>
-      <div className="bar">
-        <h2 className="gap">May it connect?</h2>
-        <a className="button plain back" href={page("intentions")}>
-          Close
-        </a>
-      </div>
+      <Heading title="May it connect?" back={page("intentions")} />
       <div className="bar fields">
         <Field label="Source" suggestions={services} value={source} set={setSource} />
         <Field label="Destination" suggestions={services} value={destination} set={setDestination} />

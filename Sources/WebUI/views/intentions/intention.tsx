@@ -1,41 +1,52 @@
 import { agent, Call, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
-import { Intention } from "../../data/records";
-import { authored, json } from "../../data/text";
-import { Code } from "../../parts/Code";
+import { Intention, IntentionPermission } from "../../data/schema";
+import { authored } from "../../data/text";
 import { FormProps, Kind } from "../../parts/Editable";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
+import { blankPermission, PermissionsForm, permissionText } from "./Permissions";
 
 interface Draft {
   source: string;
   destination: string;
   action: string;
   description: string;
-  permissions: string;
+  permissions: IntentionPermission[];
 }
 
 const byRequest = "by request";
-const examplePermissions = [{ Action: "allow", HTTP: { PathPrefix: "/", Methods: ["GET"] } }];
 
 const exact = (source: string, destination: string) =>
   url`/v1/connect/intentions/exact?source=${source}&destination=${destination}`;
-export const intentionPage = (source: string, destination: string): string =>
-  page("intentions", "exact", destination, source);
+
+/** Sources at peers can be changed in the config entry only. */
+export const intentionPage = ({
+  SourceName,
+  SourcePeer,
+  DestinationName,
+}: Pick<Intention, "SourceName" | "SourcePeer" | "DestinationName">): string =>
+  SourcePeer
+    ? page("config", "service-intentions", DestinationName)
+    : page("intentions", "exact", DestinationName, SourceName);
+export const testPage = (source: string, destination: string): string =>
+  page("intentions", "test", destination, source);
 export const readIntention = (source: string, destination: string): Call => ({
   path: exact(source, destination),
   cli: ["intention get", ...names(source, destination)],
 });
 
-export const intentionDraft = (stored: Intention): Draft => ({
+export const intentionDraft = (
+  stored: Partial<Intention> & Pick<Intention, "SourceName" | "DestinationName">,
+): Draft => ({
   source: stored.SourceName,
   destination: stored.DestinationName,
   action: stored.Action ?? byRequest,
   description: stored.Description ?? "",
-  permissions: json(stored.Permissions ?? examplePermissions),
+  permissions: stored.Permissions ?? [blankPermission],
 });
 
 export function Verdict({ intention: { Action } }: { intention: Intention }): JSX.Element {
@@ -48,7 +59,7 @@ export function useServiceNames(): string[] {
   );
 }
 
-function IntentionForm({ draft, set, isNew, problem }: FormProps<Draft>): JSX.Element {
+function IntentionForm({ draft, set, isNew }: FormProps<Draft>): JSX.Element {
   const services = ["*", ...useServiceNames()];
   return (
     <>
@@ -77,13 +88,12 @@ function IntentionForm({ draft, set, isNew, problem }: FormProps<Draft>): JSX.El
         set={(action) => set({ action })}
       />
       {draft.action === byRequest && (
-        <Code
-          label="Permissions"
-          language="JSON"
-          text={draft.permissions}
-          set={(permissions) => set({ permissions })}
-          problem={problem}
-        />
+        <>
+          <p className="muted">
+            The first permission that matches a request decides. Without one, the default does: {agent.intentions}.
+          </p>
+          <PermissionsForm permissions={draft.permissions} set={(permissions) => set({ permissions })} />
+        </>
       )}
       <Field label="Description" value={draft.description} set={(description) => set({ description })} />
     </>
@@ -97,11 +107,13 @@ export const intention: Kind<Intention, Draft> = {
   right: ({ DestinationName }) => ["intention", DestinationName],
   draft: intentionDraft,
   text: ({ source, destination, action, description, permissions }) =>
-    [`${source} → ${destination}`, action === byRequest ? permissions : action, description].filter(Boolean).join("\n"),
+    [`${source} → ${destination}`, ...(action === byRequest ? permissions.map(permissionText) : [action]), description]
+      .filter(Boolean)
+      .join("\n"),
   save({ source, destination, action, description, permissions }, over) {
     const body = {
       Description: description,
-      ...(action === byRequest ? { Permissions: JSON.parse(permissions) } : { Action: action }),
+      ...(action === byRequest ? { Permissions: permissions } : { Action: action }),
     };
     // By its names it would lose its ID and metadata.
     if (over?.ID && action !== byRequest)
@@ -117,7 +129,7 @@ export const intention: Kind<Intention, Draft> = {
     };
   },
   occupied: ({ source, destination }) => exact(source, destination),
-  page: ({ source, destination }) => intentionPage(source, destination),
+  page: ({ source, destination }) => intentionPage({ SourceName: source, DestinationName: destination }),
   remove: ({ SourceName, DestinationName }) => ({
     method: "DELETE",
     path: exact(SourceName, DestinationName),
@@ -132,7 +144,18 @@ export const intention: Kind<Intention, Draft> = {
           Precedence: stored.Precedence,
         }}
       />
-      {stored.Permissions && <Code label="Permissions" language="JSON" text={json(stored.Permissions)} />}
+      {stored.Permissions && (
+        <ol>
+          {stored.Permissions.map((permission, place) => (
+            <li key={place}>{permissionText(permission)}</li>
+          ))}
+        </ol>
+      )}
+      {stored.SourceName !== "*" && stored.DestinationName !== "*" && (
+        <p>
+          <a href={testPage(stored.SourceName, stored.DestinationName)}>Test a call</a>
+        </p>
+      )}
     </>
   ),
   Form: IntentionForm,

@@ -1,10 +1,11 @@
 import { useEffect, useState } from "react";
 import { useEach, useLive } from "../../data/live";
 import { matching } from "../../data/text";
-import { Empty, List, Search, Toggle } from "../../parts/List";
+import { List } from "../../parts/List";
+import { Empty, SearchField, Toggle } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
-import { useParameter } from "../../shell/route";
-import { folderPage, keyPage, keyPath } from "./key";
+import { listQuery, useParameter } from "../../shell/route";
+import { folderPage, keyPage, keyPath } from "./paths";
 
 const listing = (folder: string) => `${keyPath(folder)}?keys&separator=/&stale`;
 /** `a/` and `a/b/` for `a/b/c`. */
@@ -36,7 +37,7 @@ export function Tree({ selected }: { selected: string }): JSX.Element {
   return (
     <>
       <div className="bar">
-        <Search label="keys" />
+        <SearchField label="keys" />
         <Toggle name="expanded">Expand all</Toggle>
       </div>
       <Loaded live={top}>
@@ -46,14 +47,14 @@ export function Tree({ selected }: { selected: string }): JSX.Element {
             items={rows}
             id={(key) => key}
             empty={
-              <Empty label="keys">
+              <Empty label="keys" isNarrowed={!!search && !!top.value?.length} needs={[["key"]]}>
                 Create one, or run <code>consul kv put config/color blue</code>
               </Empty>
             }
             row={(key) => {
               const [parents, isFolder] = [above(key), key.endsWith("/")];
               return {
-                to: (isFolder ? folderPage(key) : keyPage(key)) + location.search,
+                to: (isFolder ? folderPage(key) : keyPage(key)) + listQuery(),
                 name: key.slice(parents[parents.length - 1]?.length),
                 branch: {
                   depth: parents.length,

@@ -1,62 +1,104 @@
-import { Call } from "../../data/agent";
+import { useState } from "react";
 import { names } from "../../data/commands";
+import { StoredKey } from "../../data/records";
+import { formattedJSON, languageOf, syntaxError } from "../../data/syntax";
 import { remembered, useStore } from "../../data/store";
-import { count, dotted } from "../../data/text";
+import { count, dotted, moment } from "../../data/text";
 import { Code, languages } from "../../parts/Code";
+import { CopyButton } from "../../parts/Commands";
 import { Kind } from "../../parts/Editable";
-import { Field } from "../../parts/Form";
+import { Field, Problem, useAttempt } from "../../parts/Form";
 import { page } from "../../shell/route";
+import { folderPage, keyPage, keyPath, selectionPage } from "./paths";
+import { bytesOf, textOf } from "./values";
 
-/** `Flags` are a text where they are too large for a number. */
-type Stored = [{ Key: string; Value: string | null; Flags: number | string; Session?: string; ModifyIndex: number }];
+/** For the values whose language cannot be told. */
+const usualLanguage = remembered("language", "Text");
 
-const language = remembered("language", "Text");
-
-/** Browsers resolve `.` and `..` in a path, so a key with such parts goes as one part. */
-const parts = (key: string) => (/(^|\/)\.\.?(\/|$)/.test(key) ? [key] : key.split("/"));
-export const keyPath = (key: string): string => `/v1/kv/${parts(key).map(encodeURIComponent).join("/")}`;
-export const keyPage = (key: string): string => page("kv", ...parts(key), "edit");
-export const folderPage = (folder: string, action = ""): string =>
-  page("kv", ...(folder ? parts(folder.slice(0, -1)) : []), action);
-export const readKey = (key: string): Call => ({ path: keyPath(key), cli: ["kv get", ...names(key)] });
-
-const bytesOf = ([{ Value }]: Stored) => Uint8Array.from(atob(Value ?? ""), (character) => character.charCodeAt(0));
-
-function textOf(stored: Stored): string | undefined {
-  try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytesOf(stored));
-  } catch {
-    return undefined;
-  }
-}
-
-function Value({ text, note, set }: { text: string; note?: string; set?(text: string): void }): JSX.Element {
-  const chosen = useStore(language);
+function Value({
+  name,
+  text,
+  note,
+  set,
+}: {
+  name: string;
+  text: string;
+  note?: string;
+  set?(text: string): void;
+}): JSX.Element {
+  const [chosen, setChosen] = useState<string>();
+  const [find, setFind] = useState({ text: "", step: 0 });
+  const attempt = useAttempt();
+  const [told, usual] = [languageOf(name, text), useStore(usualLanguage)];
+  const language = chosen ?? told ?? usual;
+  const matches = find.text ? text.toLowerCase().split(find.text.toLowerCase()).length - 1 : undefined;
   return (
     <>
       <div className="bar">
-        <span className="muted gap">{note}</span>
-        <select aria-label="Syntax" value={chosen} onChange={({ target }) => language.set(target.value)}>
+        <input
+          className="find"
+          aria-label="Find in the value"
+          placeholder="Find"
+          value={find.text}
+          onChange={({ target }) => setFind({ text: target.value, step: 0 })}
+          onKeyDown={(event) => {
+            if (event.key !== "Enter") return;
+            event.preventDefault();
+            setFind({ ...find, step: find.step + 1 });
+          }}
+        />
+        <span className="muted gap" role="status">
+          {matches !== undefined && count(matches, "match", "matches")}
+        </span>
+        {set && language === "JSON" && (
+          <button type="button" onClick={() => attempt.run(() => set(formattedJSON(text)))}>
+            Format
+          </button>
+        )}
+        <CopyButton text={text}>Copy value</CopyButton>
+        <select
+          aria-label="Syntax"
+          value={language}
+          onChange={({ target }) => (told ? setChosen(target.value) : usualLanguage.set(target.value))}
+        >
           {Object.keys(languages).map((name) => (
             <option key={name}>{name}</option>
           ))}
         </select>
       </div>
-      <Code label="Value" text={text} language={chosen} set={set} />
+      <Problem text={attempt.problem} />
+      <Code label="Value" text={text} language={language} set={set} find={find} />
+      {note && <p className="muted">{note}</p>}
     </>
   );
 }
 
-export const key: Kind<Stored, { name: string; text: string }> = {
+export const HistoryLink = ({ name }: { name: string }): JSX.Element => (
+  <a href={selectionPage({ name, isFolder: false }, "history")}>History</a>
+);
+
+export const key: Kind<[StoredKey], { name: string; text: string }> = {
   noun: "key",
   listPage: () => page("kv"),
   title: ([{ Key }]) => Key,
   right: ([{ Key }]) => ["key", Key],
-  draft(stored) {
-    const text = textOf(stored);
-    return text === undefined ? undefined : { name: stored[0].Key, text };
+  draft([{ Key, Value }]) {
+    const text = textOf(Value);
+    return text === undefined ? undefined : { name: Key, text };
   },
   text: ({ text }) => text,
+  typed: ({ name }) => name,
+  async review(draft, over) {
+    if (!draft) return [];
+    const language = languageOf(draft.name, textOf(over?.[0].Value) ?? "", draft.text);
+    const error = draft.text && (await syntaxError(draft.text, language));
+    return [
+      error && `This is not valid ${language}: ${error}`,
+      over?.[0].ExpirationTime && "The key has a TTL. Saving makes it permanent.",
+      over?.[0].Session && "A session has locked the key. Its holder may not expect a change.",
+      /^\s|\s$/.test(draft.name) && !over && "The name begins or ends with a space.",
+    ].flatMap((warning) => warning || []);
+  },
   save({ name, text }, over) {
     const [index, flags] = [over?.[0].ModifyIndex ?? 0, over?.[0].Flags ?? 0];
     return {
@@ -73,30 +115,47 @@ export const key: Kind<Stored, { name: string; text: string }> = {
     path: `${keyPath(Key)}?cas=${ModifyIndex}`,
     cli: ["kv delete", "-cas", `-modify-index=${ModifyIndex}`, ...names(Key)],
   }),
-  View({ stored }) {
-    const [[{ Flags, ModifyIndex, Session, Value: encoded }], text] = [stored, textOf(stored)];
+  View({ stored: [{ Key, Flags, ModifyIndex, Session, ExpirationTime, Value: encoded }] }) {
+    const text = textOf(encoded);
     return (
       <>
         <Value
+          name={Key}
           text={text ?? encoded ?? ""}
           note={dotted(
-            count(bytesOf(stored).length, "byte"),
+            count(bytesOf(encoded).length, "byte"),
             text === undefined && "not text, shown as base64",
+            text?.includes("\r\n") && "CRLF line ends",
             `index ${ModifyIndex}`,
             Flags && `flags ${Flags}`,
+            ExpirationTime && `expires ${moment(ExpirationTime)}`,
           )}
         />
-        {Session && (
-          <p>
-            Locked by session{" "}
-            <a href={page("sessions", Session)}>
-              <code>{Session}</code>
-            </a>
-          </p>
-        )}
+        <p>
+          <HistoryLink name={Key} />
+          {Session && (
+            <>
+              {" "}
+              · Locked by session{" "}
+              <a href={page("sessions", Session)}>
+                <code>{Session}</code>
+              </a>
+            </>
+          )}
+        </p>
       </>
     );
   },
+  Actions: ({ stored: [{ Key: name }] }) => (
+    <>
+      <a className="button" href={selectionPage({ name, isFolder: false }, "rename")}>
+        Rename
+      </a>
+      <a className="button" href={selectionPage({ name, isFolder: false }, "duplicate")}>
+        Duplicate
+      </a>
+    </>
+  ),
   Form: ({ draft, set, isNew }) => (
     <>
       {isNew && (
@@ -109,10 +168,13 @@ export const key: Kind<Stored, { name: string; text: string }> = {
           set={(name) => set({ name })}
         />
       )}
-      <Value text={draft.text} note="Value" set={(text) => set({ text })} />
+      <Value name={draft.name} text={draft.text} set={(text) => set({ text })} />
     </>
   ),
   Dependents: ({ stored: [{ Session }] }) => (
-    <>{Session && `Session ${Session} holds its lock, and loses it. `}This cannot be undone.</>
+    <>
+      {Session && `Session ${Session} holds its lock, and loses it. `}It can be restored only while it is in the
+      history.
+    </>
   ),
 };

@@ -1,47 +1,17 @@
 import { url } from "../../data/agent";
 import { useLive } from "../../data/live";
+import { CompiledDiscoveryChain, ServiceRouteHTTPMatch, ServiceRouteHTTPMatchHeader } from "../../data/schema";
 import { dotted } from "../../data/text";
 import { Arrow, Box, Graph } from "../../parts/Graph";
 import { Loaded } from "../../parts/Loaded";
 import { page } from "../../shell/route";
 
-interface TextMatch {
-  Name: string;
-  Exact?: string;
-  Prefix?: string;
-  Suffix?: string;
-  Regex?: string;
-  Invert?: boolean;
-}
-interface Match {
-  PathExact?: string;
-  PathPrefix?: string;
-  PathRegex?: string;
-  Methods?: string[];
-  Header?: TextMatch[];
-  QueryParam?: TextMatch[];
-}
+type TextMatch = Pick<ServiceRouteHTTPMatchHeader, "Exact" | "Prefix" | "Suffix" | "Regex">;
 
-interface Chain {
-  Protocol: string;
-  Default?: boolean;
-  Nodes: Record<
-    string,
-    {
-      Type: string;
-      Name: string;
-      Routes?: { Definition: { Match?: { HTTP?: Match } }; NextNode: string }[];
-      Splits?: { Weight: number; NextNode: string }[];
-      Resolver?: { Target: string; Failover?: { Targets: string[] } };
-    }
-  >;
-  Targets: Record<string, { Service: string; ServiceSubset?: string; Datacenter?: string; Peer?: string }>;
-}
-
-function conditions(match: Match = {}): string[] {
+function conditions(match: ServiceRouteHTTPMatch = {}): string[] {
   const pattern = ({ Exact, Prefix, Suffix, Regex }: TextMatch) =>
     Exact ?? (Regex ? `~ ${Regex}` : `${Prefix ?? ""}*${Suffix ?? ""}`);
-  const path = pattern({ Name: "", Exact: match.PathExact, Prefix: match.PathPrefix ?? "/", Regex: match.PathRegex });
+  const path = pattern({ Exact: match.PathExact, Prefix: match.PathPrefix ?? "/", Regex: match.PathRegex });
   return [
     [...(match.Methods ?? []), path].join(" "),
     ...(match.Header ?? []).map((header) => `${header.Invert ? "not " : ""}${header.Name}: ${pattern(header)}`),
@@ -49,10 +19,10 @@ function conditions(match: Match = {}): string[] {
   ];
 }
 
-function picture(chain: Chain): { boxes: Box[]; arrows: Arrow[] } {
+function picture(chain: CompiledDiscoveryChain): { boxes: Box[]; arrows: Arrow[] } {
   const [boxes, arrows]: [Box[], Arrow[]] = [[], []];
   const target = (id: string, name: string): Box => {
-    const { Service, ServiceSubset, Datacenter, Peer } = chain.Targets[name];
+    const { Service = name, ServiceSubset, Datacenter, Peer } = chain.Targets?.[name] ?? {};
     return {
       id,
       title: Service,
@@ -60,19 +30,19 @@ function picture(chain: Chain): { boxes: Box[]; arrows: Arrow[] } {
       to: page("services", Service),
     };
   };
-  for (const [from, { Type, Name, Routes, Splits, Resolver }] of Object.entries(chain.Nodes)) {
+  for (const [from, { Type, Name, Routes, Splits, Resolver }] of Object.entries(chain.Nodes ?? {})) {
     const service = Name.replace(/\.default\.default$/, "");
     boxes.push(
       Resolver
         ? target(from, Resolver.Target)
         : { id: from, title: service, note: Type, to: page("config", `service-${Type}`, service) },
     );
-    Routes?.forEach(({ Definition, NextNode }, place) => {
-      const [first, ...more] = conditions(Definition.Match?.HTTP);
+    Routes?.forEach(({ Definition, NextNode = "" }, place) => {
+      const [first, ...more] = conditions(Definition?.Match?.HTTP);
       arrows.push({ from, to: NextNode, lines: [`${place + 1}. ${first}`, ...more] });
     });
-    Splits?.forEach(({ Weight, NextNode }) => arrows.push({ from, to: NextNode, lines: [`${Weight ?? 0}%`] }));
-    Resolver?.Failover?.Targets.forEach((name, place) => {
+    Splits?.forEach(({ Weight, NextNode = "" }) => arrows.push({ from, to: NextNode, lines: [`${Weight ?? 0}%`] }));
+    Resolver?.Failover?.Targets?.forEach((name, place) => {
       const to = `failover:${name}`;
       if (!boxes.some(({ id }) => id === to)) boxes.push(target(to, name));
       arrows.push({ from, to, lines: [`failover ${place + 1}`] });
@@ -83,7 +53,7 @@ function picture(chain: Chain): { boxes: Box[]; arrows: Arrow[] } {
 
 export function Routing({ name }: { name: string }): JSX.Element {
   return (
-    <Loaded live={useLive<{ Chain: Chain }>(url`/v1/discovery-chain/${name}?stale`)}>
+    <Loaded live={useLive<{ Chain: CompiledDiscoveryChain }>(url`/v1/discovery-chain/${name}?stale`)}>
       {(answer) =>
         answer && (
           <>

@@ -1,38 +1,42 @@
 import { url } from "../../data/agent";
-import { healthOf, serviceHealth, worstFirst } from "../../data/health";
+import { healthOf, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
-import { Instance, ServiceSummary } from "../../data/records";
-import { count } from "../../data/text";
+import { Instance } from "../../data/records";
+import { UINeighbor, UITopology, Upstream } from "../../data/schema";
+import { count, dotted } from "../../data/text";
+import { useTrouble } from "../../data/trouble";
 import { Arrow, Box, Graph } from "../../parts/Graph";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
-import { intentionPage } from "../intentions/intention";
-import { ServiceStatus } from "./ServiceStatus";
-import { useTraffic } from "./traffic";
-
-interface Neighbour extends ServiceSummary {
-  Intention: { Allowed: boolean; HasPermissions: boolean; HasExact: boolean };
-}
-interface Neighbours {
-  Upstreams: Neighbour[] | null;
-  Downstreams: Neighbour[] | null;
-}
+import { intentionPage, testPage } from "../intentions/intention";
+import { ServiceStatus } from "../services/ServiceStatus";
+import { callPage, elsewhere, upstreamPage } from "./calls";
+import { useCallTraffic } from "./traffic";
 
 /** More on one side are no picture any more. */
 const sideMax = 40;
 
-export function Topology({
-  name,
-  kind,
-  instances,
-}: {
+/** The registered upstreams that the agent's topology leaves out: those without instances here. */
+function unlisted(proxies: Instance[], listed: UINeighbor[]): Map<string, Upstream> {
+  const names = new Set(listed.map(({ Name }) => Name.toLowerCase()));
+  const upstreams = proxies
+    .flatMap(({ Service }) => Service.Proxy?.Upstreams ?? [])
+    .filter((one) => one.DestinationName !== "*" && (elsewhere(one) || !names.has(one.DestinationName.toLowerCase())));
+  return new Map(upstreams.map((one) => [dotted("Unlisted", one.DestinationName, elsewhere(one)), one]));
+}
+
+interface TopologyProps {
   name: string;
   kind: string;
   instances: Instance[];
-}): JSX.Element {
-  const live = useLive<Neighbours>(url`/v1/internal/ui/service-topology/${name}?kind=${kind}&stale`);
-  const traffic = useTraffic(name);
+  proxies: Instance[];
+}
+
+export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX.Element {
+  const live = useLive<UITopology>(url`/v1/internal/ui/service-topology/${name}?kind=${kind}&stale`);
+  const traffic = useCallTraffic(name);
+  const trouble = useTrouble();
   const boxes: Box[] = [
     {
       id: "",
@@ -40,7 +44,14 @@ export function Topology({
       isCurrent: true,
       to: page("services", name, "instances"),
       note: (
-        <Status health={healthOf(instances.flatMap(({ Checks }) => Checks))}>
+        <Status
+          health={
+            worstFirst(
+              instances.map(({ Checks }) => healthOf(Checks)),
+              (health) => health,
+            )[0] ?? "warning"
+          }
+        >
           {count(instances.length, "instance")}
         </Status>
       ),
@@ -49,31 +60,59 @@ export function Topology({
   const arrows: Arrow[] = [];
   let hidden = 0;
   for (const side of ["Downstreams", "Upstreams"] as const) {
-    const all = worstFirst(live.value?.[side] ?? [], serviceHealth);
+    const all = worstFirst(live.value?.[side] ?? [], (other) => trouble.ofService(other).health);
     hidden += Math.max(all.length - sideMax, 0);
     for (const other of all.slice(0, sideMax)) {
       const id = side + other.Name;
       const [from, to, source, destination] =
         side === "Upstreams" ? ["", id, name, other.Name] : [id, "", other.Name, name];
       const { Allowed, HasPermissions, HasExact } = other.Intention;
-      const tab = serviceHealth(other) === "passing" && !other.Kind ? "topology" : "instances";
+      const isRouted = other.Source === "routing-config";
+      const tab = isRouted
+        ? "routing"
+        : trouble.ofService(other).health === "passing" && !other.Kind
+          ? "topology"
+          : "instances";
+      const isBroken = !Allowed && !HasPermissions;
+      const denial = HasExact
+        ? intentionPage({ SourceName: source, DestinationName: destination })
+        : testPage(source, destination);
       boxes.push({
         id,
         title: other.Name,
         to: page("services", other.Name, tab),
-        note: <ServiceStatus service={other} />,
+        note: isRouted ? "routed elsewhere" : <ServiceStatus service={other} trouble={trouble} />,
       });
       arrows.push({
         from,
         to,
-        isBroken: !Allowed && !HasPermissions,
+        isBroken,
+        link: isBroken ? denial : callPage(source, destination),
         lines: [
           HasPermissions ? "by request" : Allowed ? "allowed" : "✕ denied",
           ...traffic.between(source, destination),
         ],
-        link: HasExact ? intentionPage(source, destination) : page("intentions", "test", destination, source),
       });
     }
+  }
+  const others = [...unlisted(proxies, live.value?.Upstreams ?? [])];
+  hidden += Math.max(others.length - sideMax, 0);
+  for (const [id, upstream] of others.slice(0, sideMax)) {
+    const absence = (
+      <Status health="warning">{live.value?.FilteredByACLs ? "none that you may see" : "no instances"}</Status>
+    );
+    boxes.push({
+      id,
+      title: upstream.DestinationName,
+      to: upstreamPage(upstream),
+      note: elsewhere(upstream) ?? absence,
+    });
+    arrows.push({
+      from: "",
+      to: id,
+      lines: traffic.between(name, upstream.DestinationName),
+      link: callPage(name, upstream.DestinationName),
+    });
   }
   return (
     <Loaded live={live}>

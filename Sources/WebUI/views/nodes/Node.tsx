@@ -1,10 +1,12 @@
 import { datacenter, url } from "../../data/agent";
 import { healthOf, reason, worstCheck, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
-import { CatalogNode, Check, defaultPort, Service } from "../../data/records";
+import { defaultPort } from "../../data/records";
+import { CatalogNode, HealthCheck, NodeService } from "../../data/schema";
 import { count, dotted, hostPort } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
-import { List, SearchedList } from "../../parts/List";
+import { List } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Facts, Page, Section, Tabs } from "../../parts/Page";
 import { Checks, Status } from "../../parts/Status";
@@ -14,8 +16,8 @@ import { instancePage } from "../services/links";
 import { milliseconds, useRoundTrips } from "./roundTrips";
 
 interface NodeDetails extends CatalogNode {
-  Services: Service[];
-  Checks: Check[];
+  Services: NodeService[];
+  Checks: HealthCheck[];
 }
 
 const tabs = {
@@ -27,9 +29,9 @@ const tabs = {
 };
 
 function NodeInstances({ node }: { node: NodeDetails }): JSX.Element {
-  const byService = new Map<string, Check[]>();
+  const byService = new Map<string, HealthCheck[]>();
   for (const check of node.Checks) byService.set(check.ServiceID, [...(byService.get(check.ServiceID) ?? []), check]);
-  const checks = ({ ID }: Service) => ["", ID].flatMap((id) => byService.get(id) ?? []);
+  const checks = ({ ID }: NodeService) => ["", ID].flatMap((id) => byService.get(id) ?? []);
   return (
     <SearchedList
       label="instances"
@@ -37,6 +39,8 @@ function NodeInstances({ node }: { node: NodeDetails }): JSX.Element {
       id={({ ID }) => ID}
       reorders
       text={(one) => dotted(one.ID, one.Service, ...(one.Tags ?? []))}
+      needs={[["service"]]}
+      health={(one) => healthOf(checks(one))}
       empty="Nothing is registered on this node."
       row={(one) => ({
         to: instancePage(one.Service, node.Node, one.ID),

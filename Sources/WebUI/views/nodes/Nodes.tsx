@@ -1,13 +1,14 @@
 import { agent } from "../../data/agent";
-import { checkHealth, reason, useTrouble, worstFirst } from "../../data/health";
+import { checkHealth, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
-import { CatalogNode } from "../../data/records";
+import { CatalogNode } from "../../data/schema";
 import { count, dotted } from "../../data/text";
-import { SearchedList, Toggle } from "../../parts/List";
+import { explanation, useTrouble } from "../../data/trouble";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
-import { Status } from "../../parts/Status";
-import { page, useParameter } from "../../shell/route";
+import { Status, tally } from "../../parts/Status";
+import { page } from "../../shell/route";
 import { NodePage } from "./Node";
 import { milliseconds, useRoundTrips } from "./roundTrips";
 
@@ -15,39 +16,34 @@ function NodeList(): JSX.Element {
   const live = useLive<CatalogNode[]>("/v1/catalog/nodes?stale");
   const trouble = useTrouble();
   const times = useRoundTrips(agent.node);
-  const [unhealthy] = useParameter("unhealthy");
-  const health = (node: CatalogNode) => checkHealth(trouble.ofNode(node.Node));
+  const health = (node: CatalogNode) => checkHealth(trouble.ofNode(node.Node)?.Check);
   const nodes = worstFirst(live.value ?? [], health);
-  const ill = nodes.filter((node) => health(node) !== "passing");
   return (
     <Page
       title="Nodes"
       call={{ path: "/v1/catalog/nodes", cli: ["catalog nodes", "-detailed"] }}
       summary={
         live.value &&
-        dotted(
-          count(nodes.length, "node"),
-          ill.length && `${ill.length} unhealthy`,
-          times.size && `round trips from ${agent.node}`,
-        )
+        dotted(count(nodes.length, "node"), tally(nodes.map(health)), times.size && `round trips from ${agent.node}`)
       }
     >
       <Loaded live={live}>
         {() => (
           <SearchedList
             label="nodes"
-            items={unhealthy ? ill : nodes}
+            items={nodes}
             id={({ Node }) => Node}
             reorders
-            empty="Your token may read none."
+            needs={[["node"]]}
+            health={health}
+            empty="Agents register their nodes once they have joined."
             text={({ Node, Address, Meta }) => dotted(Node, Address, ...Object.values(Meta ?? {}))}
-            filters={<Toggle name="unhealthy">Unhealthy</Toggle>}
             row={(node) => ({
               to: page("nodes", node.Node),
               name: node.Node,
               state: trouble.isKnown && <Status health={health(node)} />,
               version: health(node),
-              detail: dotted(node.Address, reason(trouble.ofNode(node.Node))),
+              detail: dotted(node.Address, explanation(trouble.ofNode(node.Node))),
               aside: milliseconds(times.get(node.Node)),
             })}
           />

@@ -1,11 +1,6 @@
 import { useMemo } from "react";
 import { useLive } from "../../data/live";
-
-interface Coordinate {
-  Vec: number[];
-  Height: number;
-  Adjustment: number;
-}
+import { Coordinate, NodeCoordinate } from "../../data/schema";
 
 /** In milliseconds (Consul documentation, "Network coordinates"). */
 function distance(a: Coordinate, b: Coordinate): number {
@@ -16,7 +11,7 @@ function distance(a: Coordinate, b: Coordinate): number {
 
 /** The estimated round-trip times from a node to the others, nearest first. */
 export function useRoundTrips(from: string): Map<string, number> {
-  const all = useLive<{ Node: string; Coord: Coordinate }[]>("/v1/coordinate/nodes?stale", "seldom").value;
+  const all = useLive<(NodeCoordinate & { Coord: Coordinate })[]>("/v1/coordinate/nodes?stale", "seldom").value;
   return useMemo(() => {
     const own = all?.find(({ Node }) => Node === from);
     const times =

@@ -1,54 +1,31 @@
-import { useEffect, useRef, useState } from "react";
-import { checkHealth, reason, serviceHealth, useTrouble } from "../data/health";
-import { useLive } from "../data/live";
-import { CatalogNode, Health, ServiceSummary } from "../data/records";
-import { count, dotted, hostPort } from "../data/text";
-import { Empty, List } from "../parts/List";
-import { Loaded } from "../parts/Loaded";
-import { Page, Section } from "../parts/Page";
-import { healthWords, Status } from "../parts/Status";
-import { page } from "../shell/route";
-import { checkPage } from "./services/links";
-import { useServices } from "./services/Services";
-
-interface Change {
-  name: string;
-  what: string;
-  time: Date;
-}
-
-function difference(before?: ServiceSummary, after?: ServiceSummary): string {
-  if (!before || !after) return after ? "registered" : "deregistered";
-  return dotted(
-    serviceHealth(before) !== serviceHealth(after) &&
-      `${healthWords[serviceHealth(before)]} → ${healthWords[serviceHealth(after)]}`,
-    before.InstanceCount !== after.InstanceCount &&
-      `${before.InstanceCount} → ${count(after.InstanceCount, "instance")}`,
-  );
-}
-
-/** The catalog keeps no history, so these are the changes that the page has seen, newest first. */
-function useChanges(services?: ServiceSummary[] | null): Change[] {
-  const known = useRef<Map<string, ServiceSummary>>();
-  const [changes, setChanges] = useState<Change[]>([]);
-  useEffect(() => {
-    const [before, after] = [known.current, new Map(services?.map((service) => [service.Name, service]))];
-    known.current = after;
-    if (!before?.size || !after.size) return;
-    const news = [...new Set([...before.keys(), ...after.keys()])].flatMap((name): Change[] => {
-      const what = difference(before.get(name), after.get(name));
-      return what ? [{ name, what, time: new Date() }] : [];
-    });
-    if (news.length) setChanges((older) => [...news, ...older].slice(0, 100));
-  }, [services]);
-  return changes;
-}
+import { useMemo } from "react";
+import { leaderlessSince, outage } from "../../data/agent";
+import { causesOf } from "../../data/causes";
+import { checkHealth } from "../../data/health";
+import { useLive } from "../../data/live";
+import { Health } from "../../data/records";
+import { useMissing } from "../../data/rights";
+import { CatalogNode } from "../../data/schema";
+import { useStore } from "../../data/store";
+import { count, dotted, hostPort } from "../../data/text";
+import { useTrouble } from "../../data/trouble";
+import { List } from "../../parts/List";
+import { Loaded } from "../../parts/Loaded";
+import { Page, Section } from "../../parts/Page";
+import { Empty } from "../../parts/SearchedList";
+import { healthWords, Status } from "../../parts/Status";
+import { page } from "../../shell/route";
+import { instanceRights, useServices } from "../services/Services";
+import { Causes, headline, instanceCounts } from "./Causes";
+import { useChanges } from "./changes";
+import { Findings, useExamination } from "./Findings";
 
 function Tally({ title, to, states }: { title: string; to: string; states?: Health[] }): JSX.Element {
-  const ill = (["critical", "warning"] as const).map((health) => ({
+  const ill = (["critical", "warning", "maintenance"] as const).map((health) => ({
     health,
     number: states?.filter((state) => state === health).length,
   }));
+  const isUnsure = !!useStore(leaderlessSince);
   return (
     <a href={to}>
       <span className="muted">{title}</span>
@@ -61,68 +38,109 @@ function Tally({ title, to, states }: { title: string; to: string; states?: Heal
             </Status>
           ),
       )}
-      {!!states?.length && ill.every(({ number }) => !number) && <Status health="passing" />}
+      {!!states?.length &&
+        ill.every(({ number }) => !number) &&
+        (isUnsure ? <span className="muted">not updated</span> : <Status health="passing" />)}
+    </a>
+  );
+}
+
+function ServerTally({ nodes }: { nodes?: CatalogNode[] | null }): JSX.Element {
+  const leader = useLive<string>("/v1/status/leader").value;
+  const servers = useLive<string[]>("/v1/status/peers").value;
+  const named = nodes?.filter((node) => leader === hostPort(node.Address, Number(leader?.split(":").pop())));
+  return (
+    <a href={page("cluster")}>
+      <span className="muted">Servers</span>
+      <b>{servers?.length ?? "–"}</b>
+      {useStore(leaderlessSince) ? (
+        <Status health="critical">no leader</Status>
+      ) : (
+        leader && <span className="muted">led by {named?.length === 1 ? named[0].Node : leader}</span>
+      )}
     </a>
   );
 }
 
 export function Overview(): JSX.Element {
-  const services = useServices();
   const trouble = useTrouble();
+  const services = useServices(trouble);
   const nodes = useLive<CatalogNode[]>("/v1/catalog/nodes?stale", "seldom").value;
-  const leader = useLive<string>("/v1/status/leader").value;
-  const servers = useLive<string[]>("/v1/status/peers").value;
-  const changes = useChanges(services.value);
-  const named = nodes?.filter((node) => leader === hostPort(node.Address, Number(leader?.split(":").pop())));
+  const { findings, gaps, isKnown } = useExamination();
+  const missing = useMissing("read", instanceRights);
+  const [isLeaderless, isGone] = [!!useStore(leaderlessSince), !!useStore(outage)];
+  const states = useMemo(
+    () =>
+      new Map(
+        trouble.isKnown
+          ? services.value?.map((service) => [
+              service.Name,
+              { health: trouble.ofService(service).health, instances: service.InstanceCount },
+            ])
+          : [],
+      ),
+    [services.value, trouble],
+  );
+  const changes = useChanges(states);
+  const causes = useMemo(() => causesOf(trouble.problems), [trouble]);
+  const sizes = useMemo(() => instanceCounts(services.value ?? []), [services.value]);
+  const [planned, failures] = [
+    causes.filter(({ health }) => health === "maintenance"),
+    causes.filter(({ health }) => health !== "maintenance"),
+  ];
+  // Only what was examined, and answered just now, may be called all right.
+  const summary = () => {
+    if (isGone) return "The state is unknown";
+    if (isLeaderless) return "There is no leader";
+    if (failures.length)
+      return dotted(headline(failures[0], sizes), failures.length > 1 && count(failures.length - 1, "more cause"));
+    if (findings.length) return `${count(findings.length, "finding needs", "findings need")} attention`;
+    if (!trouble.isKnown || !isKnown || !missing || !services.value?.length) return undefined;
+    return gaps.length || missing.length || services.isFiltered
+      ? "No failure in what can be seen from here"
+      : "Everything is all right";
+  };
   return (
-    <Page
-      title="Overview"
-      call={{ path: "/v1/health/state/critical" }}
-      summary={
-        trouble.isKnown &&
-        !!services.value?.length &&
-        (trouble.checks.length
-          ? `${count(trouble.checks.length, "check needs", "checks need")} attention`
-          : "Everything is all right")
-      }
-    >
+    <Page title="Overview" call={{ path: "/v1/operator/diagnose", cli: ["operator diagnose"] }} summary={summary()}>
+      {findings.length > 0 && <Findings findings={findings} />}
+      {failures.length > 0 && (
+        <Section title="Needs attention">
+          <Causes label="causes" causes={failures} sizes={sizes} />
+        </Section>
+      )}
       <div className="tallies">
-        <Tally title="Services" to={page("services")} states={services.value?.map(serviceHealth)} />
+        <Tally
+          title="Services"
+          to={page("services")}
+          states={services.value?.map((service) => trouble.ofService(service).health)}
+        />
         <Tally
           title="Nodes"
           to={page("nodes")}
-          states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node))) : undefined}
+          states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node)?.Check)) : undefined}
         />
-        <a href={page("cluster")}>
-          <span className="muted">Servers</span>
-          <b>{servers?.length ?? "–"}</b>
-          {leader === "" && <Status health="critical">no leader</Status>}
-          {leader && <span className="muted">led by {named?.length === 1 ? named[0].Node : leader}</span>}
-        </a>
+        <ServerTally nodes={nodes} />
       </div>
       <Loaded live={services}>
         {(all) =>
-          !all?.length ? (
-            <Empty label="services">Your token may read none.</Empty>
+          !all?.length && !causes.length ? (
+            <Empty label="services" needs={instanceRights} />
           ) : (
             <>
-              <Section title="Needs attention">
-                <List
-                  label="checks"
-                  items={trouble.checks}
-                  id={(check) => `${check.Node}/${check.CheckID}`}
-                  reorders
-                  empty={<p className="muted">{trouble.isKnown ? "Every check passes." : "Loading…"}</p>}
-                  row={(check) => ({
-                    to: checkPage(check),
-                    name: check.ServiceName || check.Node,
-                    state: <Status health={checkHealth(check)} />,
-                    detail: reason(check),
-                    aside: check.ServiceID ? `on ${check.Node}` : "node",
-                    version: check.Status,
-                  })}
-                />
-              </Section>
+              {!failures.length && (
+                <p className="muted">
+                  {!trouble.isKnown
+                    ? "Loading…"
+                    : isLeaderless
+                      ? "No check had failed when there was still a leader."
+                      : "No check fails."}
+                </p>
+              )}
+              {planned.length > 0 && (
+                <Section title="In maintenance">
+                  <Causes label="maintenance" causes={planned} sizes={sizes} />
+                </Section>
+              )}
               <Section title="Recent changes">
                 <List
                   label="changes"
@@ -141,6 +159,11 @@ export function Overview(): JSX.Element {
           )
         }
       </Loaded>
+      {gaps.map((gap) => (
+        <p key={gap} className="muted">
+          {gap}
+        </p>
+      ))}
     </Page>
   );
 }

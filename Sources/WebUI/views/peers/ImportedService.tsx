@@ -3,7 +3,7 @@ import { healthOf, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Instance, instanceAddress, instanceIdentity } from "../../data/records";
 import { count, dotted } from "../../data/text";
-import { SearchedList } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
 import { Status } from "../../parts/Status";

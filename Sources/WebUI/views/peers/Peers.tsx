@@ -1,33 +1,22 @@
 import { url } from "../../data/agent";
-import { serviceHealth, worstFirst } from "../../data/health";
+import { countedHealth, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health, ServiceSummary } from "../../data/records";
+import { Peering, ResolvedExportedService } from "../../data/schema";
 import { count, dotted, moment } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
-import { List, SearchedList } from "../../parts/List";
+import { List } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Facts, Page, Section, Split } from "../../parts/Page";
 import { Status } from "../../parts/Status";
-import { go, page } from "../../shell/route";
+import { go, listQuery, page, useParameter } from "../../shell/route";
 import { ServiceStatus } from "../services/ServiceStatus";
 import { ImportedService } from "./ImportedService";
-
-interface Peering {
-  Name: string;
-  State: string;
-  PeerServerAddresses?: string[];
-  ManualServerAddresses?: string[];
-  Remote?: { Datacenter?: string };
-  StreamStatus: {
-    ImportedServices: string[] | null;
-    ExportedServices: string[] | null;
-    LastReceive?: string | null;
-    Problem?: string;
-  };
-}
+import { ExportForm, Pairing } from "./Pairing";
 
 const health = ({ State, StreamStatus }: Peering): Health =>
-  State === "FAILING" ? "critical" : State === "ACTIVE" && !StreamStatus.Problem ? "passing" : "warning";
+  State === "FAILING" ? "critical" : State === "ACTIVE" && !StreamStatus?.Problem ? "passing" : "warning";
 const State = ({ peering }: { peering: Peering }) => (
   <Status health={health(peering)}>{peering.State.toLowerCase()}</Status>
 );
@@ -38,7 +27,7 @@ function Imports({ peer }: { peer: string }): JSX.Element {
       {(all) => (
         <List
           label="imported services"
-          items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], serviceHealth)}
+          items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], countedHealth)}
           id={({ Name }) => Name}
           reorders
           empty={<p className="muted">None. The other cluster decides what it exports.</p>}
@@ -47,7 +36,7 @@ function Imports({ peer }: { peer: string }): JSX.Element {
             name: service.Name,
             state: <ServiceStatus service={service} />,
             detail: `${service.Name}.service.${peer}.peer`,
-            version: serviceHealth(service),
+            version: countedHealth(service),
           })}
         />
       )}
@@ -66,9 +55,9 @@ function Detail({ peering }: { peering: Peering }): JSX.Element {
           Close
         </a>
       </div>
-      {StreamStatus.Problem && (
+      {StreamStatus?.Problem && (
         <p className={`banner ${health(peering)}`} role="alert">
-          {StreamStatus.Problem}
+          {StreamStatus?.Problem}
         </p>
       )}
       <Facts
@@ -76,11 +65,17 @@ function Detail({ peering }: { peering: Peering }): JSX.Element {
           State: <State peering={peering} />,
           Role: addresses ? `dials ${addresses}` : "accepts the connection",
           Datacenter: peering.Remote?.Datacenter,
-          "Last message": moment(StreamStatus.LastReceive ?? undefined),
+          "Last message": moment(StreamStatus?.LastReceive ?? undefined),
         }}
       />
       <Section title="Imported services">
         <Imports peer={Name} />
+      </Section>
+      <Section title={`Exported to ${Name}`}>
+        <Exports peer={Name} />
+        <IfAllowed right={["mesh"]}>
+          <ExportForm peer={Name} />
+        </IfAllowed>
       </Section>
       <div className="bar">
         <IfAllowed right={["peering"]}>
@@ -97,13 +92,13 @@ function Detail({ peering }: { peering: Peering }): JSX.Element {
   );
 }
 
-function Exports(): JSX.Element {
+function Exports({ peer }: { peer?: string }): JSX.Element {
   return (
-    <Loaded live={useLive<{ Service: string; Consumers: { Peers?: string[] } }[]>("/v1/exported-services", "seldom")}>
+    <Loaded live={useLive<ResolvedExportedService[]>("/v1/exported-services", "seldom")}>
       {(exported) => (
         <List
           label="exported services"
-          items={exported ?? []}
+          items={exported?.filter(({ Consumers }) => !peer || Consumers?.Peers?.includes(peer)) ?? []}
           id={({ Service }) => Service}
           empty={
             <p className="muted">
@@ -113,7 +108,7 @@ function Exports(): JSX.Element {
           row={({ Service, Consumers }) => ({
             to: page("services", Service),
             name: Service,
-            detail: `to ${Consumers.Peers?.join(", ")}`,
+            detail: `to ${Consumers?.Peers?.join(", ")}`,
           })}
         />
       )}
@@ -125,18 +120,29 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
   // Not stale: only the leader knows the state of the streams.
   const path = "/v1/peerings";
   const live = useLive<Peering[]>(service ? undefined : path);
+  const [view] = useParameter("view");
   if (service) return <ImportedService peer={name} name={service} />;
   const open = live.value?.find(({ Name }) => Name === name);
-  const detail = open ? (
-    <Detail key={name} peering={open} />
-  ) : (
-    name && live.value && <Notice title="No such peering">It may have been deleted.</Notice>
-  );
+  const detail =
+    view === "create" ? (
+      <Pairing />
+    ) : open ? (
+      <Detail key={name} peering={open} />
+    ) : (
+      name && live.value && <Notice title="No such peering">It may have been deleted.</Notice>
+    );
   return (
     <Page
       title="Peers"
       call={{ path, cli: ["peering list"] }}
       summary="The clusters with which this one shares services."
+      actions={
+        <IfAllowed right={["peering"]}>
+          <a className="button" href={`${page("peers")}?view=create`}>
+            New peering
+          </a>
+        </IfAllowed>
+      }
     >
       <Split detail={detail}>
         <Loaded live={live}>
@@ -147,15 +153,16 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
               id={({ Name }) => Name}
               text={({ Name, State }) => dotted(Name, State)}
               reorders
+              health={health}
               empty={
                 <>
-                  Begin one with <code>consul peering generate-token -name=NAME</code>
+                  Begin one here, or with <code>consul peering generate-token -name=NAME</code>
                 </>
               }
               row={(peering) => {
-                const { Problem, ImportedServices, ExportedServices } = peering.StreamStatus;
+                const { Problem, ImportedServices, ExportedServices } = peering.StreamStatus ?? {};
                 return {
-                  to: page("peers", peering.Name) + location.search,
+                  to: page("peers", peering.Name) + listQuery(),
                   name: peering.Name,
                   state: <State peering={peering} />,
                   version: peering.State,
@@ -170,9 +177,11 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
             />
           )}
         </Loaded>
-        <Section title="Exported services">
-          <Exports />
-        </Section>
+        {!open && (
+          <Section title="Exported services">
+            <Exports />
+          </Section>
+        )}
       </Split>
     </Page>
   );

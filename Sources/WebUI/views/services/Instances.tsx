@@ -3,11 +3,11 @@ import { healthOf, reason, worstCheck } from "../../data/health";
 import { Instance, instanceAddress, instanceIdentity } from "../../data/records";
 import { dotted } from "../../data/text";
 import { IfAllowed, Removal } from "../../parts/Actions";
-import { SearchedList } from "../../parts/List";
+import { SearchedList } from "../../parts/SearchedList";
 import { Notice } from "../../parts/Loaded";
 import { Facts, Section, Split } from "../../parts/Page";
 import { Checks, Status } from "../../parts/Status";
-import { go, page } from "../../shell/route";
+import { go, listQuery, page } from "../../shell/route";
 import { instancePage } from "./links";
 
 function Deregistration({ instance: { Node, Service, Checks } }: { instance: Instance }): JSX.Element {
@@ -97,10 +97,12 @@ export function Instances({
         items={instances}
         id={instanceIdentity}
         reorders
+        health={(one) => healthOf(one.Checks)}
+        needs={[["service", name], ["node"]]}
         empty="Nothing is registered under this name."
         text={(one) => dotted(instanceIdentity(one), instanceAddress(one), ...(one.Service.Tags ?? []))}
         row={(one) => ({
-          to: instancePage(name, one.Node.Node, one.Service.ID) + location.search,
+          to: instancePage(name, one.Node.Node, one.Service.ID) + listQuery(),
           name: one.Service.ID,
           state: <Status health={healthOf(one.Checks)} />,
           detail: dotted(one.Node.Node, reason(worstCheck(one.Checks)) || instanceAddress(one)),

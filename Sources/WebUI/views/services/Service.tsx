@@ -5,11 +5,13 @@ import { Instance } from "../../data/records";
 import { count, dotted } from "../../data/text";
 import { Loaded } from "../../parts/Loaded";
 import { Facts, Page, Section, Tabs } from "../../parts/Page";
+import { tally } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { IntentionList, NewIntention } from "../intentions/Intentions";
+import { Canary } from "../mesh/Canary";
+import { Routing } from "../mesh/Routing";
+import { Topology } from "../mesh/Topology";
 import { Instances } from "./Instances";
-import { Routing } from "./Routing";
-import { Topology } from "./Topology";
 import { LinkedServices, Upstreams } from "./Upstreams";
 
 /** Each instance with the checks of its sidecar, without which it cannot be reached. */
@@ -28,7 +30,7 @@ function withSidecars(instances: Instance[], proxies: Instance[]): Instance[] {
 }
 
 function Tags({ instances }: { instances: Instance[] }): JSX.Element {
-  const tally = (texts: string[]) => {
+  const counted = (texts: string[]) => {
     const numbers = new Map<string, number>();
     for (const text of texts.sort()) numbers.set(text, (numbers.get(text) ?? 0) + 1);
     return Object.fromEntries([...numbers].map(([text, number]) => [text, count(number, "instance")]));
@@ -36,11 +38,11 @@ function Tags({ instances }: { instances: Instance[] }): JSX.Element {
   return (
     <>
       <Section title="Tags">
-        <Facts facts={tally(instances.flatMap(({ Service }) => Service.Tags ?? []))} />
+        <Facts facts={counted(instances.flatMap(({ Service }) => Service.Tags ?? []))} />
       </Section>
       <Section title="Metadata">
         <Facts
-          facts={tally(
+          facts={counted(
             instances.flatMap(({ Service }) => Object.entries(Service.Meta ?? {}).map((pair) => pair.join(" = "))),
           )}
         />
@@ -68,22 +70,23 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
   const instances = withSidecars(live.value ?? [], proxies);
   const kind = instances[0]?.Service.Kind ?? "";
   const tab = wanted || "instances";
-  const [failing, warning] = ["critical", "warning"].map(
-    (health) => instances.filter(({ Checks }) => healthOf(Checks) === health).length,
-  );
   const tabs = {
-    topology: (proxies.length > 0 || kind === "ingress-gateway" || tab === "topology") && "Topology",
+    topology:
+      (proxies.length > 0 || ["ingress-gateway", "api-gateway"].includes(kind) || tab === "topology") && "Topology",
     instances: "Instances",
     services: ["ingress-gateway", "terminating-gateway"].includes(kind) && "Linked services",
     upstreams: proxies.length > 0 && "Upstreams",
     routing: !kind && "Routing",
+    canary: proxies.length > 0 && "Canary",
     intentions: "Intentions",
     tags: "Tags and metadata",
   };
   const content = () => {
     switch (tab) {
       case "topology":
-        return <Topology name={name} kind={kind} instances={instances} />;
+        return <Topology name={name} kind={kind} instances={instances} proxies={proxies} />;
+      case "canary":
+        return <Canary name={name} proxies={proxies} />;
       case "services":
         return <LinkedServices gateway={name} />;
       case "upstreams":
@@ -105,12 +108,7 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
       call={{ path, cli: ["catalog nodes", `-service=${name}`] }}
       summary={
         live.value &&
-        dotted(
-          kind,
-          count(instances.length, "instance"),
-          failing && `${failing} failing`,
-          warning && `${warning} warning`,
-        )
+        dotted(kind, count(instances.length, "instance"), tally(instances.map(({ Checks }) => healthOf(Checks))))
       }
       actions={
         agent.dashboard && (

@@ -1,22 +1,38 @@
 import { useMemo } from "react";
-import { reason, serviceHealth, useTrouble, worstFirst } from "../../data/health";
+import { worstFirst } from "../../data/health";
 import { Live, useLive } from "../../data/live";
-import { ServiceSummary } from "../../data/records";
+import { Right } from "../../data/rights";
+import { UIServiceListing } from "../../data/schema";
 import { count, dotted } from "../../data/text";
-import { SearchedList, Toggle } from "../../parts/List";
+import { explanation, Trouble, useTrouble } from "../../data/trouble";
 import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
+import { SearchedList, Selection } from "../../parts/SearchedList";
+import { tally } from "../../parts/Status";
 import { page, useParameter } from "../../shell/route";
 import { Service } from "./Service";
 import { ServiceStatus } from "./ServiceStatus";
 
-const isInMesh = (service: ServiceSummary) =>
+/** A token sees an instance only if it may read its node, too. */
+export const instanceRights: Right[] = [["service"], ["node"]];
+
+const isInMesh = (service: UIServiceListing) =>
   service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
-const searched = (service: ServiceSummary) => `${service.Name} ${service.Tags?.join(" ") ?? ""}`;
+const searched = (service: UIServiceListing) => `${service.Name} ${service.Tags?.join(" ") ?? ""}`;
+const kindsOf = (service: UIServiceListing) => [
+  service.Kind || "service",
+  isInMesh(service) ? "in-mesh" : "not-in-mesh",
+];
+const kinds: [string, string][] = [
+  ["", "Any kind"],
+  ["in-mesh", "In the mesh"],
+  ["not-in-mesh", "Not in the mesh"],
+  ["api-gateway,ingress-gateway,mesh-gateway,terminating-gateway", "Gateways"],
+];
 
 /** The worst first. A sidecar is part of its service; other proxies stand for themselves. */
-export function useServices(): Live<ServiceSummary[]> {
-  const live = useLive<ServiceSummary[]>("/v1/internal/ui/services?stale");
+export function useServices(trouble: Trouble): Live<UIServiceListing[]> {
+  const live = useLive<UIServiceListing[]>("/v1/internal/ui/services?stale");
   const value = useMemo(() => {
     const all = live.value?.filter((service) => !service.PeerName);
     const sidecars = new Set(
@@ -26,56 +42,50 @@ export function useServices(): Live<ServiceSummary[]> {
       all &&
       worstFirst(
         all.filter(({ Name }) => !sidecars.has(Name)),
-        serviceHealth,
+        (service) => trouble.ofService(service).health,
       )
     );
-  }, [live.value]);
+  }, [live.value, trouble]);
   return { ...live, value };
 }
 
 function ServiceList(): JSX.Element {
-  const live = useServices();
-  const all = live.value;
   const trouble = useTrouble();
-  const [[unhealthy], [mesh], [tag, setTag]] = [useParameter("unhealthy"), useParameter("mesh"), useParameter("tag")];
-  const tags = useMemo(
-    () =>
-      [...new Set(all?.flatMap((service) => service.Tags ?? []))].sort().map((name) => (
-        <option key={name} value={name}>
-          {name}
-        </option>
-      )),
-    [all],
-  );
-  const shown = useMemo(
-    () =>
-      (all ?? []).filter(
-        (service) =>
-          (!unhealthy || serviceHealth(service) !== "passing") &&
-          (!mesh || isInMesh(service)) &&
-          (!tag || service.Tags?.includes(tag)),
-      ),
-    [all, unhealthy, mesh, tag],
-  );
-  const [failing, warning] = ["critical", "warning"].map(
-    (health) => all?.filter((service) => serviceHealth(service) === health).length,
-  );
+  const live = useServices(trouble);
+  const all = live.value;
+  const [[mesh], [tag], [kind], [source]] = [
+    useParameter("mesh"),
+    useParameter("tag"),
+    useParameter("kind"),
+    useParameter("source"),
+  ];
+  const tags = useMemo(() => [...new Set(all?.flatMap((service) => service.Tags ?? []))].sort(), [all]);
+  const health = (service: UIServiceListing) => trouble.ofService(service).health;
+  const shares = (wanted: string, values: string[]) =>
+    !wanted || wanted.split(",").some((value) => values.includes(value));
+  const keeps = (service: UIServiceListing) =>
+    (!mesh || isInMesh(service)) &&
+    (!tag || !!service.Tags?.includes(tag)) &&
+    shares(kind, kindsOf(service)) &&
+    shares(source, service.ExternalSources ?? ["consul"]);
   return (
     <Page
       title="Services"
       call={{ path: "/v1/catalog/services", cli: ["catalog services", "-tags"] }}
-      summary={
-        all && dotted(count(all.length, "service"), failing && `${failing} failing`, warning && `${warning} warning`)
-      }
+      summary={all && dotted(count(all.length, "service"), tally(all.map(health)))}
     >
       <Loaded live={live}>
         {() => (
           <SearchedList
             label="services"
-            items={shown}
+            items={all ?? []}
             id={({ Name }) => Name}
             text={searched}
             reorders
+            needs={instanceRights}
+            health={health}
+            keeps={keeps}
+            orders={{ Instances: { titles: ["Fewest instances", "Most instances"], key: (one) => one.InstanceCount } }}
             empty={
               <>
                 Register one with <code>consul services register -name=web -port=8080</code>
@@ -83,26 +93,28 @@ function ServiceList(): JSX.Element {
             }
             filters={
               <>
-                <Toggle name="unhealthy">Unhealthy</Toggle>
-                <Toggle name="mesh">Mesh</Toggle>
-                <select aria-label="Tag" value={tag} onChange={({ target }) => setTag(target.value)}>
-                  <option value="">Any tag</option>
-                  {tags}
-                </select>
+                <Selection label="Kind" name="kind" options={kinds} />
+                <Selection
+                  label="Tag"
+                  name="tag"
+                  options={[["", "Any tag"], ...tags.map((name): [string, string] => [name, name])]}
+                />
               </>
             }
             row={(service) => {
-              const isWell = serviceHealth(service) === "passing";
+              const { health, casualties } = trouble.ofService(service);
               return {
                 // The red mark leads to the failing check.
                 to: page(
                   "services",
                   service.Name,
-                  isWell && (service.ConnectedWithProxy || service.ConnectNative) ? "topology" : "instances",
+                  health === "passing" && (service.ConnectedWithProxy || service.ConnectNative)
+                    ? "topology"
+                    : "instances",
                 ),
                 name: service.Name,
-                state: <ServiceStatus service={service} />,
-                detail: isWell ? "" : reason(trouble.ofService(service)),
+                state: <ServiceStatus service={service} trouble={trouble} />,
+                detail: explanation(casualties[0]?.problem),
                 aside: dotted(service.Kind || (isInMesh(service) && "mesh"), ...(service.Tags ?? [])),
                 version: [service.InstanceCount, service.ChecksCritical, service.ChecksWarning].join(),
               };

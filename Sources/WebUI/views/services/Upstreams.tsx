@@ -1,10 +1,11 @@
-import { agent, datacenter, url } from "../../data/agent";
+import { url } from "../../data/agent";
 import { useLive } from "../../data/live";
 import { Instance, ServiceSummary } from "../../data/records";
 import { dotted, hostPort } from "../../data/text";
 import { List } from "../../parts/List";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { page } from "../../shell/route";
+import { upstreamPage } from "../mesh/calls";
 import { ServiceStatus } from "./ServiceStatus";
 
 export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
@@ -22,9 +23,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
         </Notice>
       }
       row={([, upstream]) => ({
-        to: upstream.DestinationPeer
-          ? page("peers", upstream.DestinationPeer, upstream.DestinationName)
-          : agent.root + url`${upstream.Datacenter || datacenter.value}/services/${upstream.DestinationName}`,
+        to: upstreamPage(upstream) ?? page("mesh"),
         name: upstream.DestinationName,
         detail:
           upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),

@@ -1,0 +1,89 @@
+// Turns failing checks into causes: a dead node is one cause, however many services it takes with it.
+
+import { checkHealth, isMaintenance, worstFirst } from "./health";
+import { Health } from "./records";
+import { AffectedInstance, HealthProblem } from "./schema";
+
+/** An instance that does not pass, and the one problem that explains it best. */
+export interface Casualty {
+  instance: AffectedInstance;
+  problem: HealthProblem;
+  health: Health;
+}
+
+export interface Cause {
+  /** A node's check, or the checks of a service's instances. */
+  scope: "node" | "service";
+  name: string;
+  health: Health;
+  /** The oldest of its problems. */
+  problem: HealthProblem;
+  casualties: Casualty[];
+}
+
+/** Lower explains more: maintenance before failures, failures before warnings, and a dead agent before everything on its node. */
+function precedence({ Check: check }: HealthProblem): number {
+  const kind = isMaintenance(check) ? 0 : checkHealth(check) === "critical" ? 1 : 2;
+  return 3 * kind + (check.CheckID === "serfHealth" ? 0 : check.ServiceID ? 2 : 1);
+}
+
+/** Those of unknown age are the oldest. */
+const age = ({ Since }: HealthProblem) => (Since ? Date.parse(Since) : 0);
+const byPrecedence = (problems: HealthProblem[]) =>
+  [...problems].sort((a, b) => precedence(a) - precedence(b) || age(a) - age(b));
+
+export function grouped<Item>(items: Item[], key: (item: Item) => string): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const group = groups.get(key(item));
+    if (group) group.push(item);
+    else groups.set(key(item), [item]);
+  }
+  return groups;
+}
+
+export function casualtiesOf(problems: HealthProblem[]): Casualty[] {
+  const found = new Map<string, Casualty>();
+  for (const problem of byPrecedence(problems)) {
+    for (const instance of problem.Instances) {
+      const key = JSON.stringify([problem.Check.Node, instance.ID]);
+      if (!found.has(key)) found.set(key, { instance, problem, health: checkHealth(problem.Check) });
+    }
+  }
+  return [...found.values()];
+}
+
+/** By node, the problem that explains its state. */
+export function nodeProblems(problems: HealthProblem[]): Map<string, HealthProblem> {
+  const own = byPrecedence(problems.filter(({ Check }) => !Check.ServiceID));
+  return new Map([...grouped(own, ({ Check }) => Check.Node)].map(([node, [first]]) => [node, first]));
+}
+
+/** The worst first; among equals, the one that affects most instances. */
+export function causesOf(problems: HealthProblem[]): Cause[] {
+  const casualties = casualtiesOf(problems);
+  const onNodes = grouped(
+    casualties.filter(({ problem }) => !problem.Check.ServiceID),
+    ({ problem }) => problem.Check.Node,
+  );
+  const nodes = [...nodeProblems(problems)].map(
+    ([name, problem]): Cause => ({
+      scope: "node",
+      name,
+      problem,
+      health: checkHealth(problem.Check),
+      casualties: onNodes.get(name) ?? [],
+    }),
+  );
+  const own = casualties.filter(({ problem }) => problem.Check.ServiceID);
+  const services = [...grouped(own, ({ instance, health }) => `${health} ${instance.Service}`).values()].map(
+    (casualties): Cause => {
+      const [{ instance, problem, health }] = casualties;
+      return { scope: "service", name: instance.Service, problem, health, casualties };
+    },
+  );
+  const bySize = [...nodes, ...services].sort(
+    (a, b) => b.casualties.length - a.casualties.length || a.name.localeCompare(b.name),
+  );
+  return worstFirst(bySize, ({ health }) => health);
+}

@@ -1,0 +1,74 @@
+import { useMemo } from "react";
+import { casualtiesOf, Casualty, grouped, nodeProblems } from "./causes";
+import { countedHealth, reason, worstFirst } from "./health";
+import { useEach, useLive } from "./live";
+import { Health, ServiceSummary } from "./records";
+import { HealthCheck, HealthProblem } from "./schema";
+import { dotted, since } from "./text";
+
+/** The state of a service, by its instances. */
+export interface ServiceState {
+  health: Health;
+  /** The instances that are in this state. */
+  casualties: Casualty[];
+}
+
+export interface Trouble {
+  problems: HealthProblem[];
+  isKnown: boolean;
+  ofNode(name: string): HealthProblem | undefined;
+  ofService(service: ServiceSummary): ServiceState;
+  /** When a check got its status. */
+  since(check: HealthCheck): string | undefined;
+}
+
+const statePaths = ["critical", "warning"].map((state) => `/v1/health/state/${state}?stale`);
+const checkKey = ({ Node, CheckID }: HealthCheck) => JSON.stringify([Node, CheckID]);
+
+/** Consul's servers can list failing checks, but not their times or the instances on their nodes. */
+function useProblems(): HealthProblem[] | null | undefined {
+  const { value, failure } = useLive<HealthProblem[]>("/v1/internal/ui/problems?stale");
+  const isMissing = !!failure && failure.status >= 500;
+  const lists = useEach<HealthCheck[]>(isMissing ? statePaths : []).value;
+  return useMemo(() => {
+    if (!isMissing || lists?.size !== statePaths.length) return value;
+    return [...lists.values()]
+      .flatMap((checks) => checks ?? [])
+      .map((Check) => ({
+        Check,
+        Instances: Check.ServiceID ? [{ ID: Check.ServiceID, Service: Check.ServiceName, Address: "", Port: 0 }] : [],
+      }));
+  }, [value, isMissing, lists]);
+}
+
+/** The checks of the datacenter that do not pass. */
+export function useTrouble(): Trouble {
+  const known = useProblems();
+  return useMemo(() => {
+    const problems = known ?? [];
+    const nodes = nodeProblems(problems);
+    const services = grouped(
+      worstFirst(casualtiesOf(problems), ({ health }) => health),
+      ({ instance }) => instance.Service,
+    );
+    const times = new Map(problems.map(({ Check, Since }) => [checkKey(Check), Since]));
+    return {
+      problems,
+      isKnown: !!known,
+      ofNode: (name) => nodes.get(name),
+      ofService(service) {
+        const all = service.PeerName ? undefined : services.get(service.Name);
+        if (!all) return { health: countedHealth(service), casualties: [] };
+        return { health: all[0].health, casualties: all.filter(({ health }) => health === all[0].health) };
+      },
+      since: (check) => (check.Status === "passing" ? undefined : times.get(checkKey(check))),
+    };
+  }, [known]);
+}
+
+/** One line: since when, and why. */
+export function explanation(problem?: HealthProblem): string {
+  if (!problem) return "";
+  const { Check, Since } = problem;
+  return dotted(since(Since), Check.CheckID === "serfHealth" ? `${Check.Node} is down` : reason(Check));
+}

@@ -1,0 +1,118 @@
+import { useLive } from "../../data/live";
+import { useMissing } from "../../data/rights";
+import { Intention, MeshCaller } from "../../data/schema";
+import { count, dotted, matching } from "../../data/text";
+import { useTrouble } from "../../data/trouble";
+import { Arrow, Box, Graph } from "../../parts/Graph";
+import { Loaded } from "../../parts/Loaded";
+import { Page } from "../../parts/Page";
+import { Empty, SearchField, Toggle } from "../../parts/SearchedList";
+import { Status } from "../../parts/Status";
+import { page, useParameter } from "../../shell/route";
+import { ServiceStatus } from "../services/ServiceStatus";
+import { instanceRights, useServices } from "../services/Services";
+import { CallPage } from "./Call";
+import { callPage, deciding, elsewhere, upstreamPage, upstreamsOf, verdictOf } from "./calls";
+import { useCallTraffic } from "./traffic";
+
+/** Laying out more takes seconds, and nobody can read them. */
+const arrowsMax = 120;
+
+function MeshGraph(): JSX.Element {
+  const live = useLive<MeshCaller[]>("/v1/internal/ui/callers?stale", "seldom");
+  const intentions = useLive<Intention[]>("/v1/connect/intentions?stale");
+  const missing = useMissing("read", [["intention"]]);
+  const trouble = useTrouble();
+  const services = new Map(useServices(trouble).value?.map((service) => [service.Name, service]));
+  const traffic = useCallTraffic();
+  const [[search], [onlyTrouble]] = [useParameter("filter"), useParameter("unhealthy")];
+  // A hidden intention might be the one that decides.
+  const known = intentions.value && !intentions.isFiltered && missing?.length === 0 ? intentions.value : undefined;
+  const isIll = (name: string) => {
+    const service = services.get(name);
+    return !service || ["critical", "warning"].includes(trouble.ofService(service).health);
+  };
+  const calls = (live.value ?? []).flatMap((caller) =>
+    upstreamsOf(caller, known ?? []).map((upstream) => {
+      const place = elsewhere(upstream);
+      const verdict = known && !place ? verdictOf(deciding(known, caller.Name, upstream.DestinationName)) : undefined;
+      return {
+        source: caller.Name,
+        upstream,
+        place,
+        verdict,
+        hasTrouble: verdict === "denied" || (!place && isIll(upstream.DestinationName)),
+      };
+    }),
+  );
+  const found = matching(calls, search, ({ source, upstream }) => `${source} ${upstream.DestinationName}`).filter(
+    (call) => !onlyTrouble || call.hasTrouble,
+  );
+  const shown =
+    found.length > arrowsMax
+      ? found.sort((a, b) => Number(b.hasTrouble) - Number(a.hasTrouble)).slice(0, arrowsMax)
+      : found;
+  const boxes = new Map<string, Box>();
+  const addService = (name: string) => {
+    const service = services.get(name);
+    const note = service ? (
+      <ServiceStatus service={service} trouble={trouble} />
+    ) : (
+      services.size > 0 && <Status health="warning">no instances</Status>
+    );
+    boxes.set(name, { id: name, title: name, note, to: page("services", name, service ? "topology" : "routing") });
+  };
+  const arrows = shown.map(({ source, upstream, place, verdict }): Arrow => {
+    const name = upstream.DestinationName;
+    const to = dotted(name, place);
+    addService(source);
+    if (place) boxes.set(to, { id: to, title: name, note: place, to: upstreamPage(upstream) });
+    else addService(name);
+    const label = verdict === "denied" ? "✕ denied" : (verdict ?? "calls");
+    return {
+      from: source,
+      to,
+      isBroken: verdict === "denied",
+      link: callPage(source, name),
+      lines: [label, ...traffic.between(source, name).slice(0, 1)],
+    };
+  });
+  const denied = calls.filter(({ verdict }) => verdict === "denied").length;
+  return (
+    <Page title="Mesh" summary={live.value && dotted(count(calls.length, "connection"), denied && `${denied} denied`)}>
+      <div className="bar">
+        <SearchField label="connections" />
+        <Toggle name="unhealthy">Denied or unhealthy</Toggle>
+      </div>
+      <Loaded live={live}>
+        {() =>
+          arrows.length ? (
+            <Graph label="Mesh" boxes={[...boxes.values()]} arrows={arrows} />
+          ) : (
+            <Empty label="connections" isNarrowed={calls.length > 0} needs={instanceRights}>
+              Services appear here once a sidecar names them as upstreams.
+            </Empty>
+          )
+        }
+      </Loaded>
+      {found.length > arrowsMax && (
+        <p className="muted">
+          {count(found.length - arrowsMax, "more connection")} not drawn. Search for a service to see its own.
+        </p>
+      )}
+      {!!missing?.length && (
+        <p className="muted">
+          Whether calls are allowed is not shown: that needs <code>intention:read</code> on all services.
+        </p>
+      )}
+    </Page>
+  );
+}
+
+export function Mesh({ path: [source, destination] }: { path: string[] }): JSX.Element {
+  return destination ? (
+    <CallPage key={dotted(source, destination)} source={source} destination={destination} />
+  ) : (
+    <MeshGraph />
+  );
+}

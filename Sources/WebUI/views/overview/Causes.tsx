@@ -1,0 +1,83 @@
+import { Cause } from "../../data/causes";
+import { reason } from "../../data/health";
+import { ServiceSummary } from "../../data/records";
+import { count, dotted, hostPort, listed, since } from "../../data/text";
+import { healthWords, Status } from "../../parts/Status";
+import { page } from "../../shell/route";
+import { checkPage, instancePage } from "../services/links";
+
+const shownMax = 30;
+
+export function headline({ scope, name, health, problem, casualties }: Cause, sizes: Map<string, number>): string {
+  if (scope === "service") {
+    return `${name}: ${casualties.length} of ${Math.max(sizes.get(name) ?? 0, casualties.length)} ${healthWords[health]}`;
+  }
+  const { CheckID, Name } = problem.Check;
+  const state =
+    health === "maintenance"
+      ? "is in maintenance"
+      : CheckID === "serfHealth"
+        ? "is down"
+        : `${health === "warning" ? "warns of" : "fails"} “${Name}”`;
+  return `${name} ${state}${casualties.length ? `: ${count(casualties.length, "instance")}` : ""}`;
+}
+
+export const instanceCounts = (services: ServiceSummary[]): Map<string, number> =>
+  new Map(services.map(({ Name, InstanceCount }) => [Name, InstanceCount]));
+
+/** What was checked; for a node, the services that it takes with it. */
+function target({ scope, problem, casualties }: Cause, sizes: Map<string, number>): string {
+  if (scope === "service") {
+    const { ID, Address, Port } = casualties[0].instance;
+    return dotted(problem.Check.Name, `${ID} on ${problem.Check.Node}`, hostPort(Address, Port));
+  }
+  const lost = new Map<string, number>();
+  for (const { instance } of casualties) lost.set(instance.Service, (lost.get(instance.Service) ?? 0) + 1);
+  const names = [...lost.keys()].sort();
+  const isGone = (name: string) =>
+    problem.Check.Status !== "warning" && (lost.get(name) ?? 0) >= (sizes.get(name) ?? Infinity);
+  const [gone, reduced] = [names.filter(isGone), names.filter((name) => !isGone(name))];
+  return dotted(gone.length && `no instance left of ${listed(gone)}`, reduced.length && `affects ${listed(reduced)}`);
+}
+
+function link({ scope, name, problem, casualties }: Cause): string {
+  return scope === "node"
+    ? checkPage(problem.Check)
+    : instancePage(name, problem.Check.Node, casualties[0].instance.ID);
+}
+
+/** `sizes` has the number of instances by service. */
+export function Causes({
+  label,
+  causes,
+  sizes,
+}: {
+  label: string;
+  causes: Cause[];
+  sizes: Map<string, number>;
+}): JSX.Element {
+  return (
+    <>
+      <ul className="causes" aria-label={label}>
+        {causes.slice(0, shownMax).map((cause) => (
+          <li key={`${cause.scope} ${cause.health} ${cause.name}`}>
+            <a className="cause" href={link(cause)}>
+              <span>
+                <Status health={cause.health}>{headline(cause, sizes)}</Status>{" "}
+                <span className="muted">{since(cause.problem.Since)}</span>
+              </span>
+              <span>{reason(cause.problem.Check)}</span>
+              <span className="muted">{target(cause, sizes)}</span>
+            </a>
+          </li>
+        ))}
+      </ul>
+      {causes.length > shownMax && (
+        <p className="muted">
+          {count(causes.length - shownMax, "more cause")} among the <a href={page("services")}>services</a> and{" "}
+          <a href={page("nodes")}>nodes</a>.
+        </p>
+      )}
+    </>
+  );
+}
