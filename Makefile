@@ -174,7 +174,7 @@ lint: python
 	Sources/WebUI/format --check
 	Sources/WebUI/lint
 
-# The reference page of all options, from the table that the agent itself reads them by.
+# The reference pages and the web interface's record types, from the tables and schemas that the agent itself uses.
 docs:
 	WRITE_DOCS=1 $(MAKE) test TEST_ARGUMENTS='--filter ReferencePageTests'
 
