@@ -1,5 +1,5 @@
 import { ReactNode, useState } from "react";
-import { Call, reasonOf, write } from "../data/agent";
+import { Call, Failure, reasonOf, write } from "../data/agent";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
@@ -38,8 +38,11 @@ async function perform(steps: Step[]): Promise<unknown[]> {
           ));
         if (!isUndone) kept.unshift(title);
       }
+      const isRefused =
+        error instanceof Failure && error.status >= 400 && !/leader|timeout|timed out/i.test(error.message);
+      const fate = isRefused ? "Nothing was saved." : "It is unknown whether this step was saved.";
       throw new Error(
-        `${step.title}: ${reasonOf(error)}\n${kept.length ? `Already saved: ${kept.join("; ")}.` : "Nothing was saved."}`,
+        `${step.title}: ${reasonOf(error)}\n${kept.length ? `Already saved: ${kept.join("; ")}.` : fate}`,
       );
     }
   }

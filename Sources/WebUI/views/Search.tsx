@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { useEffect, useMemo, useState } from "react";
 import { hasACLs, url } from "../data/agent";
 import { Live, useLive } from "../data/live";
 import { ACLPolicy, ACLRole, ACLToken, CatalogNode, InstanceMatch, Intention } from "../data/schema";
@@ -16,6 +16,85 @@ import { instancePage } from "./services/links";
 /** As the agent limits the instances that it finds. */
 const matchesMax = 50;
 
+/** One kind of thing that is searched by its name, its detail and what is `hidden`. */
+interface Source<Item> {
+  noun: string;
+  plural: string;
+  /** False if there is nothing to ask. */
+  path(search: string): string | false;
+  describe(item: Item): { name: string; detail?: string; hidden?: string };
+  page(item: Item): string;
+}
+
+const pairs = (map: Record<string, string> | null) => Object.entries(map ?? {}).map((pair) => pair.join("="));
+
+const services: Source<[string, string[] | null]> = {
+  noun: "service",
+  plural: "services",
+  path: () => "/v1/catalog/services?stale",
+  describe: ([name, tags]) => ({ name, detail: dotted(...(tags ?? [])) }),
+  page: ([name]) => page("services", name),
+};
+const nodes: Source<CatalogNode> = {
+  noun: "node",
+  plural: "nodes",
+  path: () => "/v1/catalog/nodes?stale",
+  describe: (node) => ({
+    name: node.Node,
+    detail: dotted(node.Address, ...pairs(node.Meta)),
+    hidden: dotted(node.ID, ...pairs(node.TaggedAddresses)),
+  }),
+  page: ({ Node }) => page("nodes", Node),
+};
+const instances: Source<InstanceMatch> = {
+  noun: "instance",
+  plural: "instances",
+  path: (search) => url`/v1/internal/ui/instances?stale&search=${search}`,
+  describe: (one) => ({
+    name: one.ID,
+    detail: dotted(one.Address, `on ${one.Node}`, ...one.Labels),
+    hidden: one.Service,
+  }),
+  page: ({ Service, Node, ID }) => instancePage(Service, Node, ID),
+};
+const keys: Source<string> = {
+  noun: "key",
+  plural: "keys",
+  path: () => "/v1/kv/?keys&stale",
+  describe: (name) => ({ name }),
+  page: (key) => (key.endsWith("/") ? folderPage(key) : keyPage(key)),
+};
+const entries: Source<Entry> = {
+  noun: "config entry",
+  plural: "config entries",
+  path: () => "/v1/config/?stale",
+  describe: (one) => ({ name: nameOf(one), detail: one.Kind }),
+  page: (one) => page("config", one.Kind, nameOf(one)),
+};
+const intentions: Source<Intention> = {
+  noun: "intention",
+  plural: "intentions",
+  path: () => "/v1/connect/intentions?stale",
+  describe: (one) => ({ name: intention.title(one), detail: one.Description }),
+  page: intentionPage,
+};
+/** Secrets are not searched, because the text is in the address. */
+const tokens: Source<ACLToken> = {
+  noun: "token",
+  plural: "tokens",
+  path: () => hasACLs && "/v1/acl/tokens",
+  describe: ({ Description, AccessorID }) => ({ name: Description || AccessorID, detail: AccessorID }),
+  page: ({ AccessorID }) => page("acls", "tokens", AccessorID),
+};
+const named = (noun: string, plural: string): Source<ACLPolicy | ACLRole> => ({
+  noun,
+  plural,
+  path: () => hasACLs && `/v1/acl/${plural}`,
+  describe: ({ Name, Description, ID }) => ({ name: Name, detail: Description, hidden: ID }),
+  page: ({ ID }) => page("acls", plural, ID),
+});
+const [policies, roles] = [named("policy", "policies"), named("role", "roles")];
+
 /** The value once it has stayed the same for a moment. */
 function useSettled(value: string): string {
   const [settled, setSettled] = useState(value);
@@ -26,98 +105,60 @@ function useSettled(value: string): string {
   return settled;
 }
 
-interface Source {
+interface Matches {
   plural: string;
   live: Live<unknown>;
   rows: Row[];
 }
 
-/** The rows of one kind that match by name, detail or `hidden`. The secrets of tokens are never searched: the text is in the address. */
-function useSource<Item>(
-  [noun, plural]: [string, string],
-  path: string | false,
-  search: string,
-  row: (item: Item) => Row & { hidden?: string },
-): Source {
-  const live = useLive<Item[] | object>(search && path ? path : undefined, "rarely");
-  const items = (Array.isArray(live.value) ? live.value : Object.entries(live.value ?? {})) as Item[];
-  const found = matching(items.map(row), search, ({ name, detail, hidden }) => dotted(name, detail, hidden));
-  return {
-    plural,
-    live: path ? live : { value: null },
-    rows: found.slice(0, matchesMax).map((one) => ({ ...one, state: <span className="muted">{noun}</span> })),
-  };
-}
+const exactFirst = <Item extends { name: string }>(items: Item[], search: string) => {
+  const isExact = ({ name }: Item) => name.toLowerCase() === search.toLowerCase();
+  return [...items.filter(isExact), ...items.filter((item) => !isExact(item))];
+};
 
-function useSources(search: string): Source[] {
-  const pairs = (map: Record<string, string> | null) => Object.entries(map ?? {}).map((pair) => pair.join("="));
-  return [
-    useSource<[string, string[] | null]>(
-      ["service", "services"],
-      "/v1/catalog/services?stale",
+function useMatches<Item>(source: Source<Item>, search: string): Matches {
+  const path = source.path(search);
+  const live = useLive<Item[] | object>(search && path ? path : undefined, "rarely");
+  const rows = useMemo(() => {
+    const items = (Array.isArray(live.value) ? live.value : Object.entries(live.value ?? {})) as Item[];
+    const described = items.map((item) => ({ item, ...source.describe(item) }));
+    const found = exactFirst(
+      matching(described, search, ({ name, detail, hidden }) => dotted(name, detail, hidden)),
       search,
-      ([name, tags]) => ({ to: page("services", name), name, detail: dotted(...(tags ?? [])) }),
-    ),
-    useSource<CatalogNode>(["node", "nodes"], "/v1/catalog/nodes?stale", search, (node) => ({
-      to: page("nodes", node.Node),
-      name: node.Node,
-      detail: dotted(node.Address, ...pairs(node.Meta)),
-      hidden: dotted(node.ID, ...pairs(node.TaggedAddresses)),
-    })),
-    useSource<InstanceMatch>(
-      ["instance", "instances"],
-      url`/v1/internal/ui/instances?stale&search=${search}`,
-      search,
-      (one) => ({
-        to: instancePage(one.Service, one.Node, one.ID),
-        name: one.ID,
-        hidden: one.Service,
-        detail: dotted(one.Address, `on ${one.Node}`, ...one.Labels),
-      }),
-    ),
-    useSource<string>(["key", "keys"], "/v1/kv/?keys&stale", search, (key) => ({
-      to: key.endsWith("/") ? folderPage(key) : keyPage(key),
-      name: key,
-    })),
-    useSource<Entry>(["config entry", "config entries"], "/v1/config/?stale", search, (one) => ({
-      to: page("config", one.Kind, nameOf(one)),
-      name: nameOf(one),
-      detail: one.Kind,
-    })),
-    useSource<Intention>(["intention", "intentions"], "/v1/connect/intentions?stale", search, (one) => ({
-      to: intentionPage(one),
-      name: intention.title(one),
-      detail: one.Description,
-    })),
-    useSource<ACLToken>(["token", "tokens"], hasACLs && "/v1/acl/tokens", search, (one) => ({
-      to: page("acls", "tokens", one.AccessorID),
-      name: one.Description || one.AccessorID,
-      detail: one.AccessorID,
-    })),
-    useSource<ACLPolicy>(["policy", "policies"], hasACLs && "/v1/acl/policies", search, (one) => ({
-      to: page("acls", "policies", one.ID),
-      name: one.Name,
-      detail: one.Description,
-      hidden: one.ID,
-    })),
-    useSource<ACLRole>(["role", "roles"], hasACLs && "/v1/acl/roles", search, (one) => ({
-      to: page("acls", "roles", one.ID),
-      name: one.Name,
-      detail: one.Description,
-      hidden: one.ID,
-    })),
-  ];
+    );
+    return found
+      .slice(0, matchesMax)
+      .map(({ item, name, detail }) => ({
+        name,
+        detail,
+        to: source.page(item),
+        state: <span className="muted">{source.noun}</span>,
+      }));
+  }, [source, search, live.value]);
+  return { plural: source.plural, live: path ? live : { value: null }, rows };
 }
 
 /** One search for everything that has a name. */
 export function Search(): JSX.Element {
   const search = useSettled(useParameter("filter")[0].trim());
-  const sources = useSources(search);
-  const isExact = ({ name }: Row) => name.toLowerCase() === search.toLowerCase();
-  const rows = sources.flatMap((source) => source.rows).sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
-  const isLoading = sources.some(({ live }) => live.value === undefined && !live.failure);
-  const those = (test: (source: Source) => unknown) =>
-    sources
+  const all = [
+    useMatches(services, search),
+    useMatches(nodes, search),
+    useMatches(instances, search),
+    useMatches(keys, search),
+    useMatches(entries, search),
+    useMatches(intentions, search),
+    useMatches(tokens, search),
+    useMatches(policies, search),
+    useMatches(roles, search),
+  ];
+  const rows = exactFirst(
+    all.flatMap((matches) => matches.rows),
+    search,
+  );
+  const isLoading = all.some(({ live }) => live.value === undefined && !live.failure);
+  const those = (test: (matches: Matches) => unknown) =>
+    all
       .filter(test)
       .map(({ plural }) => plural)
       .join(", ");

@@ -45,7 +45,7 @@ export async function ownAccessWarnings(noun: string, id: string, isDeleted: boo
   if (own?.AccessorID === id) {
     return [
       isDeleted
-        ? "This is the token that you are logged in with. You will be logged out."
+        ? "This is the token that you are logged in with. You will have to log in with another one."
         : "This is the token that you are logged in with. You may lose access.",
     ];
   }

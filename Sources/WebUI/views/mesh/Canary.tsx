@@ -40,11 +40,15 @@ function subsetsBy(key: string, proxies: Instance[]): Subsets {
       .replace(/^-|-$/g, "") || "none";
   const subsets: Subsets = {};
   const selector = /^[a-z]\w*$/i.test(key) ? `Service.Meta.${key}` : `Service.Meta[${JSON.stringify(key)}]`;
-  valuesOf(proxies, key).forEach((value, place) => {
-    subsets[Object.keys(subsets).includes(label(value)) ? `${label(value)}-${place}` : label(value)] = {
-      Filter: `${selector} == ${JSON.stringify(value)}`,
-    };
-  });
+  const size = (value: string) => proxies.filter(({ Service }) => Service.Meta?.[key] === value).length;
+  // The first one begins with all requests, so it is the release with the most instances.
+  valuesOf(proxies, key)
+    .sort((a, b) => size(b) - size(a))
+    .forEach((value, place) => {
+      subsets[Object.keys(subsets).includes(label(value)) ? `${label(value)}-${place}` : label(value)] = {
+        Filter: `${selector} == ${JSON.stringify(value)}`,
+      };
+    });
   return subsets;
 }
 

@@ -1,3 +1,4 @@
+import { grouped } from "../../data/causes";
 import { useLive } from "../../data/live";
 import { useMissing } from "../../data/rights";
 import { Intention, MeshCaller } from "../../data/schema";
@@ -32,10 +33,18 @@ function MeshGraph(): JSX.Element {
     const service = services.get(name);
     return !service || ["critical", "warning"].includes(trouble.ofService(service).health);
   };
+  const bySource = grouped(known ?? [], ({ SourceName }) => SourceName.toLowerCase());
+  const concerning = (source: string) =>
+    [...(bySource.get(source.toLowerCase()) ?? []), ...(bySource.get("*") ?? [])].sort(
+      (a, b) => b.Precedence - a.Precedence,
+    );
   const calls = (live.value ?? []).flatMap((caller) =>
-    upstreamsOf(caller, known ?? []).map((upstream) => {
+    upstreamsOf(caller, concerning(caller.Name)).map((upstream) => {
       const place = elsewhere(upstream);
-      const verdict = known && !place ? verdictOf(deciding(known, caller.Name, upstream.DestinationName)) : undefined;
+      const verdict =
+        known && !place
+          ? verdictOf(deciding(concerning(caller.Name), caller.Name, upstream.DestinationName))
+          : undefined;
       return {
         source: caller.Name,
         upstream,
