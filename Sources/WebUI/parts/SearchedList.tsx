@@ -171,12 +171,12 @@ export function SearchedList<Item>({
       <div className="bar">
         <SearchField label={list.label} />
         {health && <Selection label="Status" name="status" options={statuses} />}
-        {filters}
         <Selection
           label="Order"
           name="sort"
           options={[["", list.reorders ? "Worst first" : "Usual order"], ...choices]}
         />
+        {filters}
         <span className="muted" role="status">
           {(isNarrowed || search) && `${found.length.toLocaleString()} found`}
         </span>

@@ -126,14 +126,12 @@ function useMatches<Item>(source: Source<Item>, search: string): Matches {
       matching(described, search, ({ name, detail, hidden }) => dotted(name, detail, hidden)),
       search,
     );
-    return found
-      .slice(0, matchesMax)
-      .map(({ item, name, detail }) => ({
-        name,
-        detail,
-        to: source.page(item),
-        state: <span className="muted">{source.noun}</span>,
-      }));
+    return found.slice(0, matchesMax).map(({ item, name, detail }) => ({
+      name,
+      detail,
+      to: source.page(item),
+      state: <span className="muted">{source.noun}</span>,
+    }));
   }, [source, search, live.value]);
   return { plural: source.plural, live: path ? live : { value: null }, rows };
 }

@@ -46,7 +46,14 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
                 re.compile(f"{doomed.name} is down: 6 instances {SINCE}.*no instance left of job-1, job-2 · affects job-0"),
                 re.compile(f"billing: 2 of 5 failing {SINCE}.*connection refused.*billing-0 on {client.name}")])
             expect(browser.page.get_by_role("list", name="maintenance")).to_contain_text(re.compile("archive: 1 of 1 in maintenance.*new disks"))
-            expect(browser.page.get_by_role("list", name="Findings")).to_contain_text(re.compile("members.*agent gone"))
+
+            def shows_both_examinations():
+                # A busy machine adds findings about its disk and load.
+                if (more := browser.page.get_by_role("button", name="more finding")).count():
+                    more.click()
+                return all(text in browser.page.locator("main").inner_text() for text in ("1 failed", "agent gone"))
+
+            wait_until("the findings of diagnose and doctor are shown", shows_both_examinations)
             browser.pictures("dead-node")
             browser.open("services?status=critical", "2 of 3 failing")
             browser.misses("archive")

@@ -100,11 +100,17 @@ def test_a_canary_is_a_slider_that_warns_of_a_share_for_nobody(browser, dc):
     dc.instance("accounts", 3, "critical", upstreams=[], version="2.0")
     dc.put("/v1/catalog/register", {"Node": "app-3", "Address": "192.0.2.3", "Check": {
         "Name": "sidecar", "ServiceID": "accounts-3-sidecar-proxy", "Status": "critical"}})
-    browser.open("services/accounts/canary", "2 of 2 instances healthy")
+    browser.open("overview")
+    browser.press("Services")
+    browser.page.get_by_text("accounts", exact=True).click()
+    browser.press("Canary")
+    browser.sees("2 of 2 instances healthy")
     browser.fill("Share of 2-0", "5")
     browser.sees("5% of the requests go to 2-0, which has no healthy instance")
     browser.press("Review and save…", "Save anyway")
     browser.misses("not split yet")
+    # The row and the slider are two more.
+    assert browser.clicks == 4
     splits = dc.find("/v1/config/service-splitter/accounts")["Splits"]
     assert {split["ServiceSubset"]: split["Weight"] for split in splits} == {"v1": 95, "2-0": 5}
     browser.open("services/api/canary", "120/s · 0.5% errors · p99 38 ms")

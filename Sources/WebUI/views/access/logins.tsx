@@ -1,5 +1,5 @@
-import { agent, url } from "../../data/agent";
-import { ACLAuthMethod, ACLBindingRule } from "../../data/schema";
+import { agent, read, token, url } from "../../data/agent";
+import { ACLAuthMethod, ACLBindingRule, ACLToken } from "../../data/schema";
 import { authored, dotted, json } from "../../data/text";
 import { Code } from "../../parts/Code";
 import { FormProps } from "../../parts/Editable";
@@ -33,6 +33,12 @@ export const authMethods = collection<ACLAuthMethod, Draft>({
   id: ({ Name }) => Name,
   title: ({ Name }) => Name,
   detail: ({ Type, Description }) => dotted(Type, Description),
+  async review(draft, over) {
+    const own = !draft && token.value ? await read<ACLToken>("/v1/acl/token/self") : null;
+    return own && own.AuthMethod === over?.Name
+      ? ["You are logged in through this auth method, so your token is deleted with it."]
+      : [];
+  },
   occupied: ({ text }) => url`/v1/acl/auth-method/${JSON.parse(text).Name}`,
   initial: asJSON.draft({
     Name: "",
