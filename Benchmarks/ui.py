@@ -1,5 +1,6 @@
 """How long the list of 5,000 services with 10 instances each takes."""
 import statistics
+import time
 
 from harness import Agent
 from ui.browser import Browser, running_chromium
@@ -14,7 +15,7 @@ KEYSTROKES = """window.strokes = []; addEventListener('keydown', (event) =>
 
 
 def large_list(run: Run) -> Figures:
-    """Until the first rows are painted, and from each key of a search to the next paint."""
+    """Until the first rows are painted, and from each key of a search to the next paint; then the overview and the search."""
     services = run.size(5000)
     with seeded_datacenter(run.binary) as datacenter, running_chromium() as chromium, Browser(chromium, datacenter.url) as browser:
         _register(datacenter.agent, services)
@@ -32,8 +33,15 @@ def large_list(run: Run) -> Figures:
         page.keyboard.type(_name(4321 % services), delay=150)
         browser.sees("1 found")
         strokes = page.evaluate("strokes")
+        start = time.perf_counter()
+        browser.open("overview", "1 of 10 failing")
+        overview = time.perf_counter() - start
+        start = time.perf_counter()
+        browser.open(f"search?filter={_name(services - 1)}", "11 matches")
+        search = time.perf_counter() - start
     return {"first_rows_median_ms": statistics.median(paints), "first_rows_slowest_ms": max(paints),
-            "keystroke_median_ms": statistics.median(strokes), "keystroke_slowest_ms": max(strokes)}
+            "keystroke_median_ms": statistics.median(strokes), "keystroke_slowest_ms": max(strokes),
+            "overview_ms": 1000 * overview, "search_everything_ms": 1000 * search}
 
 
 def _name(number: int) -> str:

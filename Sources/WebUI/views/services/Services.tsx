@@ -23,6 +23,7 @@ const kindsOf = (service: UIServiceListing) => [
   service.Kind || "service",
   isInMesh(service) ? "in-mesh" : "not-in-mesh",
 ];
+const includesAny = (wanted: string, values: string[]) => wanted.split(",").some((value) => values.includes(value));
 const kinds: [string, string][] = [
   ["", "Any kind"],
   ["in-mesh", "In the mesh"],
@@ -61,18 +62,18 @@ function ServiceList(): JSX.Element {
   ];
   const tags = useMemo(() => [...new Set(all?.flatMap((service) => service.Tags ?? []))].sort(), [all]);
   const health = (service: UIServiceListing) => trouble.ofService(service).health;
-  const shares = (wanted: string, values: string[]) =>
-    !wanted || wanted.split(",").some((value) => values.includes(value));
+  // The page is drawn again for each key of a search.
+  const states = useMemo(() => tally((all ?? []).map((service) => trouble.ofService(service).health)), [all, trouble]);
   const keeps = (service: UIServiceListing) =>
     (!mesh || isInMesh(service)) &&
     (!tag || !!service.Tags?.includes(tag)) &&
-    shares(kind, kindsOf(service)) &&
-    shares(source, service.ExternalSources ?? ["consul"]);
+    (!kind || includesAny(kind, kindsOf(service))) &&
+    (!source || includesAny(source, service.ExternalSources ?? ["consul"]));
   return (
     <Page
       title="Services"
       call={{ path: "/v1/catalog/services", cli: ["catalog services", "-tags"] }}
-      summary={all && dotted(count(all.length, "service"), tally(all.map(health)))}
+      summary={all && dotted(count(all.length, "service"), states)}
     >
       <Loaded live={live}>
         {() => (
