@@ -170,7 +170,9 @@ def test_a_team_follows_and_takes_back_its_own_keys_through_a_secured_client_age
         agent.cli("kv", "put", "-ttl=1s", "app/presence", "here", token=token)
         agent.cli("kv", "delete", "-recurse", "app/many/", token=token)
         wait_until("the key has expired", lambda: '"Cause":"ttl"' in watch.output())
-        changes = [json.loads(line) for line in watch.output().splitlines()]
+        warning, *lines = watch.output().splitlines()
+        assert "ACLs have hidden some results" in warning
+        changes = [json.loads(line) for line in lines]
         assert len(changes) == 1502 and {it.get("AccessorID") for it in changes if "Cause" not in it} == {accessor}
         assert "secret" not in watch.output() + agent.cli("kv", "history", "-recurse", "-limit=5000", "app/", token=token).stdout
         assert agent.cli("kv", "diff", "-recurse", f"-from={start}", "app/", token=token).stdout.count("\n-1\n") == 1500

@@ -80,6 +80,7 @@ def test_the_history_names_authors_and_brings_back_a_deleted_key(browser, dc):
     dc.put("/v1/kv/db/port", b"meanwhile")
     browser.press("Save")
     browser.sees("Nothing was saved")
+    browser.sees("+ meanwhile")
     browser.control("Go back to this…").last.click()
     browser.press("Save")
     wait_until("the folder is as it was", lambda: dc.value("db/host") is None and dc.value("db/port") == b"5432")

@@ -3,6 +3,7 @@ import { Call, hasACLs, read, send } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
 import { StoredKey } from "../../data/records";
+import { useMayWrite } from "../../data/rights";
 import { ACLToken, RollbackOutcome } from "../../data/schema";
 import { dotted, listed, moment } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
@@ -67,6 +68,7 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
   // One more than is shown, for the diff of the last one.
   const live = useLive<Change[]>(`${keyPath(name, "kv-history")}?limit=${limit + 1}${isFolder ? "&recurse" : ""}`);
   const tokens = useLive<ACLToken[]>(hasACLs ? "/v1/acl/tokens" : undefined, "rarely").value;
+  const mayWrite = useMayWrite(["key", name]);
   const author = (accessor?: string) =>
     accessor && `by ${tokens?.find((one) => one.AccessorID === accessor)?.Description || accessor}`;
   return (
@@ -105,15 +107,13 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
                       ) : (
                         contentOf(change) && <pre tabIndex={0}>{contentOf(change)}</pre>
                       )}
-                      {isPast && (
-                        <IfAllowed right={["key", name]}>
-                          <PlannedForm
-                            title={`Go back to index ${change.Index}?`}
-                            action="Go back to this…"
-                            plan={() => rollback(selection, change.Index, changes[0].Index)}
-                            done={() => go(selectionPage(selection, "history"), true)}
-                          />
-                        </IfAllowed>
+                      {isPast && mayWrite && (
+                        <PlannedForm
+                          title={`Go back to index ${change.Index}?`}
+                          action="Go back to this…"
+                          plan={() => rollback(selection, change.Index, changes[0].Index)}
+                          done={() => go(selectionPage(selection, "history"), true)}
+                        />
                       )}
                     </li>
                   );
@@ -128,6 +128,7 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
           )
         }
       </Loaded>
+      <IfAllowed right={["key", name]}>{null}</IfAllowed>
     </>
   );
 }
