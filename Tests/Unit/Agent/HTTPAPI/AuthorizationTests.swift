@@ -89,6 +89,8 @@ private struct DenyingResolver: AuthorizerResolver {
       Set(open) == [
         "GET /v1/catalog/datacenters", "GET /v1/coordinate/datacenters", "GET /v1/status/leader",
         "GET /v1/status/peers", "GET /v1/agent/version",
+        // These examine their body, and neither read nor store anything.
+        "POST /v1/internal/ui/parse/", "POST /v1/internal/ui/match-permissions",
         // The roots are public: they are needed to verify certificates.
         "GET /v1/connect/ca/roots", "GET /v1/agent/connect/ca/roots",
         // Bootstrapping needs no token, as there is none before; a token may always read itself.

@@ -131,8 +131,9 @@ import Testing
       "services": [{"name": "a", "weight": 90}, {"name": "b", "weight": 10, "filters": {"headers": [{"set": {
       "s": "t"}}]}}]}]}
       """#,
-      "3 errors occurred:\n\t* invalid config key \"Parents[0].section_name\"\n\t* invalid config key "
-        + "\"Rules[0].Filters.url_rewrite\"\n\t* invalid config key \"Rules[0].Filters.timeout_filter\"\n\n"),
+      "3 errors occurred:\n\t* invalid config key \"Parents[0].section_name\"; did you mean \"SectionName\"?\n"
+        + "\t* invalid config key \"Rules[0].Filters.url_rewrite\"; did you mean \"URLRewrite\"?\n"
+        + "\t* invalid config key \"Rules[0].Filters.timeout_filter\"; did you mean \"TimeoutFilter\"?\n\n"),
     Refusal(
       #"""
       {"Kind": "http-route", "Name": "jwt", "Parents": [{"Name": "gw"}], "Rules": [{"Services": [{"Name": "a",
