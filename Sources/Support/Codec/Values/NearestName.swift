@@ -4,7 +4,13 @@ extension String {
     // Longer input is no typing mistake, and comparing takes quadratic time.
     guard (1...64).contains(utf8.count) else { return nil }
     let typed = significantBytes
-    let tolerance = typed.count < 3 ? 0 : typed.count < 6 ? 1 : typed.count < 12 ? 2 : 3
+    let tolerance =
+      switch typed.count {
+      case ..<3: 0
+      case ..<6: 1
+      case ..<12: 2
+      default: 3
+      }
     let ranked = names.filter { $0 != self }.compactMap { name -> (distance: Int, name: String)? in
       let known = name.significantBytes
       let distance = editDistance(typed, known)
