@@ -72,6 +72,21 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
             serves(client, "moved-back")
 
 
+@pytest.mark.duration(10)
+def test_a_client_that_meets_servers_before_it_has_its_certificate_catches_up_when_that_arrives(binary, tmp_path):
+    files = server_certificate(binary, tmp_path)
+    client_config = {**ACCESS_CONTROL, **VERIFIED, "ca_file": files["ca_file"], "encrypt": KEY, "auto_encrypt": {"tls": True},
+                     "connect": {"enabled": True}, "services": [{"name": "web", "port": 80, "token": ROOT_TOKEN}],
+                     "performance": {"rpc_hold_timeout": "100ms"}}
+    with Agent(binary, SERVER, server_config(files) | {"auto_encrypt": {"allow_tls": True}}, mode="server", token=ROOT_TOKEN) as server:
+        client = Agent(binary, CLIENT, client_config, mode="client", token=ROOT_TOKEN).start()
+        wait_until("the client asks only every few seconds", lambda: client.process.output().count("no certificate yet") >= 3)
+        server.put(f"/v1/agent/join/{CLIENT}")
+        wait_until("the service is in the catalog", lambda: server.ask("/v1/catalog/service/web"))
+        # The agent fetches them on the same occasions on which it syncs, but not on a timer.
+        assert client.request("GET", "/v1/agent/connect/ca/roots").headers["X-Cache"] == "HIT"
+
+
 def read_once_written(file):
     """Consul's file is empty for a moment while it is rewritten."""
     return json.loads(wait_until("the file has content", file.read_text))

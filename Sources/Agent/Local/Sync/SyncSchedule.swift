@@ -7,12 +7,15 @@ import Model
 ///
 ///     reloaded after a denial,
 ///     started, servers up, timer ──▶ full sync ──ok─────────────▶ next one after the interval
-///                                         │ failed ─────────▶ retry after the retry interval, backing off in large clusters
+///                                         │ failed ─────────▶ retry after the retry interval, or sooner if none has succeeded yet
 ///                                         │ node rejected ──▶ retry soon, backing off up to the retry interval
 ///     denied by ACLs ──────────────▶ full sync soon, backing off up to the interval
 ///     something changed ───────────▶ sync changes only (after the first full sync); if that fails, a full sync soon
 package struct SyncSchedule: Sendable {
   static let retryInterval: UInt64 = 15_000_000_000
+  /// After the first full sync failed. Until one succeeds nobody finds this agent's services, and the news that servers are ready
+  /// may come too early or not at all.
+  static let startInterval: UInt64 = 1_000_000_000
   /// After a change could not be sent. Mostly its server has just died, and another one has taken over.
   static let resendInterval: UInt64 = 1_000_000_000
   /// After the catalog first rejected the node: the servers may not have noticed yet that its predecessor is gone.
@@ -133,7 +136,8 @@ package struct SyncSchedule: Sendable {
     if success { refusals = 0 }
     if wasComparison { failedComparisons = success ? 0 : failedComparisons + 1 }
     if !success {
-      let backoff = Backoff(from: .nanoseconds(Self.retryInterval), upTo: .nanoseconds(Self.retryInterval &* scale))
+      let first = hasCompared ? Self.retryInterval : Self.startInterval &* scale
+      let backoff = Backoff(from: .nanoseconds(first), upTo: .nanoseconds(Self.retryInterval &* scale))
       let retry = isFirstFailure && !wasComparison ? Self.resendInterval : backoff.nanoseconds(after: failedComparisons)
       let again = now &+ retry &+ random(retry)
       // Not later than a full sync scheduled by a leader election in the meantime.

@@ -27,6 +27,7 @@ struct ClusterConnections: Sendable {
   /// Operator requests to the leader.
   let operators: OperatorService
   private let members: MemberTable
+  private let security: TransportSecurity
   private let bind: ListenPlace
   private let formation = FormationBox()
   /// Requests a client's certificate from the servers, if configured.
@@ -48,6 +49,7 @@ struct ClusterConnections: Sendable {
   ) throws(AgentError) {
     let group = loops.clients
     self.members = members
+    self.security = security
     self.automatic = automatic
     let outgoing = OutgoingSecurity(security, members: members)
     let upgrade: @Sendable (String) -> RPCClient.Upgrade? = { outgoing.upgrade(to: $0) }
@@ -218,11 +220,15 @@ struct ClusterConnections: Sendable {
     members.servers.filter { $0.status == .alive }.map(\.rpcAddress)
   }
 
-  /// Calls `observer` whenever requests may succeed again: there is a leader, or new servers.
+  /// Calls `observer` whenever requests may succeed again: there is a leader, new servers, or a certificate to call them with.
   func observeServers(_ observer: @escaping @Sendable () -> Void) {
     guard let server = backend.server else {
-      members.observeServers { [unowned members] in if !Self.addresses(members).isEmpty { observer() } }
-      if !Self.addresses(members).isEmpty { observer() }
+      let notify: @Sendable () -> Void = { [weak members, security] in
+        if let members, !security.awaitsAutomaticCertificate, !Self.addresses(members).isEmpty { observer() }
+      }
+      members.observeServers(notify)
+      encryption?.observeCertified(notify)
+      notify()
       return
     }
     server.raft.observeLeader { if $0 != nil { observer() } }

@@ -86,6 +86,7 @@ package final class AutoEncryption: @unchecked Sendable {
   private var following: (any PendingQuery)?
   private var search: Task<Void, Never>?
   private var isRenewing = false
+  private var observers: [@Sendable () -> Void] = []
 
   package init(
     _ settings: Settings, backend: any Backend, security: TransportSecurity, on loop: any EventLoop, logger: Logger
@@ -103,6 +104,14 @@ package final class AutoEncryption: @unchecked Sendable {
   package func start(with certificate: AgentCertificate, _ key: PrivateKey) {
     loop.execute { [self] in
       if use(ActiveCertificate(certificate: certificate, key: key)) { follow() } else { ask() }
+    }
+  }
+
+  /// Calls `observer` whenever the agent has a certificate again after it had none, and once if it has one already.
+  package func observeCertified(_ observer: @escaping @Sendable () -> Void) {
+    loop.execute { [self] in
+      observers.append(observer)
+      if case .active = state { observer() }
     }
   }
 
@@ -169,6 +178,7 @@ package final class AutoEncryption: @unchecked Sendable {
       "\(settings.feature): received a certificate",
       metadata: ["server": "\(server)", "until": "\(active.certificate.issued.validBefore)"])
     follow()
+    for observer in observers { observer() }
   }
 
   /// Installs a certificate.

@@ -82,7 +82,7 @@ import Testing
   func noServers() {
     var clock = Clock()
     _ = clock.step(.started)
-    let retry = SyncSchedule.Effect.wake(at: 22_500_000_000)
+    let retry = SyncSchedule.Effect.wake(at: 1_500_000_000)
     #expect(clock.step(.finished(success: false)) == [retry])
     #expect(clock.step(.changed) == [retry])
     #expect(clock.step(.serversAvailable) == [.compareAll(periodic: false)])
@@ -102,11 +102,18 @@ import Testing
   }
 
   @Test(
-    "full syncs that keep failing back off further in a large cluster",
-    arguments: [(128, [15, 15, 15]), (5000, [15, 30, 60, 105, 105])])
-  func failingComparisons(size: Int, delays: [Int]) {
+    "full syncs that keep failing back off, further in a large cluster, and from a shorter delay before the first success",
+    arguments: [
+      (128, true, [15, 15, 15]), (5000, true, [15, 30, 60, 105, 105]), (128, false, [1, 2, 4, 8, 15, 15]),
+      (5000, false, [7, 14, 28, 56, 105, 105]),
+    ])
+  func failingComparisons(size: Int, hasSynced: Bool, delays: [Int]) {
     var clock = Clock(clusterSize: size)
     _ = clock.step(.started)
+    if hasSynced {
+      _ = clock.step(.finished(success: true))
+      #expect(clock.step(.timer, after: 1000) == [.compareAll(periodic: true)])
+    }
     for delay in delays {
       let due = clock.now + UInt64(delay) * Self.second * 3 / 2
       #expect(clock.step(.finished(success: false)) == [.wake(at: due)])
