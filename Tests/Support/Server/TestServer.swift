@@ -49,7 +49,7 @@ final class TestServer: Sendable {
     return ClusterMember(name: "s\(number)", address: host, port: 8301, tags: tags)
   }
 
-  /// Starts the server with this number of a cluster.
+  /// Starts the server with this number of a cluster. The only server of a cluster leads it when this returns.
   init(
     _ number: Int, of hosts: [String], datacenter: String = "dc1", storage: RaftStorage = .memory(),
     bootstrap: Bool = true, holdTimeout: TimeAmount = .seconds(7), accessControl: AccessControlSettings? = nil,
@@ -112,6 +112,17 @@ final class TestServer: Sendable {
         grpc: speaksGRPC ? grpc : nil),
       group: group, settings: port, logger: logger)
     try await listener.start(host: host, port: Self.port)
+    if bootstrap, hosts.count == 1 { try await waitUntilLeading() }
+  }
+
+  /// Not every request is held during an election, so a test that began earlier would race with it.
+  private func waitUntilLeading() async throws {
+    struct NotElected: Error {}
+    let deadline = ContinuousClock.now + .seconds(60)
+    while !node.isLeader {
+      guard ContinuousClock.now < deadline else { throw NotElected() }
+      try await Task.sleep(for: .milliseconds(1))
+    }
   }
 
   func stop() async {

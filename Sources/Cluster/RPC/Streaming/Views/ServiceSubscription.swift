@@ -264,7 +264,8 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       // Queries with an existing view keep waiting; an aborted stream restarts soon.
       return state.view.isComplete || status.code == .aborted ? [] : Self.takeWaiters(&state)
     }
-    if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.failure(error)) } }
+    // An ordinary query is held during an election, and tries other servers.
+    Self.notify(waiters) { error == .noLeader ? $0.useFallback() : $0.finish(.failure(error)) }
   }
 
   private func resume() {

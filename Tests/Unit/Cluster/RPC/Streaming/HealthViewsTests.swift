@@ -159,15 +159,30 @@ import Testing
     await server.stop()
   }
 
+  @Test func theFirstReaderIsHeldUntilThereIsALeader() async throws {
+    let hosts = ["127.89.8.1", "127.89.8.2"]
+    let first = try await TestServer(1, of: hosts, holdTimeout: .seconds(60))
+    let client = Client([first])
+    async let answer = client.health("web")
+    // The subscription is refused before the election can begin.
+    while client.views.count == 0 { await Task.yield() }
+    try await Task.sleep(for: .milliseconds(200))
+    let second = try await TestServer(2, of: hosts)
+    #expect(nodes(try await answer) == [])
+    client.stop()
+    await first.stop()
+    await second.stop()
+  }
+
   @Test func aServiceThatNobodyAsksForIsNotFollowedAnyMore() async throws {
     let server = try await TestServer(1, of: ["127.89.6.1"])
     let client = Client([server]) { settings in
       settings.retention = Retention(countMax: 16, idleTime: .milliseconds(20), idleMax: 0)
       settings.retention.sweepInterval = .milliseconds(10)
     }
-    _ = try await client.health("web")
+    #expect(try await client.health("web").answer.isStreamed)
     while client.views.count > 0 { await Task.yield() }
-    _ = try await client.health("web")
+    #expect(try await client.health("web").age == nil)
     client.stop()
     await server.stop()
   }
