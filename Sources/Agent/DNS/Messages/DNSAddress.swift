@@ -142,7 +142,8 @@ extension DNSAddress: CustomStringConvertible {
   package var description: String {
     switch self {
     case .v4(let value):
-      return (0..<4).map { String(value >> (24 - 8 * UInt32($0)) & 0xFF) }.joined(separator: ".")
+      let shifts: [UInt32] = [24, 16, 8, 0]
+      return shifts.map { String(UInt8(truncatingIfNeeded: value >> $0)) }.joined(separator: ".")
     case .v6(let upper, let lower):
       let groups = [upper, lower].flatMap { half in (0..<4).map { UInt16(truncatingIfNeeded: half >> (48 - 16 * $0)) } }
       var longest = 0..<0

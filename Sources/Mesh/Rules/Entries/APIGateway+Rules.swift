@@ -100,7 +100,9 @@ extension APIGatewayListener {
   /// A request does not say for which listener of a port it is meant.
   fileprivate func requiresSameTokens(as other: APIGatewayListener) -> Bool {
     [\APIGatewayListener.override, \.default].allSatisfy { policy in
-      (self[keyPath: policy]?.jwt?.providers ?? []) == (other[keyPath: policy]?.jwt?.providers ?? [])
+      let ours = self[keyPath: policy]?.jwt?.providers ?? []
+      let theirs = other[keyPath: policy]?.jwt?.providers ?? []
+      return ours == theirs
     }
   }
 }

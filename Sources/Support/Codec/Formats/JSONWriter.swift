@@ -273,15 +273,14 @@ public struct JSONWriter: ~Copyable {
 enum JSONEscapes {
   /// One bit for each ASCII byte that needs no escaping in a JSON string: all except control characters, `"`, `\` and,
   /// as in Go's encoder, the HTML characters `<`, `>` and `&`.
-  private static let plain: (UInt64, UInt64) = (
-    ~(0xFFFF_FFFF | 1 << 0x22 | 1 << 0x26 | 1 << 0x3C | 1 << 0x3E), ~(1 << (0x5C - 64))
-  )
+  private static let plainLow: UInt64 = ~(0xFFFF_FFFF | 1 << 0x22 | 1 << 0x26 | 1 << 0x3C | 1 << 0x3E)
+  private static let plainHigh: UInt64 = ~(1 << (0x5C - 64))
 
   /// Whether a byte needs no escaping. False for the first bytes of line separators (0xE2) and of markers.
   @inline(__always)
   static func isPlain(_ byte: UInt8) -> Bool {
     if byte >= 0x80 { return byte != 0xE2 && byte != WireText.lead }
-    let word = byte < 64 ? plain.0 : plain.1
+    let word = byte < 64 ? plainLow : plainHigh
     return word &>> UInt64(byte & 63) & 1 == 1
   }
 }
