@@ -22,6 +22,11 @@ def package(pytestconfig):
     return found[0]
 
 
+@pytest.fixture(scope="session")
+def symbols_package(package):
+    return package.with_name(package.name.replace("proconsul_", "proconsul-dbgsym_"))
+
+
 @pytest.fixture
 def machine(debian, package, tmp_path):
     """A Debian that has just booted, with the package at /root/proconsul.deb."""
