@@ -3,7 +3,6 @@
 Write `--binary=PATH` with the equals sign: pytest takes a path that stands alone for one of tests.
 """
 import os
-import random
 import threading
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
@@ -29,11 +28,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--binary", default=PROJECT / ".build/release/proconsul", help="the program under test")
     group.addoption("--consul", default=PROJECT / ".build/consul/consul", help="a real Consul, from Tests/integration/download.sh")
     group.addoption("--rounds", type=int, help="rounds of faults (default: 8) and of changing addresses (default: 21)")
-    group.addoption("--seed", type=int, help="repeats the random choices of an earlier run")
+    group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
     group.addoption("--meshes", type=int, default=20, help="how many random meshes the differential test runs")
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")
     group.addoption("--debian", help="a folder that debootstrap has filled, from `make package-programs`")
     group.addoption("--packages", default=PROJECT / ".build/test-dist", help="the package and the tarball, from `make test-dist`")
+    group.addoption("--record-instructions", action="store_true", help="renews the figures of speed/instructions.json")
     group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/guides/ui.md")
 
 
@@ -80,10 +80,10 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """A test has the marker of its folder."""
-    path = item.path.relative_to(HERE)
-    item.add_marker(path.parts[0])
-    if summary.may_retry(path):
-        item.add_marker(pytest.mark.flaky(reruns=1))
+    item.add_marker(item.path.relative_to(HERE).parts[0])
+    if "seed" in getattr(item, "fixturenames", ()):
+        item.add_marker("seeded")
+    summary.allow_retry(item)
 
 
 @pytest.hookimpl(trylast=True)
@@ -164,9 +164,7 @@ def consul(pytestconfig: pytest.Config) -> str:
 @pytest.fixture
 def seed(pytestconfig: pytest.Config) -> int:
     """For random choices. A failing test shows it."""
-    chosen: int | None = pytestconfig.getoption("seed")
-    if chosen is None:
-        chosen = random.SystemRandom().randrange(1 << 32)
+    chosen: int = pytestconfig.getoption("seed")
     print(f"--seed {chosen}")
     return chosen
 

@@ -1,7 +1,6 @@
 """What a green run did not prove: tests that were left out or skipped, and those that needed a retry. Crashes fail the run."""
 import collections
 import os
-from pathlib import Path
 
 import pytest
 
@@ -10,11 +9,6 @@ LEFT_OUT = "../shared is absent: "
 # The names of properties of a report.
 RETRY = "retry"
 CRASH = "crash"
-# Where data is lost or access is granted once in many runs, a second try would hide the fault. Conformance has retries of its own.
-NEVER_RETRIED = (
-    "cluster/", "conformance/", "library/", "mesh/differential/", "mesh/test_access", "mesh/test_certificates",
-    "mesh/test_enforcement", "mesh/test_identities", "operations/test_security", "ui/test_logins",
-)
 
 Report = pytest.TestReport | pytest.CollectReport
 
@@ -24,9 +18,19 @@ def _reason(report: Report) -> str:
     return text.removeprefix("Skipped: ")
 
 
-def may_retry(path: Path) -> bool:
-    """In CI, tests share two cores with compilers. pyproject.toml limits the retries of a run."""
-    return os.environ.get("CI") == "true" and not str(path).startswith(NEVER_RETRIED)
+def allow_retry(item: pytest.Item) -> None:
+    """In CI, a test that is marked with `retry(reason)` gets a second try. No other test does.
+
+    The reason has to lie outside the product. Where data is lost or access is granted once in many runs, a second try hides it.
+    """
+    if item.get_closest_marker("flaky"):
+        raise pytest.UsageError(f"{item.nodeid}: instead of `flaky`, use the marker `retry` with a reason")
+    if not (marker := item.get_closest_marker("retry")):
+        return
+    if len(marker.args) != 1 or not marker.args[0]:
+        raise pytest.UsageError(f"{item.nodeid}: the marker `retry` needs a reason")
+    if os.environ.get("CI") == "true":
+        item.add_marker(pytest.mark.flaky(reruns=1))
 
 
 def forbid_skip_in_ci(report: Report) -> None:

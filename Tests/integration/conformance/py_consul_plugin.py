@@ -1,6 +1,7 @@
 """A plugin for the suite of py-consul: starts our agent where the suite's own conftest starts containers of Consul."""
 import collections
 import contextlib
+import inspect
 import os
 import uuid
 
@@ -15,6 +16,16 @@ CONFIG = {
     "enable_script_checks": True,
     "log_level": "trace",
 }
+
+
+def pytest_itemcollected(item):
+    """Some cases race with any agent: they sleep for a fixed time, or list an event that gossip may not have delivered yet.
+
+    Cases with access control get no second try.
+    """
+    source = inspect.getsource(item.function)
+    if ("sleep(" in source or "event.fire(" in source) and "acl_consul_instance" not in item.fixturenames:
+        item.add_marker(pytest.mark.flaky(reruns=2))
 
 
 @contextlib.contextmanager

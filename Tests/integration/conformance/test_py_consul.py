@@ -23,12 +23,11 @@ def test_the_suite_of_py_consul_passes(part, binary, record_retry):
         raise Missing(f"{suite} does not exist: run Tests/integration/download.sh")
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
     environment |= {"PROCONSUL": binary, "PYTHONPATH": str(PROJECT / "Tests/integration")}
-    # Its cases sleep for fixed times, which a busy machine can outlast.
-    options = ["--reruns=2", "-rfER", "-q", "-o", "addopts=", "-p", "no:cacheprovider", "-p", "conformance.py_consul_plugin"]
+    options = ["-rfER", "-q", "-o", "addopts=", "-p", "no:cacheprovider", "-p", "conformance.py_consul_plugin"]
     result = subprocess.run([sys.executable, "-m", "pytest", *options, f"--deselect={LEFT_OUT}", *PARTS[part]],
                             cwd=suite, env=environment, stdout=subprocess.PIPE, text=True, check=False)
     print(result.stdout)
     for case in re.findall(r"^RERUN (\S+)", result.stdout, re.MULTILINE):
-        record_retry(f"py-consul: {case}")
+        record_retry(f"py-consul, a case that does not wait for its condition: {case}")
     assert result.returncode == 0
     assert "skipped" not in result.stdout.splitlines()[-1]

@@ -31,6 +31,12 @@ def duration(name):
     return 30 if path.exists() and re.search("retry[-_]join", path.read_text()) else 1
 
 
+def may_retry(name):
+    """A busy machine can outlast a step that sleeps for a fixed time. Nothing about access control gets a second try."""
+    text = (FOLDER / f"scenarios/{name}.yaml").read_text()
+    return re.search(r"\bsleep:", text) and not re.search(r"\bacl\b|intention", text, re.IGNORECASE)
+
+
 @pytest.fixture(scope="session")
 def conform():
     """The module conform.py, which performs scenarios and compares the results."""
@@ -64,8 +70,9 @@ def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatc
         return [f"step {number} ({conform.describe(step)[:100]}): {'; '.join(notes[:4])}"
                 for number, step, outcome, notes in steps if outcome == "fail"]
 
-    # Scenarios contain fixed pauses, which a busy machine can outlast. Like conform.py, this tries once more.
-    if first := failures():
-        record_retry(f"{name}: {first[0][:200]}")
-        if second := failures():
-            pytest.fail("\n".join(second), pytrace=False)
+    found = failures()
+    if found and may_retry(name):
+        record_retry(f"{name}, which sleeps for a fixed time: {found[0][:200]}")
+        found = failures()
+    if found:
+        pytest.fail("\n".join(found), pytrace=False)
