@@ -2,11 +2,14 @@
 
 PREFIX ?= /usr/local
 # The kinds of build: .ci/swift.
-QUICK_BINARY = .build-quick/release/proconsul
-BINARY = .build/release/proconsul
-TEST_PRODUCTS = .build/$(if $(ONE_BUILD_FOLDER),,test/)release
-SANITIZED_PRODUCTS = .build/$(if $(ONE_BUILD_FOLDER),,sanitized/)release
+RELEASE = .build/release
+QUICK = .build/quick/release
+SANITIZED = $(if $(ONE_BUILD_FOLDER),$(QUICK),.build/sanitized/release)
+BINARY = $(RELEASE)/proconsul
+TESTS = proconsulPackageTests
 ARGUMENTS ?= -dev -ui
+# SwiftPM compiles all manifests again whenever its environment differs.
+unexport ARGUMENTS TEST_ARGUMENTS PYTEST_ARGUMENTS BASE
 
 PYTHON = .build/venv/bin/python -B
 # Integration tests mostly wait, so several run on each core.
@@ -21,11 +24,15 @@ FUZZ_SECONDS ?= 600
 SEEDS ?= 2000
 FIRST_SEED ?= 0
 
+# How long `make search` runs.
+MINUTES ?= 60
+
 SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swift examples/swift/Sources
 
-.PHONY: build quick run test sanitize fuzzer fuzz simulation simulator simulation-runs integration integration-tests $(SUITES) \
-  library library-tests library-docs example bench fleet docs install dist dist-test test-dist package-tests package-programs format \
-  kubernetes kubernetes-tests manifests lint sources bundle programs python system clean
+.PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
+  $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
+  package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
+  programs python system clean speed speed-tests
 
 # MARK: Building
 
@@ -40,16 +47,14 @@ quick: sources
 ifeq ($(wildcard $(BINARY)),)
 run: quick
 	@echo 'This agent is not optimised. For load and for production: make build'
-	$(QUICK_BINARY) agent $(ARGUMENTS)
+	$(QUICK)/proconsul agent $(ARGUMENTS)
 else
 run: build
 	$(BINARY) agent $(ARGUMENTS)
 endif
 
 install: build
-	install -d $(DESTDIR)$(PREFIX)/bin
-	install -m 0755 -s $(BINARY) $(DESTDIR)$(PREFIX)/bin/proconsul
-	ln -sf proconsul $(DESTDIR)$(PREFIX)/bin/consul
+	packaging/install $(BINARY) $(DESTDIR)$(PREFIX)
 
 # A tarball and a Debian package: docs/start/installing.md.
 dist: build
@@ -63,56 +68,75 @@ example: build
 
 # MARK: Testing. See docs/internals/testing.md.
 
-# TEST_ARGUMENTS='--filter NAME' runs some.
-test: sources
-	.ci/swift test --product proconsulPackageTests
-	.ci/swift test --product proconsul
-	.ci/swift test --target fleet
-	.ci/unit_tests.py $(TEST_PRODUCTS)/proconsulPackageTests.xctest $(TEST_ARGUMENTS)
+# The checks and the unit tests of what differs from the last commit, or from BASE.
+check: sources
+	@.ci/check.py $(BASE)
+
+# TEST_ARGUMENTS='--filter NAME' runs some. 48 seeds have every scenario.
+test: test-programs
+	.ci/unit_tests.py $(QUICK)/$(TESTS).xctest $(TEST_ARGUMENTS)
+	$(if $(TEST_ARGUMENTS),,$(QUICK)/simulate --seeds 48 --jobs $$(nproc))
+
+test-programs: sources
+	.ci/swift quick --build-tests
 
 # What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of
 # the time: set ASAN_OPTIONS to repeat a finding with that.
-sanitize fuzz: export ASAN_OPTIONS ?= detect_leaks=0:malloc_context_size=0:quarantine_size_mb=32
+ASAN_OPTIONS ?= detect_leaks=0:malloc_context_size=0:quarantine_size_mb=32
+SANITIZER = ASAN_OPTIONS=$(ASAN_OPTIONS)
 
 # The tests of the code that handles raw memory, and the fuzzer's corpus, under AddressSanitizer.
-sanitize: fuzzer
-	.ci/swift sanitized --product proconsulPackageTests
-	.ci/unit_tests.py $(SANITIZED_PRODUCTS)/proconsulPackageTests.xctest
-	Tests/Fuzz/corpus.py $(SANITIZED_PRODUCTS)/fuzz
+sanitize: system
+	.ci/swift sanitized --product fuzz
+	.ci/swift sanitized --product $(TESTS)
+	$(SANITIZER) .ci/unit_tests.py $(SANITIZED)/$(TESTS).xctest
+	$(SANITIZER) Tests/Fuzz/corpus.py $(SANITIZED)/fuzz
 
 # Searches for inputs that break whatever reads bytes from outside.
 fuzz: fuzzer
-	Tests/Fuzz/corpus.py $(SANITIZED_PRODUCTS)/fuzz $(FUZZ_TARGETS) --seconds $(FUZZ_SECONDS)
+	$(SANITIZER) Tests/Fuzz/corpus.py .build/fuzzing/release/fuzz $(FUZZ_TARGETS) --seconds $(FUZZ_SECONDS)
 
 fuzzer: system
-	.ci/swift sanitized --product fuzz
+	.ci/swift fuzzing --product fuzz
 
-# Whole datacenters in virtual time, while machines crash and lose each other. It takes the processor that builds leave idle.
+# Raft, gossip and whole datacenters in virtual time, while machines crash and lose each other.
 simulation: simulator
-	$(MAKE) simulation-runs
+	SIMULATION_FIRST=$(FIRST_SEED) .ci/unit_tests.py $(RELEASE)/$(TESTS).xctest
+	nice -n 19 $(RELEASE)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
 simulator: system
-	.ci/swift test --product simulate
+	.ci/swift release --product simulate
+	.ci/swift release --product $(TESTS)
 
-simulation-runs:
-	nice -n 19 $(TEST_PRODUCTS)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
+# Looks for failures that nobody knows yet, with new seeds and inputs.
+search: build simulator test-programs fuzzer programs
+	.ci/search.py $(MINUTES)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
 integration: build
-	$(MAKE) integration-tests library-tests
+	$(MAKE) integration-tests library-examples library-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed'
 
 $(SUITES): build programs
 	$(PYTEST) -m $@
 
+# The instructions of everyday requests, against their recorded numbers.
+speed: build
+	$(MAKE) speed-tests
+
+speed-tests: programs
+	$(PYTHON) -m pytest -q -s -m speed $(PYTEST_ARGUMENTS)
+
 # The examples of the Swift library, built as a package that depends on this one.
 library: build
-	$(MAKE) library-tests
+	$(MAKE) library-examples library-tests
+
+library-examples: system
+	Tests/tools/build_examples.sh
 
 library-tests: python
-	Tests/tools/build_examples.sh
 	$(PYTEST) -m library
 
 # The package under systemd, and the image under runc, on a Debian that debootstrap has installed.
@@ -164,12 +188,19 @@ format:
 	swift format --in-place --recursive $(SWIFT_FILES)
 	Sources/WebUI/format
 
-lint: python
-	swift format lint --strict --recursive $(SWIFT_FILES)
+lint: lint-swift lint-python lint-ui
+
+lint-swift: system
+	swift format lint --strict --parallel --recursive $(SWIFT_FILES)
 	.ci/check_imports.py
-	$(PYTHON) -m ruff check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- examples packaging; git ls-files '*.py')
+	.ci/check_tests.py
+
+lint-python: python
+	$(PYTHON) -m ruff check --quiet $$(git grep -l '^#!/usr/bin/env python3' -- examples packaging; git ls-files -co --exclude-standard '*.py')
 	$(PYTHON) -m mypy
 	$(PYTHON) Tests/tools/envoy_descriptors.py --check
+
+lint-ui: system
 	.ci/install-system-packages ui lint
 	Sources/WebUI/format --check
 	Sources/WebUI/lint
@@ -216,4 +247,4 @@ programs: python
 	@Tests/integration/download.sh
 
 clean:
-	rm -rf .build .build-quick .build-lint
+	rm -rf .build .build-lint

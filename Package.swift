@@ -8,12 +8,16 @@ import PackageDescription
 
 // MARK: Compiler flags
 
-/// The kinds of build for tests, which `.ci/swift` asks for.
+/// The kinds of build that `.ci/swift` asks for. Without one, this is the package as its users build it.
 enum Variant: String {
-  /// For `@testable` imports, with warnings as errors.
-  case test
-  /// The same under AddressSanitizer, with the counters that guide libFuzzer.
+  /// Optimised: the binary that ships, and the simulations.
+  case release
+  /// Not optimised: the unit tests.
+  case quick
+  /// Like `quick`, with the modules that handle raw memory under AddressSanitizer.
   case sanitized
+  /// All modules under AddressSanitizer, with the counters that guide libFuzzer.
+  case fuzzing
 }
 
 let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
@@ -21,46 +25,48 @@ let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 /// Modules that run once or rarely, and leave the heavy work to others.
 let cold: Set = [
   "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorities", "ProconsulCertificates",
-  "ProconsulCloudJoin",
+  "ProconsulCloudJoin", "ProconsulClusterTests", "ProconsulTestSupport",
 ]
 
-/// Modules in which simulations spend their time. For all others, optimising takes longer than running the tests.
-let simulated: Set = [
-  "Basics", "ProconsulCodec", "Model", "ProconsulStore", "ProconsulKernel", "ProconsulSubjects", "ProconsulRaft",
-  "ProconsulGossip",
-  "ProconsulServer", "ProconsulSimulation", "ProconsulSimulatedDatacenter", "ProconsulRaftTests",
-  "ProconsulGossipTests",
+/// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
+let memorySafe: Set = [
+  "Model", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulHCL", "ProconsulJWT", "ProconsulMeshRules",
+  "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS", "TransportSecurity",
 ]
 
 /// The tests of the code that handles raw memory.
 let sanitizedTests: Set = [
   "BasicsTests", "ModelTests", "ProconsulCodecTests", "ProconsulDNSTests", "ProconsulHTTPServerTests",
-  "ProconsulRPCFramingTests",
-  "ProconsulSnapshotArchiveTests", "ProconsulStoreTests", "ProconsulSubjectsTests",
+  "ProconsulRPCFramingTests", "ProconsulSnapshotArchiveTests", "ProconsulStoreTests", "ProconsulSubjectsTests",
 ]
 
-func optimisationFlags(of name: String) -> [String] {
+/// Those of them that use fewer seeds under the sanitizer. The others are not compiled again for it.
+let shortenedTests: Set = ["ProconsulCodecTests", "ProconsulRPCFramingTests", "ProconsulStoreTests"]
+
+/// The tests that run simulations, with all of their seeds only when they are optimised.
+let simulationTests: Set = ["ProconsulGossipTests", "ProconsulRaftTests"]
+
+func compilerFlags(of name: String) -> [String] {
   // Without the second flag, each unoptimised module would be parsed and type-checked twice.
   let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
+  let optimisation = cold.contains(name) ? unoptimised + ["-assert-config", "Release"] : []
+  let isTest = name.contains("Test")
   return switch variant {
-  case nil where cold.contains(name): unoptimised + ["-assert-config", "Release"]
-  case nil: []
-  case .test where simulated.contains(name): ["-enable-testing"]
-  case .test: unoptimised + ["-enable-testing"]
-  case .sanitized where sanitizedTests.contains(name): unoptimised + ["-enable-testing", "-DSANITIZED"]
-  case .sanitized: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
+  case nil: optimisation
+  case .release: optimisation + ["-enable-testing", "-DOPTIMISED"]
+  case .sanitized where shortenedTests.contains(name): ["-DSANITIZED"]
+  case .sanitized where !isTest && !memorySafe.contains(name): ["-sanitize=address"]
+  case .quick, .sanitized: []
+  case .fuzzing: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
   }
 }
 
 func settings(of name: String) -> [SwiftSetting] {
   var settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]
-  let flags = optimisationFlags(of: name)
+  let flags = compilerFlags(of: name)
   if !flags.isEmpty { settings.append(.unsafeFlags(flags, .when(configuration: .release))) }
-  if variant != nil {
-    // A library's next release may deprecate something. That is for CI to notice, and must not break anybody's clone.
-    let isCI = Context.environment["CI"] != nil
-    settings += [.treatAllWarnings(as: .error), .treatWarning("DeprecatedDeclaration", as: isCI ? .error : .warning)]
-  }
+  // The next release of the compiler or of a library may warn. That is for CI to notice, and must not break anybody's clone.
+  if variant != nil, Context.environment["CI"] != nil { settings.append(.treatAllWarnings(as: .error)) }
   return settings
 }
 
@@ -74,7 +80,8 @@ let staticRuntime: [LinkerSetting] = [
         "_FoundationCollections", "_FoundationCShims", "_FoundationICU", "CoreFoundation", "_CFURLSessionInterface",
         "_CFXMLInterface", "swiftSynchronization", "swiftObservation", "swiftDistributed",
       ].map { "-l\($0)" }
-      + ["-Xlinker", "--end-group"])
+      // The runtime's flags would export every symbol, and so keep the linker from dropping unused code.
+      + ["-Xlinker", "--end-group", "-Xlinker", "--no-export-dynamic"])
 ]
 
 // MARK: Declaring targets
@@ -117,7 +124,8 @@ func module(_ name: String, at folder: String, _ imports: [String], optional: [T
 
 func tests(_ name: String, at folder: String, _ imports: [String]) -> Target {
   .testTarget(
-    name: name, dependencies: dependencies(imports), path: folder, swiftSettings: settings(of: name),
+    name: name, dependencies: dependencies(imports + ["ProconsulTestSeed"]), path: folder,
+    swiftSettings: settings(of: name),
     linkerSettings: variant == .sanitized ? [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])] : nil)
 }
 
@@ -356,6 +364,7 @@ let commandLine: [Target] = [
 
 /// What the tests of several modules share.
 let testSupport: [Target] = [
+  module("ProconsulTestSeed", at: "Tests/Support/Seed", []),
   module(
     "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
     [
@@ -392,7 +401,7 @@ let unitTests: [Target] = [
   tests("ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry", ["Model", "ProconsulTelemetry"]),
   tests(
     "ProconsulCertificatesTests", at: "Tests/Unit/Support/Certificates",
-    ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1"]),
+    ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1", "X509"]),
   tests(
     "TransportSecurityTests", at: "Tests/Unit/Support/TransportSecurity",
     ["Basics", "NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCertificates", "TransportSecurity"]),
@@ -427,7 +436,7 @@ let unitTests: [Target] = [
   tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
   tests(
     "ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel",
-    ["Model", "NIOCore", "NIOEmbedded", "ProconsulKernel", "ProconsulStore"]),
+    ["Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulKernel", "ProconsulStore"]),
   tests(
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
@@ -535,13 +544,14 @@ let unitTests: [Target] = [
       "Basics", "ConsulClient", "Model", "ProconsulAgent", "ProconsulAuthentication", "ProconsulCLI",
       "ProconsulCertificates", "ProconsulProxySpec", "ProconsulSnapshotArchive", "ProconsulTestSupport",
     ]),
-  tests(
-    "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",
-    [
-      "Basics", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulSimulatedDatacenter",
-      "ProconsulSimulation", "ProconsulStore", "ProconsulSubjects",
-    ]),
 ]
+
+let datacenterTests = tests(
+  "ProconsulClusterTests", at: "Tests/Simulation/Scenarios",
+  [
+    "Basics", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulSimulatedDatacenter",
+    "ProconsulSimulation", "ProconsulStore", "ProconsulSubjects",
+  ])
 
 let simulator = program(
   "simulate", at: "Tests/Simulation/Main", ["ProconsulSimulatedDatacenter", "ProconsulSimulation"])
@@ -570,9 +580,14 @@ let fuzzer: [Target] = [
   .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
 ]
 
-let checks =
-  variant == .sanitized
-  ? unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer : unitTests + [simulator, fleet]
+let checks: [Target] =
+  switch variant {
+  case nil: unitTests + [datacenterTests, simulator, fleet]
+  case .release: unitTests.filter { simulationTests.contains($0.name) } + [datacenterTests, simulator, fleet]
+  case .quick: unitTests + [simulator, fleet]
+  case .sanitized: unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer
+  case .fuzzing: fuzzer
+  }
 
 // MARK: The package
 

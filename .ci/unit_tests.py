@@ -2,6 +2,7 @@
 """Runs a bundle of Swift tests, and ends with what failed and what did not run.
 
     .ci/unit_tests.py BUNDLE                 all tests
+    .ci/unit_tests.py BUNDLE MODULE…         the tests of these modules
     .ci/unit_tests.py BUNDLE ARGUMENT…       one process with these arguments of Swift Testing, such as `--filter NAME`
 
 Each module gets a process, in which its tests run one after the other. Run at the same time in one process, a few tests that
@@ -13,6 +14,7 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
+import fcntl
 import os
 import pathlib
 import re
@@ -29,12 +31,16 @@ DURATION = re.compile(r"^✔ Test (?!run with)(.+) passed after ([\d.]+) seconds
 # Measurements that live among the tests and run only on request.
 MEASUREMENT = "prints figures"
 NEEDS_SHARED = "../shared is absent"
+# SwiftNIO prints this, and goes on, when a test's event loop is used by another thread.
+MISUSE = "NIO API misuse"
+# The tests listen on fixed addresses, so a machine runs one bundle at a time.
+LOCK = pathlib.Path(tempfile.gettempdir(), f"proconsul-unit-tests-{os.getuid()}.lock")
 # For a module. The time limit of a test cannot end one that waits for a future of SwiftNIO.
 SECONDS_MAX = 1200
 # Many tests wait for timers.
 PROCESSES = 3 * len(os.sched_getaffinity(0))
 # The modules that take longest begin first.
-LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Raft", "Gossip", "Server", "RPC", "Agent", "Subjects"]]
+LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Agent", "Raft", "Gossip", "Subjects", "RPC", "Server"]]
 
 
 @dataclasses.dataclass
@@ -43,6 +49,7 @@ class Result:
     status: int
     output: str
     seconds: float
+    cpu_seconds: float
 
     @property
     def count(self) -> int:
@@ -51,13 +58,14 @@ class Result:
 
     @property
     def has_passed(self) -> bool:
-        return self.status == 0 and self.count > 0
+        return self.status == 0 and self.count > 0 and MISUSE not in self.output
 
     @property
     def causes(self) -> list[str]:
         """After a crash or a hang, the last test that began is the cause."""
         lines = self.output.splitlines()
         causes = [line for line in lines if line.startswith("✘") and "recorded an issue" in line][:6]
+        causes += [line for line in lines if MISUSE in line][:1]
         if not self.count:
             causes += [line for line in lines if line.startswith("◇ Test")][-1:]
             causes += [line for line in lines if "Fatal error" in line or "ERROR: AddressSanitizer" in line]
@@ -85,12 +93,13 @@ class Runner:
         with tempfile.TemporaryFile("w+", errors="replace") as output:
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
             self.groups.add(process.pid)
-            status = process.wait()
+            _, wait_status, usage = os.wait4(process.pid, 0)
+            process.returncode = os.waitstatus_to_exitcode(wait_status)
             # A test that fails may leave programs behind.
             end_group(process.pid)
             self.groups.remove(process.pid)
             output.seek(0)
-            return Result(name, status, output.read(), time.monotonic() - begin)
+            return Result(name, process.returncode, output.read(), time.monotonic() - begin, usage.ru_utime + usage.ru_stime)
 
     def run_all(self, jobs: dict[str, list[str]]) -> list[Result]:
         with concurrent.futures.ThreadPoolExecutor(PROCESSES) as pool:
@@ -98,10 +107,11 @@ class Runner:
             try:
                 for future in concurrent.futures.as_completed(futures):
                     result = future.result()
-                    if len(jobs) == 1 or not result.has_passed:
+                    if result.name.startswith("-") or not result.has_passed:
                         print(result.output, end="")
                     verdict = "passed" if result.has_passed else "FAILED"
-                    print(f"{verdict} {result.seconds:6.1f} s {result.count:5} tests  {result.name}", flush=True)
+                    times = f"{result.seconds:6.1f} s {result.cpu_seconds:6.1f} s of CPU"
+                    print(f"{verdict} {times} {result.count:5} tests  {result.name}", flush=True)
             except KeyboardInterrupt:
                 pool.shutdown(wait=False, cancel_futures=True)
                 for leader in list(self.groups):
@@ -133,11 +143,18 @@ def report_skips(results: list[Result]) -> bool:
 def main() -> int:
     bundle, *arguments = sys.argv[1:]
     os.environ["NO_COLOR"] = "1"
+    # The order of sets and dictionaries is a random choice, too.
+    if "TEST_SEED" not in os.environ:
+        os.environ["SWIFT_DETERMINISTIC_HASHING"] = "1"
+    fcntl.flock(os.open(LOCK, os.O_RDONLY | os.O_CREAT, 0o444), fcntl.LOCK_EX)
     runner = Runner(bundle)
-    if arguments:
+    if arguments and arguments[0].startswith("-"):
         results = runner.run_all({" ".join(arguments): arguments})
     else:
-        results = runner.run_all({module: ["--filter", rf"^{module}\."] for module in runner.modules()})
+        modules = [module for module in runner.modules() if not arguments or module in arguments]
+        if unknown := set(arguments).difference(modules):
+            sys.exit(f"The bundle has no tests of {', '.join(sorted(unknown))}.")
+        results = runner.run_all({module: ["--filter", rf"^{module}\."] for module in modules})
         print_slowest(results)
 
     failed = [result for result in results if not result.has_passed]

@@ -1,14 +1,16 @@
 #!/bin/sh
-# Builds examples/swift, a package of its own, into .build/release. Then checks that a package can name this one by git URL and
-# version, for which SwiftPM has stricter rules, even if it has targets that are called like ours.
+# Builds examples/swift, a package of its own, into .build/example-programs. Then checks that a package can name this one by git
+# URL and version, for which SwiftPM has stricter rules, even if it has targets that are called like ours.
 set -eu
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+.ci/swift examples > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+if grep "^$PWD/\(Sources\|examples\)/.*warning:" "$work/log"; then exit 1; fi
+tail -1 "$work/log"
+products=$(.ci/swift examples --show-bin-path)
 for example in examples/swift/Sources/*; do
-  .ci/swift examples --product "${example##*/}" > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
-  if grep "^$PWD/\(Sources\|examples\)/.*warning:" "$work/log"; then exit 1; fi
-  tail -1 "$work/log"
+  install -Dt .build/example-programs "$products/${example##*/}"
 done
 
 mkdir -p "$work/proconsul" "$work/user/Sources/Server"

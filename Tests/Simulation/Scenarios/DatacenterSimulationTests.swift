@@ -1,3 +1,4 @@
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulKernel
@@ -149,7 +150,7 @@ import Testing
     #expect(caught > 0)
   }
 
-  @discardableResult private func run(_ scenario: Scenario, defaultCount: Int) throws -> Figures {
+  @discardableResult private func run(_ scenario: Scenario, defaultCount: UInt64) throws -> Figures {
     var figures = Figures()
     for seed in Seeds.range(defaultCount: defaultCount) { figures += try scenario.run(seed: seed) }
     print("\(scenario): \(figures)")

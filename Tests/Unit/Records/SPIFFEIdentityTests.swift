@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestSeed
 import Testing
 
 /// Identities of the mesh as URIs.
@@ -32,7 +33,7 @@ import Testing
   }
 
   @Test func whateverIsReadIsWrittenTheSame() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var state = seed
     func random(_ below: Int) -> Int {
       state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

@@ -16,7 +16,7 @@ from harness.secured import create_token, secured_cluster
 from mesh.certificates import LIFETIME, OwnAuthority
 from operations.tools import blocks
 
-EXAMPLES = PROJECT / ".build/release"
+EXAMPLES = PROJECT / ".build/example-programs"
 IP = "127.128.1.1"
 TOUR = """color: blue
 color: green

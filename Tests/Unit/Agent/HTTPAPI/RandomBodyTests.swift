@@ -3,6 +3,7 @@ import Logging
 import Model
 import ProconsulRaft
 import ProconsulSubjectTestSupport
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulHTTPAPI
@@ -143,7 +144,7 @@ import Testing
 
   @Test(arguments: 1...4) func serversAgreeAndStartAgainWhateverIsSent(round: Int) throws {
     // The first seed leads to a long response.
-    let seed = round == 1 ? 9_074_278_594_511_155_432 : UInt64.random(in: 0...(.max))
+    let seed = round == 1 ? 9_074_278_594_511_155_432 : TestSeed.value &+ UInt64(round)
     print("round \(round), seed \(seed)")
     var bodies = RandomBodies(seed: seed)
     let client = try Client { $0.aclEnabled = true }

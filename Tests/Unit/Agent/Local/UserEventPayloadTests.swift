@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulLocalAgent
@@ -50,7 +51,7 @@ import Testing
   }
 
   @Test func randomBytesAreAnEventOrAnError() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let whole = UserEventPayload.encode(Self.event)
     for _ in 0..<5_000 {

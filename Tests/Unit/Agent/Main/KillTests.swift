@@ -1,5 +1,6 @@
 import Basics
 import Foundation
+import ProconsulTestSeed
 import Synchronization
 import Testing
 
@@ -9,7 +10,7 @@ import Testing
   private static let address = "127.87.3.1"
 
   @Test(.timeLimit(.minutes(3))) func acknowledgedWritesSurviveKilling() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     print("seed \(seed)")
     var random = SeededRandom(seed: seed)
     let folder = FileManager.default.temporaryDirectory.path + "/kill-\(UUID().uuidString)"

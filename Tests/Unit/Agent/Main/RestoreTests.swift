@@ -1,5 +1,7 @@
+import Basics
 import ConsulClient
 import Foundation
+import ProconsulTestSeed
 import Testing
 
 /// Archives too large for memory are written to disk as they arrive.
@@ -22,7 +24,8 @@ import Testing
     let client = try ConsulClient(
       ClientConfiguration(address: AgentAddress(endpoint: .host(Self.address, port: 8500))))
     try await wait(for: agent, client)
-    let values = (0..<60).map { _ in (0..<100_000).map { _ in UInt8.random(in: 0...255) } }
+    var random = SeededRandom(seed: TestSeed.value)
+    let values = (0..<60).map { _ in (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &random) } }
     for (number, value) in values.enumerated() { try await put("v/\(number)", value, client) }
     var archive: [UInt8] = []
     for try await piece in try await client.snapshots.save() { archive += piece }

@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import NIOCore
 import NIOHTTP1
@@ -14,7 +15,7 @@ final class TLSTests {
   private let authority: CertificateAuthority
 
   init() throws {
-    path = "/tmp/consul-client-\(getpid())-\(UInt64.random(in: 0 ... .max)).pem"
+    path = "/tmp/consul-client-\(getpid())-\(UUID()).pem"
     let template = CertificateTemplate(
       .authority(pathLengthMax: nil), subject: SubjectName(commonName: "CA"),
       validity: try Validity(from: Self.now - 100 * 86400, days: 200), usages: [.certificateSigning])

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulAuthentication
@@ -71,7 +72,7 @@ import Testing
   @Test func `Damaged responses are parsed or rejected`() {
     let text = Array(
       "<?xml version=\"1.0\"?><a b=\"c>\"><!-- d --><e/>f&#x41;<![CDATA[g]]><h i='j'>k&amp;</h ></a>\n".utf8)
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var state = seed
     func random(_ below: Int) -> Int {
       state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

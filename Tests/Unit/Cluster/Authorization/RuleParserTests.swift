@@ -93,7 +93,7 @@ import Testing
   }
 
   @Test(arguments: [UInt64(1), 2, 20_261_121])
-  func randomInputNeverCrashes(seed: UInt64) {
+  func randomInputIsRefusedOrGrantsOnlyWhatItNames(seed: UInt64) {
     let pieces = [
       "key", "service_prefix", "acl", " ", "\"\"", "\"a\"", "{", "}", "[", "]", "=", "policy", "intentions", "\"read\"",
       "\"write\"", "Rules", "<<E\n", "\nE\n", ",", ":", "5", "null", "é", "\\", "#",
@@ -103,8 +103,10 @@ import Testing
       let text = (0..<Int.random(in: 0..<24, using: &generator)).map { _ in
         pieces.randomElement(using: &generator) ?? ""
       }.joined()
-      _ = try? PolicyRules(text)
-      _ = try? PolicyRules("{" + text)
+      for rule in [text, "{" + text].flatMap({ (try? PolicyRules($0))?.rules ?? [] }) {
+        #expect(text.contains(rule.resource.rawValue), "\(text)")
+        #expect(text.contains(rule.level.rawValue), "\(text)")
+      }
     }
   }
 }

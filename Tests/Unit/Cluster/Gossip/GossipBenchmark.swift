@@ -1,5 +1,7 @@
+import Basics
 import Foundation
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
@@ -49,7 +51,7 @@ struct GossipBenchmark {
       core.received(alive(5, incarnation).message(.alive), from: GossipSimulation.address(2), now)
       _ = core.drain()
     }
-    var random = SystemRandomNumberGenerator()
+    var random = SeededRandom(seed: TestSeed.value)
     var codec = PacketCodec()
     measure("sealing 1 KiB with compression") { _ = try? codec.seal(old, checksum: true, using: &random) }
     codec.keyring = try GossipKeyring(keys: [[UInt8](repeating: 1, count: 32)])

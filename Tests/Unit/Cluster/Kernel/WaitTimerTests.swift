@@ -1,6 +1,8 @@
+import Basics
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulTestSeed
 import Synchronization
 import Testing
 
@@ -14,8 +16,9 @@ struct WaitTimerTests {
   @Test(arguments: [1, 1000, 999_999, 50_000_000, 300_000_000_000] as [Int64])
   func `A wait ends neither early nor more than a sixteenth late`(nanoseconds: Int64) {
     let asked = GoDuration(nanoseconds: nanoseconds)
+    var random = SeededRandom(seed: TestSeed.value)
     for _ in 1...1000 {
-      let now = NIODeadline.uptimeNanoseconds(.random(in: 0...1 << 50))
+      let now = NIODeadline.uptimeNanoseconds(.random(in: 0...1 << 50, using: &random))
       let wait = WaitTimer.deadline(BlockingTime.timeout(asked), after: now) - now
       #expect(wait.nanoseconds >= nanoseconds && wait <= BlockingTime.limit(asked))
     }

@@ -185,7 +185,7 @@ import Testing
 
   private final class Disks: Sendable {
     private let folder = FileManager.default.temporaryDirectory
-      .appending(path: "cluster-\(UInt64.random(in: 0...UInt64.max))")
+      .appending(path: "cluster-\(UUID())")
 
     deinit { try? FileManager.default.removeItem(at: folder) }
 

@@ -142,7 +142,7 @@ import Testing
     return bytes
   }
 
-  @Test(arguments: 0..<300 as Range<UInt64>) func randomBytesAreAnError(seed: UInt64) throws {
+  @Test(arguments: 0..<300 as Range<UInt64>) func aDamagedRequestIsRefusedOrCanBeSentOn(seed: UInt64) throws {
     var random = SeededRandom(seed: seed)
     let request = RaftRequest.appendEntries(
       AppendEntriesRequest(
@@ -155,7 +155,10 @@ import Testing
       bytes[Int.random(in: 0..<bytes.count, using: &random)] = .random(in: 0...255, using: &random)
     }
     for type in [RaftRequestType.appendEntries, .requestVote, .installSnapshot, .timeoutNow, .requestPreVote] {
-      _ = try? RaftRequest.decode(type, ByteBuffer(bytes: bytes))
+      if let read = try? RaftRequest.decode(type, ByteBuffer(bytes: bytes)) {
+        let sent = ByteBuffer(bytes: read.request.encoded(from: Self.from).dropFirst())
+        #expect(try RaftRequest.decode(type, sent).request == read.request, "seed \(seed)")
+      }
       _ = try? RaftResponse.decode(type, ByteBuffer(bytes: bytes))
     }
     var reader = RaftStreamReader()

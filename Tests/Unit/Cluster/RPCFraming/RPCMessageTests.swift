@@ -81,15 +81,23 @@ import Testing
     #expect(throws: MessageFramingError.self) { try decoder.next() }
   }
 
-  @Test(arguments: 0..<300 as Range<UInt64>) func randomBytesDoNoHarm(seed: UInt64) {
+  @Test(arguments: 0..<300 as Range<UInt64>) func randomBytesHaveTheSameOutcomeHoweverTheyArrive(seed: UInt64) {
     var random = SeededRandom(seed: seed)
-    var decoder = RPCMessageDecoder<RPCRequestHeader>(bodyBytesMax: 4096)
-    for _ in 0..<50 {
-      decoder.append(ByteBuffer(bytes: random.bytes(Int.random(in: 0...30, using: &random))))
-      do {
-        while try decoder.next() != nil {}
-      } catch { return }
+    let pieces = (0..<50).map { _ in random.bytes(Int.random(in: 0...30, using: &random)) }
+    func outcome(_ pieces: [[UInt8]]) -> (messages: Int, isRefused: Bool) {
+      var decoder = RPCMessageDecoder<RPCRequestHeader>(bodyBytesMax: 4096)
+      var messages = 0
+      for piece in pieces {
+        decoder.append(ByteBuffer(bytes: piece))
+        do {
+          while try decoder.next() != nil { messages += 1 }
+        } catch {
+          return (messages, true)
+        }
+      }
+      return (messages, false)
     }
+    #expect(outcome(pieces) == outcome([pieces.flatMap(\.self)]))
   }
 
   // MARK: Recorded connections

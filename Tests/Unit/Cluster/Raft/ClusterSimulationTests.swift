@@ -1,3 +1,4 @@
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulRaft
@@ -32,7 +33,7 @@ import Testing
   }
 
   @Test func aSeedReplaysExactly() throws {
-    for seed in UInt64(0)..<20 {
+    for seed in Seeds.range(defaultCount: 20) {
       var first = ClusterSimulation(seed: seed, plan: .init())
       try first.run()
       var second = ClusterSimulation(seed: seed, plan: .init())

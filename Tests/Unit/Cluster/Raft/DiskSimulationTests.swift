@@ -1,21 +1,25 @@
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 
 @Suite struct DiskSimulationTests {
+  /// For the long runs, which fill and check many bytes.
+  private static func seeds(_ count: UInt64) -> Range<UInt64> { Seeds.range(defaultCount: count, slowdown: 100) }
+
   @Test func acknowledgedEntriesSurviveEveryCrash() throws {
     var crashes = 0
-    for seed in Seeds.range(defaultCount: 500) {
+    for seed in Self.seeds(500) {
       var simulation = SingleServerSimulation(seed: seed, plan: .init())
       try simulation.run()
       crashes += simulation.crashCount
     }
-    print("crashes survived: \(crashes)")
+    #expect(crashes > 0)
   }
 
   @Test func acknowledgedEntriesSurviveFailingSyncsAndWrites() throws {
-    for seed in Seeds.range(defaultCount: 500) {
+    for seed in Self.seeds(500) {
       var plan = SingleServerSimulation.Plan()
       plan.faults.syncFailure = 20
       plan.faults.writeFailure = 10
@@ -34,7 +38,7 @@ import Testing
   }
 
   @Test func aServerWithoutFileDescriptorsRejectsWritesAndKeepsRunning() throws {
-    for seed in Seeds.range(defaultCount: 500) {
+    for seed in Self.seeds(500) {
       var plan = SingleServerSimulation.Plan()
       plan.faults.shortage = [20, 60, 150][Int(seed % 3)]
       var simulation = SingleServerSimulation(seed: seed, plan: plan)
@@ -53,7 +57,7 @@ import Testing
 
   /// A seed must always replay the same run: nothing may depend on time or on the order of a dictionary.
   @Test func aSeedReplaysExactly() throws {
-    for seed in UInt64(0)..<40 {
+    for seed in Self.seeds(40) {
       var plan = SingleServerSimulation.Plan()
       plan.faults.syncFailure = 20
       plan.faults.writeFailure = 10

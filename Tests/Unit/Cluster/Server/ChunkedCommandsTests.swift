@@ -2,6 +2,7 @@ import Model
 import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjectTestSupport
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulKernel
@@ -31,7 +32,7 @@ import Testing
   }
 
   @Test func piecesInAnyOrderAreOneCommand() {
-    var seed = UInt64.random(in: 0...(.max))
+    var seed = TestSeed.value
     print("seed \(seed)")
     for _ in 0..<200 {
       seed = seed &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -67,7 +68,7 @@ import Testing
   }
 
   @Test func placesThatMakeNoSenseAreNotTaken() {
-    let seed = UInt64.random(in: 0...(.max))
+    let seed = TestSeed.value
     print("seed \(seed)")
     var commands = ChunkedCommands()
     let places = [

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulSnapshotArchive
@@ -146,7 +147,7 @@ private func pack(_ state: [UInt8], _ change: (inout SnapshotArchiveMetadata) ->
   }
 
   @Test func damageIsAlwaysDetected() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let state = random.bytes(3000)
     let archive = try pack(state)
@@ -164,7 +165,7 @@ private func pack(_ state: [UInt8], _ change: (inout SnapshotArchiveMetadata) ->
   }
 
   @Test func randomTarStructuresAreReadOrRejected() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let whole = tar([("meta.json", "{}"), ("state.bin", "content"), ("SHA256SUMS", "x  y\n")])
     for _ in 0..<2_000 {

@@ -1,6 +1,7 @@
 import Basics
 import Foundation
 import Model
+import ProconsulTestSeed
 import ProconsulTestSupport
 import Testing
 
@@ -192,7 +193,7 @@ import Testing
 
   // MARK: Bytes from outside
 
-  @Test(arguments: [1, 2, 3, UInt64.random(in: .min ... .max)]) func noBytesAreTooOdd(seed: UInt64) throws {
+  @Test(arguments: [1, 2, 3, TestSeed.value]) func noBytesAreTooOdd(seed: UInt64) throws {
     var random = SeededRandom(seed: seed)
     var understood = 0
     for _ in 0..<4000 {

@@ -1,8 +1,10 @@
 import Basics
 import Crypto
 import CryptoExtras
+import ProconsulTestSeed
 import SwiftASN1
 import Testing
+import X509
 
 @testable import ProconsulCertificates
 
@@ -93,27 +95,41 @@ struct SigningRequestTests {
     #expect(throws: Never.self) { try SigningRequest(pem: changed.pem) }
   }
 
-  @Test func invalidInputIsRejectedWithoutCrashing() throws {
-    let seed = UInt64.random(in: 0 ... .max)
-    print("seed", seed)
-    var random = SeededRandom(seed: seed)
+  @Test func damageIsRefusedOrBreaksTheSignature() throws {
+    var random = SeededRandom(seed: TestSeed.value)
+    func damaged(_ original: [UInt8]) -> [UInt8] {
+      var bytes = original
+      for _ in 0..<Int.random(in: 1...4, using: &random) {
+        bytes[Int.random(in: bytes.indices, using: &random)] = UInt8.random(in: .min ... .max, using: &random)
+      }
+      if Bool.random(using: &random) { bytes.removeLast(Int.random(in: 0..<bytes.count, using: &random)) }
+      return bytes
+    }
     let key = try PrivateKey.generate(.p256)
     let template = CertificateTemplate(
       .leaf, subject: SubjectName(commonName: "x"), validity: try Validity(from: 1_800_000_000, days: 1), usages: [])
     let certificate = try CertificateAuthority.root(template, key: key).certificate
-    let originals = [certificate.der, try Self.request().der]
+    let request = try Self.request()
+    #expect(certificate.isSigned(by: certificate))
     for _ in 0..<400 {
-      for var der in originals {
-        for _ in 0..<Int.random(in: 1...4, using: &random) {
-          der[Int.random(in: der.indices, using: &random)] = UInt8.random(in: .min ... .max, using: &random)
+      for der in [damaged(certificate.der), damaged(request.der)] {
+        if let read = try? SignedCertificate(pem: PEMText.certificateText(der)) {
+          #expect(try SignedCertificate(pem: read.pem).names == read.names)
+          let isIntact = read.certificate.tbsCertificateBytes == certificate.certificate.tbsCertificateBytes
+          #expect(isIntact || !read.isSigned(by: certificate), "\(der)")
         }
-        if Bool.random(using: &random) { der.removeLast(Int.random(in: 0..<der.count, using: &random)) }
-        _ = try? SignedCertificate(pem: PEMText.certificateText(der)).names
-        _ = try? SigningRequest(pem: PEMText.requestText(der))
+        if let read = try? SigningRequest(pem: PEMText.requestText(der)) {
+          #expect(read.publicKey == request.publicKey, "\(der)")
+          #expect(read.names == request.names, "\(der)")
+          #expect(read.commonNames == request.commonNames, "\(der)")
+        }
       }
+      // Nothing protects the digits of a key, so damage may give another one.
       var text = Array(key.pem.utf8)
       text[Int.random(in: text.indices, using: &random)] = UInt8.random(in: .min ... .max, using: &random)
-      _ = try? PrivateKey(pem: String(decoding: text, as: UTF8.self))
+      if let read = try? PrivateKey(pem: String(decoding: text, as: UTF8.self)) {
+        #expect(try PrivateKey(pem: read.pem).publicKey == read.publicKey)
+      }
     }
   }
 }

@@ -185,9 +185,8 @@ func malformedBase64IsRefused(text: String) {
   private let decoderSeeds = UInt64(1)...4
 #endif
 
-/// Random bytes and mutated records must be decoded or refused, never crash.
 @Test(arguments: decoderSeeds)
-func decodersSurviveAnything(seed: UInt64) {
+func aDamagedRecordIsRefusedOrCanBeReadBack(seed: UInt64) throws {
   var generator = SeededRandom(seed: seed)
   var check = HealthCheck()
   check.output = "some output"
@@ -203,9 +202,11 @@ func decodersSurviveAnything(seed: UInt64) {
       characters[Int.random(in: 0..<characters.count, using: &generator)] = UInt8.random(in: 0...255, using: &generator)
     }
     bytes.removeLast(Int.random(in: 0..<bytes.count, using: &generator))
-    _ = try? HealthCheck(messagePack: bytes)
+    for read in [try? HealthCheck(messagePack: bytes), try? HealthCheck(json: characters)].compactMap(\.self) {
+      #expect(try HealthCheck(messagePack: read.messagePack).json == read.json)
+    }
+    // These only must not crash.
     _ = try? Dynamic(messagePackForTest: bytes)
-    _ = try? HealthCheck(json: characters)
     let filter = String(decoding: characters.prefix(Int.random(in: 0...60, using: &generator)), as: UTF8.self)
     _ = try? Filter<HealthCheck>(filter)
     _ = try? Pattern(filter)

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestSeed
 import Testing
 
 @testable import Model
@@ -60,7 +61,7 @@ import Testing
   }
 
   @Test func anyTextIsReadOrRefused() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let parts = [
       "${", "}", "$${", "\"", "(", ")", "match", "name.full", "1", "0.5", "+", "-", "*", "/", "%", "?", ":", "&&", "||",

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestSeed
 import Testing
 
 @testable import Model
@@ -111,7 +112,7 @@ import Testing
 
   @Test("no input that was changed at random does anything but be read or refused")
   func fuzz() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let valid = Self.instance.protobuf()
     for round in 0..<20_000 {

@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import Model
 import NIOCore
@@ -87,7 +88,7 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
 
   /// A named pipe and what is read from it until no process has it open any more.
   private func watchedPipe() throws -> (path: String, ended: PipeEnd) {
-    let path = "/tmp/proconsul-check-\(getpid())-\(UInt64.random(in: 0...UInt64.max))"
+    let path = "/tmp/proconsul-check-\(getpid())-\(UUID())"
     try #require(mkfifo(path, 0o600) == 0)
     let loop = group.next()
     let opened = loop.makePromise(of: Void.self)

@@ -26,7 +26,7 @@ struct TestCertificate {
     let alternatives = DER.sequence([DER.oid([85, 29, 17]), DER.value(4, DER.sequence(names))])
     let algorithm = DER.sequence([DER.oid([42, 134, 72, 206, 61, 4, 3, 2])])
     let body = DER.sequence([
-      DER.value(0xa0, DER.value(2, [2])), DER.value(2, [1 + UInt8.random(in: 0...100)]), algorithm,
+      DER.value(0xa0, DER.value(2, [2])), DER.value(2, [1] + key.publicKey.rawRepresentation.prefix(8)), algorithm,
       issuer?.subject ?? subject,
       DER.sequence([DER.value(24, Array(validity.0.utf8)), DER.value(24, Array(validity.1.utf8))]), subject,
       Array(key.publicKey.derRepresentation),

@@ -1,11 +1,12 @@
 import Basics
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulDNS
 
 @Suite("DNS messages under fuzzing")
 struct DNSFuzzTests {
-  static let seeds: [UInt64] = [1, 2, 3, UInt64.random(in: .min ... .max)]
+  static let seeds: [UInt64] = [1, 2, 3, TestSeed.value]
 
   private static func randomName(using random: inout SeededRandom) -> DNSName {
     let words: [[UInt8]] = [

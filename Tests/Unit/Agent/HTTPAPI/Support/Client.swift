@@ -54,7 +54,8 @@ final class Client {
     }
     gate = Gate(
       api: API(
-        backend: backend, resolver: resolver, control: control, local: local, settings: settings, logger: logger))
+        backend: backend, resolver: resolver, control: control, local: local, settings: settings, logger: logger,
+        leaves: LeafCertificates(backend: backend, on: loop, logger: logger)))
     resources = LoopResources(loop: loop)
     connections = LoopConnections(loop: loop, handler: APIHandler(gate, resources))
     channel = try Self.open(connections, gate, loop)

@@ -63,7 +63,7 @@ import Testing
     #expect(read > 0)
   }
 
-  @Test func randomBytesNeverCrash() throws {
+  @Test func randomBytesDoNotPassForEncryptedMessages() throws {
     var codec = PacketCodec()
     codec.keyring = try GossipKeyring(keys: [[UInt8](repeating: 1, count: 16)])
     for seed in Self.seeds {
@@ -72,9 +72,10 @@ import Testing
       let bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &random) }
       _ = MessageDecoder(bytes)
       _ = try? SerfMessage(bytes)
-      _ = try? codec.open(bytes)
-      _ = try? codec.openStream(bytes, fromOpener: true)
-      _ = try? bytes.withBytes { (bytes) throws(GossipError) in try LZW.decompress(bytes, limit: 1 << 16) }
+      #expect(throws: GossipError.self, "seed \(seed)") { try codec.open(bytes) }
+      #expect((try? codec.openStream(bytes, fromOpener: true)) == nil, "seed \(seed)")
+      let expanded = try? bytes.withBytes { (bytes) throws(GossipError) in try LZW.decompress(bytes, limit: 1 << 16) }
+      #expect(expanded?.count ?? 0 <= 1 << 16, "seed \(seed)")
     }
   }
 }

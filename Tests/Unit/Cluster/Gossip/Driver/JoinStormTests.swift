@@ -1,6 +1,8 @@
+import Basics
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
@@ -84,7 +86,7 @@ import Testing
       let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       channels.append(try await bootstrap.connect(host: "127.61.40.1", port: 8301).get())
     }
-    var random = SystemRandomNumberGenerator()
+    var random = SeededRandom(seed: TestSeed.value)
     for (number, channel) in channels.enumerated() {
       let bytes = try PacketCodec().sealStream(
         StreamMessage.pushPull(request(number).state).encoded, opens: true, using: &random)

@@ -4,7 +4,7 @@ import Testing
 @testable import ProconsulGossip
 
 @Suite struct SnapshotFileTests {
-  private let folder = NSTemporaryDirectory() + "snapshot-file-\(UInt64.random(in: 0 ... .max))"
+  private let folder = NSTemporaryDirectory() + "snapshot-file-\(UUID())"
   private var path: String { folder + "/local.snapshot" }
 
   private func text() throws -> String { String(decoding: try SnapshotFile.read(path), as: UTF8.self) }

@@ -71,13 +71,15 @@ import Testing
     #expect(rest == nil)
   }
 
-  @Test func damagedFilesNeverCrash() {
+  @Test func whatIsReadFromADamagedFileSurvivesItsRewriting() {
     for seed in UInt64(0)..<200 {
       var random = SeededRandom(seed: seed)
       var text = Array(
         "alive: a 10.0.0.1:8301\nclock: 7\nnot-alive: a\nevent-clock: 18446744073709551615\nleave\n".utf8)
       for _ in 0..<5 { text[Int.random(in: text.indices, using: &random)] = UInt8.random(in: 0...255, using: &random) }
-      _ = SerfSnapshot(text, rejoinsAfterLeave: seed % 2 == 0)
+      let read = SerfSnapshot(text, rejoinsAfterLeave: seed % 2 == 0)
+      #expect(SerfSnapshot(read.text, rejoinsAfterLeave: false).text == read.text, "seed \(seed)")
+      #expect(read.alive.count <= 1, "seed \(seed)")
     }
   }
 }

@@ -1,11 +1,12 @@
 import Basics
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
 
 @Suite struct ClusterTests {
-  static let seeds = UInt64(0)..<6
+  static let seeds = Seeds.range(defaultCount: 6)
 
   @Test(arguments: seeds) func allMembersLearnOfEachOther(_ seed: UInt64) throws {
     let simulation = GossipSimulation(seed: seed)
@@ -47,7 +48,7 @@ import Testing
     #expect(time <= .seconds(40), "seed \(seed)")
   }
 
-  @Test(arguments: UInt64(0)..<4) func nobodyIsDeclaredDeadUnderModestLoss(_ seed: UInt64) throws {
+  @Test(arguments: Seeds.range(defaultCount: 4)) func nobodyIsDeclaredDeadUnderModestLoss(_ seed: UInt64) throws {
     let simulation = GossipSimulation(seed: seed)
     simulation.faults = .init(loss: 0.10, duplication: 0.05, delay: .milliseconds(1)...(.milliseconds(100)))
     try simulation.addCluster(12)

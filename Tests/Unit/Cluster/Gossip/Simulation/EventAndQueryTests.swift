@@ -1,10 +1,11 @@
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
 
 @Suite struct EventAndQueryTests {
-  @Test(arguments: UInt64(0)..<4) func everyMemberHearsAnEventOnce(_ seed: UInt64) throws {
+  @Test(arguments: Seeds.range(defaultCount: 4)) func everyMemberHearsAnEventOnce(_ seed: UInt64) throws {
     let simulation = GossipSimulation(seed: seed)
     simulation.faults = .init(loss: 0.10, duplication: 0.20, delay: .milliseconds(1)...(.milliseconds(300)))
     try simulation.addCluster(10)

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
@@ -17,7 +18,7 @@ import Testing
     simulation.hosts[0].events.compactMap { if case .flapped(let member) = $0 { member.name } else { nil } }
   }
 
-  @Test(arguments: UInt64(0)..<4) func theLogSaysEverythingOfAFailureOnce(_ seed: UInt64) throws {
+  @Test(arguments: Seeds.range(defaultCount: 4)) func theLogSaysEverythingOfAFailureOnce(_ seed: UInt64) throws {
     let simulation = GossipSimulation(seed: seed)
     try simulation.addCluster(3)
     _ = try #require(simulation.run(.seconds(20)) { simulation.isWhole() }, "seed \(seed)")

@@ -1,5 +1,6 @@
 import Foundation
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulGossip
@@ -34,7 +35,8 @@ import Testing
       event: event, falseDeaths: falseDeaths, datagrams: simulation.datagramCount)
   }
 
-  @Test(arguments: [UInt64(1), 2, 3]) func twoHundredMembersLearnOfADeathAndOfAnEventInTime(_ seed: UInt64) throws {
+  @Test(arguments: Seeds.range(defaultCount: 4))
+  func twoHundredMembersLearnOfADeathAndOfAnEventInTime(_ seed: UInt64) throws {
     let figures = try Self.measure(200, seed: seed, loss: 0.01)
     // A message is sent to three members every 200 ms: it reaches all after about log4(n) rounds.
     #expect(figures.event <= .seconds(3))

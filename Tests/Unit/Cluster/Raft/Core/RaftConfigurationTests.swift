@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulRaft
@@ -50,7 +51,7 @@ import Testing
   }
 
   @Test func noInputCrashesTheDecoder() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     for _ in 0..<20_000 {
       var bytes = three.encoded()

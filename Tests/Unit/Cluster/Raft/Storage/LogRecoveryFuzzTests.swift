@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulRaft
@@ -74,7 +75,7 @@ import Testing
   }
 
   @Test func damagedLogsAreReadUpToATornEndOrReportedWithTheFile() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     var refused = 0
     var accepted = 0
@@ -113,25 +114,25 @@ import Testing
     #expect(refused > 0 && accepted > 0, "seed \(seed)")
   }
 
-  @Test func noBytesCrashTheRecordParser() {
-    let seed = UInt64.random(in: 0...UInt64.max)
+  @Test func randomBytesPassForNoRecordAndNoFile() {
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     for _ in 0..<20_000 {
       var bytes = (0..<Int.random(in: 0..<200, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
       if bytes.count > 4 { bytes.replaceSubrange(1..<4, with: [0, 0, 0]) }
       bytes.withUnsafeBytes { buffer in
         for position in [-1, 0, 1, 8, 100] {
-          _ = LogRecord.parse(buffer, at: position, salt: 1)
+          #expect(LogRecord.parse(buffer, at: position, salt: 1) == nil, "seed \(seed)")
         }
-        _ = try? LogSegment.Header(decoding: buffer, file: "x")
-        _ = try? FileTermStorage.decode(buffer, path: "x")
-        _ = try? SnapshotMetadata(decoding: buffer, name: "x", path: "x")
+        #expect((try? LogSegment.Header(decoding: buffer, file: "x")) == nil, "seed \(seed)")
+        #expect((try? FileTermStorage.decode(buffer, path: "x")) == nil, "seed \(seed)")
+        #expect((try? SnapshotMetadata(decoding: buffer, name: "x", path: "x")) == nil, "seed \(seed)")
       }
     }
   }
 
   @Test func mutatedTermFilesAndSnapshotMetadataAreErrors() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var random = SeededRandom(seed: seed)
     let metadata = SnapshotMetadata(
       position: SnapshotPosition(

@@ -2,6 +2,7 @@ import Foundation
 import Model
 import ProconsulAuthorization
 import ProconsulCertificates
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulKernel
@@ -168,7 +169,7 @@ import Testing
   }
 
   @Test func damagedRequestsAreRefused() throws {
-    let seed = UInt64.random(in: 0...UInt64.max)
+    let seed = TestSeed.value
     var state = seed
     func random(_ below: Int) -> Int {
       state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

@@ -1,20 +1,4 @@
-import Glibc
-
 @testable import ProconsulRaft
-
-/// The seeds of a simulation: `SIMULATION_SEED=n` replays one, `SIMULATION_SEEDS=n` sets their number, and `SIMULATION_FIRST=n`
-/// the first one.
-enum Seeds {
-  static func range(defaultCount: Int) -> Range<UInt64> {
-    if let seed = number("SIMULATION_SEED") { return seed..<seed &+ 1 }
-    let first = number("SIMULATION_FIRST") ?? 0
-    return first..<first &+ (number("SIMULATION_SEEDS") ?? UInt64(defaultCount))
-  }
-
-  private static func number(_ name: String) -> UInt64? {
-    getenv(name).flatMap { UInt64(String(cString: $0)) }
-  }
-}
 
 /// A violation found by a simulation.
 struct Violation: Error, CustomStringConvertible {

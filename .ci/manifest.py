@@ -1,0 +1,33 @@
+"""The targets of Package.swift."""
+import json
+import os
+import subprocess
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parent.parent
+
+
+class Target(NamedTuple):
+    path: str
+    is_test: bool
+    is_sanitized: bool
+    # The names of targets, and of other packages' products.
+    dependencies: set[str]
+
+    def files(self) -> list[Path]:
+        return list((ROOT / self.path).rglob("*.swift"))
+
+
+def targets(**variables: str) -> dict[str, Target]:
+    """By name, with these variables in the manifest's environment."""
+    command = ["swift", "package", "--scratch-path", ".build-lint", "dump-package"]
+    # SwiftPM keeps the result only for the same environment.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("MAKE", "MFLAGS"))} | variables
+    found = json.loads(subprocess.check_output(command, cwd=ROOT, env=environment))["targets"]
+    return {
+        target["name"]: Target(
+            target["path"], target["type"] == "test", "-sanitize=address" in json.dumps(target["settings"]),
+            {next(iter(dependency.values()))[0] for dependency in target["dependencies"]})
+        for target in found
+    }

@@ -1,0 +1,30 @@
+import Glibc
+
+/// The seed of the tests that make random choices. It is the same in every run, so that a change never fails because of an older
+/// bug. `make search` sets `TEST_SEED` to other numbers.
+package enum TestSeed {
+  package static let value = number(in: "TEST_SEED") ?? 0
+}
+
+/// The seeds of a simulation: `SIMULATION_SEED=n` replays one, `SIMULATION_SEEDS=n` sets their number, and `SIMULATION_FIRST=n`
+/// the first one.
+package enum Seeds {
+  /// - Parameter slowdown: how many times longer a seed takes without optimisation. `make test` runs so many times fewer seeds than
+  ///   `make simulation`.
+  package static func range(defaultCount: UInt64, slowdown: UInt64 = 10) -> Range<UInt64> {
+    if let seed = number(in: "SIMULATION_SEED") { return seed..<seed &+ 1 }
+    #if OPTIMISED
+      let count = defaultCount
+    #else
+      let count = (defaultCount + slowdown - 1) / slowdown
+    #endif
+    let first = number(in: "SIMULATION_FIRST") ?? 0
+    return first..<first &+ (number(in: "SIMULATION_SEEDS") ?? count)
+  }
+}
+
+private func number(in variable: String) -> UInt64? {
+  guard let text = getenv(variable).map({ String(cString: $0) }) else { return nil }
+  guard let number = UInt64(text) else { preconditionFailure("\(variable) is not a number: \(text)") }
+  return number
+}
