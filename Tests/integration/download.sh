@@ -43,7 +43,8 @@ if [ ! -x "$folder/consul" ]; then
 fi
 
 # Programs that Debian lacks. Its own Prometheus is built without service discovery through Consul.
-packages=(coredns etcd kubernetes-{client,node,server}=1.34 kubernetes-helm nomad=1.11 prometheus=2.34 terraform=1.15 traefik=3.7 vault=2.0)
+packages=(actionlint coredns etcd kubernetes-{client,node,server}=1.34 kubernetes-helm
+  nomad=1.11 prometheus=2.34 terraform=1.15 traefik=3.7 vault=2.0)
 folder=$(realpath "$project/.build")/conda
 if ! command -v micromamba > /dev/null; then
   echo "micromamba is not installed, so the tests with these programs cannot run: ${packages[*]}" >&2

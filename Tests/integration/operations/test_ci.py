@@ -1,0 +1,52 @@
+"""The scripts that decide what is tested, and the workflow for GitHub Actions."""
+import importlib
+import subprocess
+
+import pytest
+import yaml
+from harness import PROJECT, conda_program
+
+WORKFLOW = PROJECT / ".github/workflows/ci.yml"
+
+
+@pytest.fixture
+def script(monkeypatch):
+    monkeypatch.syspath_prepend(PROJECT / ".ci")
+    return importlib.import_module
+
+
+def test_actionlint_accepts_the_workflow_that_runs_all_stages():
+    done = subprocess.run([conda_program("actionlint"), WORKFLOW], cwd=PROJECT, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    last_step = yaml.safe_load(WORKFLOW.read_text())["jobs"]["all"]["steps"][-1]
+    assert last_step["run"].splitlines()[-1] == ".ci/run"
+
+
+@pytest.mark.parametrize(("file", "expected"), [
+    ("Sources/Store/Tree.swift", ["ServerTests", "StoreTests"]),
+    ("Sources/Server/Node.swift", ["ServerTests"]),
+    ("Sources/ServerTools/Tool.swift", []),
+    ("Tests/Store/TreeTests.swift", ["StoreTests"]),
+    ("Sources/Agent/Main/Agent.swift", ["ProconsulAgentTests"]),
+    ("Package.swift", ["ServerTests", "StoreTests"]),
+    ("docs/README.md", []),
+])
+def test_an_edit_selects_the_tests_that_depend_on_it(script, file, expected):
+    modules = {"Store": ("Sources/Store", []), "Server": ("Sources/Server", ["Store"]), "Agent": ("Sources/Agent/Main", ["Server"]),
+               "StoreTests": ("Tests/Store", ["Store"]), "ServerTests": ("Tests/Server", ["Server"]),
+               "ProconsulAgentTests": ("Tests/Agent", ["Agent"])}
+    package = {name: script("manifest").Target(path, name.endswith("Tests"), False, set(imports)) for name, (path, imports) in modules.items()}
+    assert script("check").affected_tests([file], package) == expected
+
+
+@pytest.mark.parametrize(("text", "is_refused"), [
+    ("let seed = UInt64.random(in: 0...(.max))", True),
+    ("let name = names.randomElement()", True),
+    ("var random = SystemRandomNumberGenerator()", True),
+    ("let size = Int.random(\n  in: 0..<count(of: a), using: &random)", False),
+    ("let id = Identifier.random()", False),
+    ("  @Test func rejects() {\n    _ = try? Key(text)\n  }\n  func other() {\n    #expect(true)\n  }", True),
+    ("  @Test func rejects() {\n    _ = try? Key(text)\n    #expect(log.isEmpty)\n  }", False),
+])
+def test_the_linter_refuses_tests_without_a_seed_or_a_result(script, text, is_refused):
+    assert bool(list(script("check_tests").problems(text))) == is_refused
