@@ -41,8 +41,14 @@ build: sources
 	.ci/swift release --product proconsul
 
 # Without optimisation: for a first look and for trying a change.
-quick: sources
+quick:
+	@.ci/link-cache
+	@$(MAKE) --no-print-directory --jobs=2 sources .build/quick
 	.ci/swift quick --product proconsul
+
+# A new clone fetches and begins to compile its dependencies while apt runs. If that fails for want of a package, the build repeats it.
+.build/quick:
+	-.ci/swift quick --target CCryptoBoringSSL
 
 ifeq ($(wildcard $(BINARY)),)
 run: quick

@@ -64,6 +64,7 @@ def tests_pass(files: list[str]) -> bool:
         return True
     modules = affected_tests(files, targets(PROCONSUL_VARIANT="quick"))
     print("Compiling, and then running:", " ".join(modules) or "no unit tests", flush=True)
+    # Asked for the bundle alone, SwiftPM would bring its modules up to date one after the other.
     if not is_clean([".ci/swift", "quick", "--build-tests"]):
         return False
     return not modules or subprocess.run([".ci/unit_tests.py", BUNDLE, *modules], cwd=ROOT, check=False).returncode == 0
