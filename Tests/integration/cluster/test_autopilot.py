@@ -19,10 +19,12 @@ def voters(agent):
 
 
 def server(stack, binary, number, name, config):
-    """One more server for the cluster of 127.1.1.1."""
-    agent = Agent(binary, f"127.1.{number}.1", {"bootstrap_expect": 0, **config}, mode="server", name=name, join=["127.1.1.1"])
-    stack.callback(agent.close)
-    return agent.start()
+    """One more server for a `Cluster` of three.
+
+    It is told of all three: killed in its first half second, it has not yet recorded any member, and the one it knew may be dead.
+    """
+    join = [f"127.1.{first}.1" for first in (1, 2, 3)]
+    return stack.enter_context(Agent(binary, f"127.1.{number}.1", {"bootstrap_expect": 0, **config}, mode="server", name=name, join=join))
 
 
 @contextlib.contextmanager
