@@ -25,12 +25,13 @@ let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 /// Modules that run once or rarely, and leave the heavy work to others.
 let cold: Set = [
   "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorities", "ProconsulCertificates",
-  "ProconsulCloudJoin", "ProconsulClusterTests", "ProconsulTestSupport",
+  "ProconsulCloudJoin", "ProconsulClusterTests", "ProconsulOutbound", "ProconsulProcesses", "ProconsulTestSupport",
 ]
 
 /// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
 let memorySafe: Set = [
   "Model", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulHCL", "ProconsulJWT", "ProconsulMeshRules",
+  "ProconsulOutbound",
   "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS", "TransportSecurity",
 ]
 
@@ -162,6 +163,10 @@ let support: [Target] = [
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
+  module("ProconsulOutbound", at: "Sources/Support/Outbound", ["Basics", "ProconsulCodec"]),
+  module(
+    "ProconsulProcesses", at: "Sources/Support/Processes",
+    ["Basics", "ProconsulCodec", "ProconsulFileDescriptors", "ProconsulFiles", "Subprocess", "SystemPackage"]),
   .systemLibrary(name: "ProconsulLibYAML", path: "Sources/Support/LibYAML", providers: [.apt(["libyaml-dev"])]),
   .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
 ]
@@ -186,7 +191,7 @@ let cluster: [Target] = [
   module("ProconsulAuthorization", at: "Sources/Cluster/Authorization", ["Basics", "Model", "ProconsulHCL"]),
   module(
     "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
-    ["Basics", "Crypto", "Model", "ProconsulAuthorization", "ProconsulJWT", "X509"]),
+    ["Basics", "Crypto", "Model", "ProconsulAuthorization", "ProconsulJWT", "ProconsulOutbound", "X509"]),
   module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model", "ProconsulCodec"]),
   module(
     "ProconsulKernel", at: "Sources/Cluster/Kernel",
@@ -204,8 +209,8 @@ let cluster: [Target] = [
     "ProconsulServer", at: "Sources/Cluster/Server",
     [
       "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft", "ProconsulSnapshotArchive",
-      "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulRaft",
+      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
     ]),
   module(
     "ProconsulRPC", at: "Sources/Cluster/RPC",
@@ -224,8 +229,8 @@ let subjects: [Target] = [
     [
       "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
       "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulGRPC", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore",
-      "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulRaft", "ProconsulRoutes",
+      "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
     ])
 ]
 
@@ -240,7 +245,7 @@ let mesh: [Target] = [
     "ProconsulAuthorities", at: "Sources/Mesh/Authorities",
     [
       "Basics", "Crypto", "Logging", "Model", "ProconsulAuthentication", "ProconsulCertificates", "ProconsulFiles",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulSubjects",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulSubjects",
     ]),
   module("ProconsulEnvoyMessages", at: "Sources/Mesh/EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
   module(
@@ -268,7 +273,7 @@ let mesh: [Target] = [
 let agent: [Target] = [
   module(
     "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin",
-    ["Basics", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulLibYAML"]),
+    ["Basics", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulLibYAML", "ProconsulOutbound"]),
   module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
     [
@@ -279,8 +284,8 @@ let agent: [Target] = [
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
-      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulGRPC", "Subprocess", "SystemPackage",
-      "TransportSecurity",
+      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulProcesses", "Subprocess",
+      "SystemPackage", "TransportSecurity",
     ]),
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
@@ -299,7 +304,7 @@ let agent: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
       "ProconsulHCL", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulMeshRules",
-      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulSubjects", "ProconsulTelemetry",
+      "ProconsulOutbound", "ProconsulProxySpec", "ProconsulRoutes", "ProconsulSubjects", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
@@ -308,11 +313,11 @@ let agent: [Target] = [
       "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
       "ProconsulAuthorization", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
-      "ProconsulGRPC",
-      "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
-      "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
-      "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
-      "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
+      "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel",
+      "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulProcesses",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
+      "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess",
+      "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -350,12 +355,11 @@ let commandLine: [Target] = [
     "ProconsulCLI", at: "Sources/CLI",
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOPosix", "ProconsulAgent",
-      "ProconsulAgentConfiguration",
-      "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulFiles", "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
-      "ProconsulMeshRules",
-      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSubjects",
-      "ProconsulTelemetry", "Subprocess", "SystemPackage",
+      "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates",
+      "ProconsulDataPlane", "ProconsulFiles", "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel",
+      "ProconsulKubernetes", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulProcesses", "ProconsulProxySpec",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry",
+      "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -397,6 +401,7 @@ let unitTests: [Target] = [
   tests("BasicsTests", at: "Tests/Unit/Support/Basics", ["Basics"]),
   tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
   tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles"]),
+  tests("ProconsulOutboundTests", at: "Tests/Unit/Support/Outbound", ["ProconsulOutbound"]),
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
   tests("ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry", ["Model", "ProconsulTelemetry"]),
   tests(
@@ -432,7 +437,10 @@ let unitTests: [Target] = [
     ["Basics", "Model", "ProconsulAuthorization", "ProconsulHCL"]),
   tests(
     "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
-    ["Crypto", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulJWTTestSupport", "X509"]),
+    [
+      "Crypto", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulJWTTestSupport", "ProconsulOutbound",
+      "X509",
+    ]),
   tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
   tests(
     "ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel",
@@ -441,8 +449,8 @@ let unitTests: [Target] = [
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulRaft",
-      "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
+      "ProconsulCertificates", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound",
+      "ProconsulRaft", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulServerTests", at: "Tests/Unit/Cluster/Server",
@@ -462,7 +470,10 @@ let unitTests: [Target] = [
     ]),
   tests(
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",
-    ["Model", "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulMeshRules", "ProconsulSubjects"]),
+    [
+      "Model", "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulMeshRules", "ProconsulOutbound",
+      "ProconsulSubjects",
+    ]),
   tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
@@ -493,7 +504,7 @@ let unitTests: [Target] = [
     ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),
   tests(
     "ProconsulCloudJoinTests", at: "Tests/Unit/Agent/CloudJoin",
-    ["Model", "ProconsulAuthentication", "ProconsulCloudJoin"]),
+    ["Model", "ProconsulAuthentication", "ProconsulCloudJoin", "ProconsulOutbound"]),
   tests(
     "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
     [

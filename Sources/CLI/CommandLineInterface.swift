@@ -17,6 +17,8 @@ import ProconsulTelemetry
 package enum CommandLineInterface {
   /// Runs the command given on the command line and exits with its exit code.
   package static func main() async -> Never {
+    // A closed socket, pipe or log is an error of one write. `Console` decides whether it ends the process.
+    signal(SIGPIPE, SIG_IGN)
     let code = await run(arguments: words(), environment: .ofProcess(), console: .standard)
     LogOutput.flush()
     exit(code)

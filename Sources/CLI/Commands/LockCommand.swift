@@ -29,8 +29,9 @@ enum LockCommand {
 
             $ consul lock service/backup/lock ./backup.sh
 
-        If the lock is lost, or this command is interrupted, the program receives SIGTERM, and SIGKILL five seconds
-        later. Its environment contains CONSUL_LOCK_HELD=true. The token needs write access to the prefix.
+        If the lock is lost, or this command is interrupted, the program and all that it has started receive SIGTERM,
+        and SIGKILL five seconds later. Its environment contains CONSUL_LOCK_HELD=true. The token needs write access to
+        the prefix.
         """,
       clientFlags: ClientFlags.query,
       flags: [
@@ -67,10 +68,12 @@ enum LockCommand {
       invocation[limit] == 1
       ? DistributedLock(client: client, key: prefix + "/.lock", settings: settings)
       : DistributedSemaphore(client: client, prefix: prefix, limit: invocation[limit], settings: settings)
-    let child = ChildProcess(
+    var child = ChildProcess(
       words: words, shell: invocation[shell] ? invocation.environment.shell : nil,
       environment: ["CONSUL_LOCK_HELD": "true"])
-    return try await Interrupts.cancelling {
+    // Nothing of it may run on beside the next holder.
+    child.program.endsDaemons = true
+    return try await Interrupts.cancelling { [child] in
       try await LockedRun(
         exclusion: exclusion, child: child, input: invocation[passInput] ? .inherited : .none,
         console: invocation.console, isVerbose: invocation[verbose], reportsFailure: invocation[childExitCode]

@@ -1,7 +1,5 @@
-import Glibc
-import Model
+import ProconsulProcesses
 import Subprocess
-import SystemPackage
 
 /// A program started for the user, with the terminal for its output and the environment that the user's shell would provide.
 struct ChildProcess: Sendable {
@@ -35,46 +33,30 @@ struct ChildProcess: Sendable {
     ]
   }
 
-  let executable: String
-  let arguments: [String]
-  /// Added to the environment of this process.
-  var environment: [String: String]
-
-  /// The grace period between `SIGTERM` and `SIGKILL`.
-  private static let grace = Duration.seconds(5)
+  private let executable: String
+  var program: ChildProgram
 
   /// - Parameters:
   ///   - words: the program with its arguments, or the words of a shell command.
   ///   - shell: runs the words, joined by spaces, as a command; nil to start the program directly.
+  ///   - environment: is added to that of this process.
   init(words: [String], shell: String?, environment: [String: String] = [:]) {
-    self.environment = environment
-    if let shell {
-      executable = shell
-      arguments = ["-c", words.joined(separator: " ")]
-    } else {
-      executable = words.first ?? ""
-      arguments = Array(words.dropFirst())
-    }
+    executable = shell ?? words.first ?? ""
+    program = ChildProgram(shell.map { [$0, "-c", words.joined(separator: " ")] } ?? words)
+    program.variables = environment
   }
 
-  /// Runs the program until it exits. If the task is cancelled, the program is terminated, and killed after a grace period.
+  /// Runs the program until it exits. If the task is cancelled, the program and its descendants are terminated, and killed after
+  /// a grace period.
   func run(input: Input) async -> Outcome {
-    var platform = PlatformOptions()
-    platform.teardownSequence = [.send(signal: .terminate, allowedDurationToNextStep: Self.grace)]
-    let configuration = Configuration(
-      executable: executable.contains("/") ? .path(FilePath(executable)) : .name(executable),
-      // The library copies them as C strings.
-      arguments: Arguments(arguments.map { $0.wireBytes + [0] }),
-      environment: .inherit.updating(
-        Dictionary(uniqueKeysWithValues: environment.map { (Subprocess.Environment.Key(stringLiteral: $0), $1) })),
-      platformOptions: platform)
     do {
-      let status =
+      let status = try await program.run { configuration, began in
         switch input {
-        case .none: try await Self.start(configuration, input: .none)
-        case .inherited: try await Self.start(configuration, input: .currentStandardInput)
-        case .bytes(let bytes): try await Self.start(configuration, writing: bytes)
+        case .none: try await Self.start(configuration, input: .none, began)
+        case .inherited: try await Self.start(configuration, input: .currentStandardInput, began)
+        case .bytes(let bytes): try await Self.start(configuration, writing: bytes, began)
         }
+      }
       return switch status {
       case .exited(let code): .exited(code)
       case .signaled(let number): .signaled(number)
@@ -85,23 +67,23 @@ struct ChildProcess: Sendable {
   }
 
   private static func start(
-    _ configuration: Configuration, input: some InputProtocol
+    _ configuration: Configuration, input: some InputProtocol, _ began: ChildProgram.Began
   ) async throws -> TerminationStatus {
-    try await Subprocess.run(
-      configuration, input: input, output: .currentStandardOutput, error: .currentStandardError
-    ).terminationStatus
+    try await Subprocess.run(configuration, input: input, output: .currentStandardOutput, error: .currentStandardError)
+    {
+      began($0.processIdentifier)
+    }.terminationStatus
   }
 
-  /// The program may not read all of its input, which is not an error. The library's own input types would kill this process in
-  /// that case, so the input is written here.
-  private static func start(_ configuration: Configuration, writing bytes: [UInt8]) async throws -> TerminationStatus {
-    // The network layer ignores the signal too, but only once it has opened a socket.
-    signal(SIGPIPE, SIG_IGN)
-    return try await Subprocess.run(
+  /// The program may not read all of its input, which the library's own input types take for an error.
+  private static func start(
+    _ configuration: Configuration, writing bytes: [UInt8], _ began: ChildProgram.Began
+  ) async throws -> TerminationStatus {
+    try await Subprocess.run(
       configuration, input: .inputWriter, output: .currentStandardOutput, error: .currentStandardError
     ) { execution in
-      _ = try? await execution.standardInputWriter.write(bytes)
-      try? await execution.standardInputWriter.finish()
+      began(execution.processIdentifier)
+      await ChildProgram.write(bytes, to: execution.standardInputWriter)
     }.terminationStatus
   }
 

@@ -35,8 +35,6 @@ struct Console: Sendable {
     write(stream, (text.printable(lineBreaks: true, tabs: true) + "\n").wireBytes)
   }
 
-  /// Writes to a standard stream. If the reader is gone (`… | head -1`), the process exits like other tools do, although the
-  /// network layer ignores SIGPIPE.
   private static func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
     var rest = bytes[...]
     while !rest.isEmpty {
@@ -47,9 +45,7 @@ struct Console: Sendable {
         var poller = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
         poll(&poller, 1, -1)
       } else if written < 0 && errno == EPIPE {
-        signal(SIGPIPE, SIG_DFL)
-        raise(SIGPIPE)
-        return
+        return Interrupts.outputClosed()
       } else if written < 0 && errno != EINTR {
         return
       }

@@ -10,27 +10,23 @@ import Model
 import ProconsulAuthentication
 import ProconsulKernel
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// Creates the providers `vault` and `aws-pca`.
 package struct ExternalAuthorities: ExternalCAProviders {
-  package typealias VaultTransport = @Sendable (VaultOptions.TLS) -> any ProviderTransport
-
   private let machine: Machine
   private let ownConfig: DynamicMap
-  private let vaultTransport: VaultTransport
 
   /// - Parameters:
   ///   - ownConfig: `connect.ca_config` of this server.
   ///   - variables: its environment.
-  ///   - transport: reaches clouds and their metadata services.
+  ///   - transport: reaches Vault, clouds and their metadata services.
   package init(
-    ownConfig: DynamicMap, variables: [String: String], transport: any ProviderTransport,
-    vaultTransport: @escaping VaultTransport
+    ownConfig: DynamicMap, variables: [String: String], transport: any ProviderTransport
   ) {
     machine = Machine(variables: variables, transport: transport)
     self.ownConfig = ownConfig
-    self.vaultTransport = vaultTransport
   }
 
   package func make(_ context: CAProviderContext) throws -> any CAProvider {
@@ -40,8 +36,7 @@ package struct ExternalAuthorities: ExternalCAProviders {
         return PrivateCAProvider(try PrivateCAOptions(config), context, api: PrivateCAAPI(machine))
       }
       let options = try VaultOptions(config, isPrimary: context.isPrimary)
-      let api = VaultAPI(
-        address: options.address, transport: vaultTransport(options.tls), secrets: VaultSecrets.all(in: config))
+      let api = try VaultAPI(options, on: machine, secrets: VaultSecrets.all(in: config))
       let login = VaultLogin(machine: machine, files: CredentialFiles(named: ownFiles(sentTo: options.address)))
       return VaultProvider(options, context, session: VaultSession(api, options, login: login))
     } catch {

@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulAuthentication
 import ProconsulFiles
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// The server's environment and network, from which it learns its identity in a cloud.
@@ -12,18 +13,11 @@ struct Machine: Sendable {
   /// Nil if it is unset or empty.
   func variable(_ name: String) -> String? { variables[name].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// The endpoint of an AWS service that the environment names instead of the usual one.
-  ///
-  /// - Parameter service: as in `AWS_ENDPOINT_URL_STS`.
-  func awsEndpoint(_ service: String) -> String? {
-    variable("AWS_ENDPOINT_URL_\(service)") ?? variable("AWS_ENDPOINT_URL")
-  }
-
   /// Finds credentials and the region as the AWS tools do.
   func awsSigner() async throws -> AWSRequestSigner {
     let progress = try await offloaded {
       let sources = AWSCredentialSources(
-        variables: variables, addresses: .standard(sts: awsEndpoint("STS") ?? ""), now: WallClock.now()
+        variables: variables, addresses: .standard(), now: WallClock.now()
       ) { path in
         (try? Files.read(path, limit: 1 << 20, waitsForPipes: false)).map { String(decoding: $0, as: UTF8.self) }
       }
@@ -49,7 +43,6 @@ extension ProviderTransport {
 }
 
 extension OutboundResponse {
-  var isOK: Bool { (200..<300).contains(status) }
   var text: String { String(decoding: body, as: UTF8.self) }
   /// Null if the body is not JSON.
   var json: Dynamic { (try? Dynamic(json: body)) ?? .null }

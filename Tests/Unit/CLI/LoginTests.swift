@@ -98,7 +98,7 @@ import Testing
       variables: [:], addresses: .init(container: here, instance: here, sts: here), now: Timestamp(unixSeconds: 0)
     ) { _ in nil }
     let signer = try await withCheckedThrowingContinuation { continuation in
-      sources.signer(region: "eu-west-1").run(on: ProviderClient()) { result in
+      sources.signer(region: "eu-west-1").run(on: OutboundClient.shared) { result in
         continuation.resume(with: result.mapError { $0 as any Error })
       }
     }

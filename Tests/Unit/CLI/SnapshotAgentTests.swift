@@ -8,13 +8,35 @@ import Testing
 
   @Test(arguments: [
     "consul-1.snap.unverified", "consul-+1.snap", "backup-1.snap", "consul-.snap", "consul-01.snap", "",
+    "consul-20261228.snap", "consul-1798416000.snap",
+    "consul-20261228120000.snap", "consul-1798416000000.snap", "consul--1798416000000000000.snap",
   ])
   func otherFilesAreNoArchives(_ name: String) { #expect(ArchiveID(fileName: name) == nil) }
 
+  /// The archives of the minutes 1 to 6; that of minute 4 is empty.
   @Test(
-    arguments: [(0, 4, []), (1, 4, [1, 2, 3]), (3, 4, [1]), (9, 4, []), (2, 1, [2, 3])] as [(Int, Int64, [Int64])])
-  func theOldestArchivesGoButNeverTheNewOne(retain: Int, new: Int64, deleted: [Int64]) {
-    #expect(ArchiveID.surplus(of: [3, 1, 4, 2].map(id), retain: retain, new: id(new)) == deleted.map(id))
+    arguments: [(1, 6, [5, 4, 3, 2, 1]), (3, 6, [2, 1]), (9, 6, []), (2, 3, [1]), (1, 1, [])] as [(Int, Int64, [Int64])]
+  )
+  func onlyGoodArchivesOfThePastTakeThePlacesThatAreRetained(retain: Int, now: Int64, deleted: [Int64]) {
+    let stored = [3, 1, 6, 4, 2, 5].map { StoredArchive(id: id($0), size: $0 == 4 ? 0 : 100) }
+    let retention = Retention(stored, keeping: retain, now: id(now)) { $0.size > 0 }
+    #expect(retention.surplus == deleted.map(id) && retention.kept.first == id(now))
+  }
+
+  @Test func aDeletionThatFailsIsAWarning() {
+    let saved = Backup.Saved(id: id(0), index: 1, size: 1, deletionFailures: ["Error deleting"])
+    let status = BackupStatus(leadingSince: id(0).time, newest: id(0), saved: saved)
+    #expect(status.check(interval: .hours(1), now: id(1).time)?.status == .warning)
+    #expect(status.metrics.contains("\nconsul_snapshot_agent_deletion_failures 1\n"))
+  }
+
+  @Test func theDefaultsOfConsulsExampleMayStandBesideAStaticName() throws {
+    let block: Dynamic = [
+      "local_storage": ["path": "."], "snapshot": ["retain": 30], "login": ["auth_method": "k8s", "bearer_token": "t"],
+      "aws_storage": ["s3_bucket": "b", "s3_key_prefix": "consul-snapshot", "s3_static_snapshot_name": "n"],
+    ]
+    #expect(try SnapshotAgentSettings.merging([block]).folders == [])
+    #expect(throws: CommandFailure.self) { try SnapshotAgentSettings.merging([block], flags: ["local_storage.path"]) }
   }
 
   @Test func theCheckFailsAfterAnErrorAndWhenASnapshotIsOverdue() {
@@ -48,7 +70,11 @@ import Testing
     arguments: [
       ["snapshot": ["intervall": "5m"]], ["snapshot": ["interval": 60]], ["snapshot": ["retain": -1]],
       ["google_storage": ["bucket": "b"]], ["aws_storage": ["s3_region": "eu-west-1"]],
-      ["login": ["auth_method": "k8s"]],
+      ["login": ["auth_method": "k8s"]], ["login": ["meta": ["a": "b"]]], ["aws_storage": ["s3_enable_kms": true]],
+      ["aws_storage": ["s3_bucket": "b"], "local_storage": ["path": "/a"]],
+      ["aws_storage": ["s3_bucket": "b", "s3_static_snapshot_name": "n", "s3_key_prefix": "dc2"]],
+      ["aws_storage": ["s3_bucket": "b", "s3_static_snapshot_name": "n"], "snapshot": ["retain": 5]],
+      ["aws_storage": ["s3_bucket": "b", "session_token": "t"]],
     ] as [Dynamic])
   func whatWouldNotSaveAsAskedIsRefused(_ block: Dynamic) {
     #expect(throws: CommandFailure.self) { try SnapshotAgentSettings.merging([block]) }

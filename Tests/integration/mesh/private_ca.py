@@ -1,4 +1,5 @@
 """AWS Private CA, played by moto, with the behaviour of AWS that moto lacks."""
+import io
 import json
 import threading
 from collections.abc import Iterable
@@ -35,6 +36,9 @@ class PrivateCA:
     def __init__(self) -> None:
         # Actions that fail, each with its error.
         self.failing: dict[str, str] = {}
+        # Actions whose next answer is lost on the way.
+        self.lost: set[str] = set()
+        self.idempotency_tokens: list[str] = []
         self._is_in_progress = False
         self._moto = create_backend_app("acm-pca")
         self._server = make_server(*ADDRESS, self._answer)
@@ -58,13 +62,19 @@ class PrivateCA:
     def _answer(self, request: dict[str, Any], start: Any) -> Iterable[bytes]:
         action = request.get("HTTP_X_AMZ_TARGET", "").removeprefix("ACMPrivateCA.")
         error = self.failing.get(action)
+        body = request["wsgi.input"].read(int(request["CONTENT_LENGTH"]))
+        request["wsgi.input"] = io.BytesIO(body)
         if action == "IssueCertificate":
+            self.idempotency_tokens.append(json.loads(body)["IdempotencyToken"])
             self._is_in_progress = True
         elif action == "GetCertificate" and self._is_in_progress:
             self._is_in_progress = False
             error = "RequestInProgressException"
+        if action in self.lost:
+            self.lost.remove(action)
+            start("502 Bad Gateway", [])
+            return []
         if not error:
             return self._moto(request, start)
-        request["wsgi.input"].read(int(request["CONTENT_LENGTH"]))
         start("400 Bad Request", [("Content-Type", "application/x-amz-json-1.1")])
         return [json.dumps({"__type": error, "message": "as the test wants"}).encode()]

@@ -9,12 +9,13 @@ import pytest
 from cryptography import x509
 from harness import Agent, program, server_certificate, wait_until
 from harness.secured import https_cluster
+from harness.tunnels import tunnel_proxy
 
 from .calls import Traffic, who
 from .certificates import wait_for_new_leaf
 from .mesh import Mesh, Proxy
 from .private_ca import ENVIRONMENT, PrivateCA
-from .vault import Vault
+from .vault import IP, Vault
 
 CONFIGURATION = "/v1/connect/ca/configuration"
 BUILT_IN = {"Provider": "consul", "Config": {}}
@@ -238,6 +239,31 @@ def test_agents_get_certificates_under_the_root_of_a_company(binary, tmp_path, v
         assert finding["Status"] == "warning" and "token cannot be renewed" in finding["Finding"]
 
 
+@pytest.mark.duration(12)
+def test_vault_is_reached_by_its_variables_and_a_shortened_period_is_followed(binary, vault):
+    vault.allow("mesh", "dc1", "root", creates_root=True)
+    vault.put("auth/token/roles/mesh", period="8s")
+    token = vault.put("auth/token/create/mesh", policies=["mesh"])["auth"]["client_token"]
+    options = {"Address": "https://vault.test:8200", "Token": token, "RootPKIPath": "root", "IntermediatePKIPath": "dc1"}
+    names = {"VAULT_CACERT": "CAFile", "VAULT_CLIENT_CERT": "CertFile", "VAULT_CLIENT_KEY": "KeyFile", "VAULT_TLS_SERVER_NAME": "TLSServerName"}
+    variables = {name: vault.connection[option] for name, option in names.items()}
+    renewals = set()
+
+    def count_renewals():
+        found = vault.put("auth/token/lookup", token=token)["data"]
+        if found["ttl"] <= 6:
+            renewals.add(found.get("last_renewal_time"))
+        return len(renewals)
+
+    with (tunnel_proxy((IP, 8200)) as (proxy, tunnels),
+          Agent(binary, "127.79.0.1", {"connect": {"ca_provider": "vault", "ca_config": options}}, environment=variables | {"HTTPS_PROXY": proxy}) as agent):
+        root = wait_for_root(agent)
+        vault.put("auth/token/roles/mesh", period="6s")
+        wait_until("renewals with the new period", lambda: count_renewals() >= 3)
+        assert is_trusted(agent, new_leaf(agent), root)
+        assert {lines[0] for lines in tunnels} == {"CONNECT vault.test:8200 HTTP/1.1"}
+
+
 def start_secondary(binary, primary, connect, **options):
     config = {"datacenter": "dc2", "primary_datacenter": "dc1", "retry_join_wan": [primary.ip], "retry_interval_wan": "1s", "connect": connect}
     return Agent(binary, "127.79.0.2", config, **options)
@@ -305,6 +331,10 @@ def test_aws_private_ca_is_created_once_and_deleted_when_it_is_replaced(binary, 
         server.restart()
         assert is_trusted(agent, new_leaf(agent), root)
         assert [found for found, status in aws.authorities().items() if status != "DELETED"] == [arn]
+
+        aws.lost = {"IssueCertificate", "GetCertificate"}
+        assert ask_for_leaf(agent).status == 200 and not aws.lost
+        assert max(map(aws.idempotency_tokens.count, aws.idempotency_tokens[-3:])) == 2
 
         aws.failing = {"IssueCertificate": "ThrottlingException"}
         assert ask_for_leaf(agent).status == 429

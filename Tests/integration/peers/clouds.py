@@ -2,8 +2,6 @@
 import contextlib
 import http.server
 import json
-import select
-import socket
 import socketserver
 import threading
 import urllib.error
@@ -153,23 +151,3 @@ def name_server(ip: str, name: str, port: int, target: str) -> Iterator[list[str
 
     with serving(socketserver.UDPServer((ip, 53), Datagram)), serving(socketserver.TCPServer((ip, 53), Stream)):
         yield asked
-
-
-@contextlib.contextmanager
-def tunnel_proxy(mock: Mock) -> Iterator[tuple[str, list[list[str]]]]:
-    """An HTTP proxy whose tunnels all end at `mock`. Yields its address, and the lines of each request that it gets."""
-    seen: list[list[str]] = []
-
-    class Tunnel(socketserver.StreamRequestHandler):
-        def handle(self) -> None:
-            seen.append(list(iter(lambda: self.rfile.readline().decode().strip(), "")))
-            with socket.create_connection(("127.0.0.1", mock.server_port)) as upstream:
-                self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
-                other = {self.connection: upstream, upstream: self.connection}
-                while data := (source := select.select(list(other), [], [])[0][0]).recv(65536):
-                    other[source].sendall(data)
-
-    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel)
-    server.daemon_threads = True
-    with serving(server):
-        yield f"127.0.0.1:{server.server_address[1]}", seen

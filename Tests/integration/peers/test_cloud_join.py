@@ -19,10 +19,11 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 from harness import Agent, Client, Process, conda_program, get, program, wait_until
 from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, secured_cluster
+from harness.tunnels import tunnel_proxy
 from joserfc import jwt
 from joserfc.jwk import ECKey, RSAKey
 
-from .clouds import Mock, name_server, serving, signed_forwarder, tunnel_proxy
+from .clouds import Mock, name_server, serving, signed_forwarder
 
 REGION = "eu-west-1"
 # Every secret in these tests contains "hush".
@@ -440,7 +441,7 @@ def test_only_requests_to_the_api_use_the_proxy(binary, mock):
     """Loopback addresses are never proxied, so the metadata service has another address here."""
     add_address("192.0.2.1")
     mock.routes["POST /"] = lambda _: "<DescribeInstancesResponse/>"
-    with serving(Mock("192.0.2.1")) as metadata, tunnel_proxy(mock) as (proxy, seen):
+    with serving(Mock("192.0.2.1")) as metadata, tunnel_proxy(("127.0.0.1", mock.server_port)) as (proxy, seen):
         serve_instance_metadata(metadata)
         environment = {"HTTP_PROXY": f"http://ada:hush@{proxy}", "AWS_EC2_METADATA_SERVICE_ENDPOINT": metadata.url}
         query = "provider=aws tag_key=role tag_value=server endpoint=http://ec2.test"

@@ -1,9 +1,8 @@
 import Basics
 import Glibc
-import ProconsulFileDescriptors
+import ProconsulProcesses
 import Subprocess
 import Synchronization
-import SystemPackage
 
 /// How a program ended.
 enum ScriptOutcome: Sendable {
@@ -11,10 +10,9 @@ enum ScriptOutcome: Sendable {
   case notStarted(reason: String)
 }
 
-/// One execution of a program in its own process group, so that it can be killed together with its children.
+/// One execution of a program, which can be killed together with its children.
 final class ScriptRun: Sendable {
   private struct State {
-    var group: pid_t?
     var isKilled = false
     var task: Task<Void, Never>?
   }
@@ -32,47 +30,40 @@ final class ScriptRun: Sendable {
     }
     let task = Task {
       let outcome = await self.execute(program, arguments, outputLimit)
-      self.state.withLock {
-        $0.group = nil
-        $0.task = nil
-      }
+      self.state.withLock { $0.task = nil }
       done(outcome)
     }
-    state.withLock { if !$0.isKilled { $0.task = task } }
+    state.withLock { if $0.isKilled { task.cancel() } else { $0.task = task } }
   }
 
-  /// Kills the whole process group.
   func kill() {
-    let task = state.withLock { state in
+    state.withLock { state in
       state.isKilled = true
-      if let group = state.group { _ = Glibc.kill(-group, SIGKILL) }
-      defer { state.task = nil }
-      return state.task
-    }
-    // A descendant that left the group may still hold the output open: do not wait for it.
-    task?.cancel()
+      return state.task.take()
+    }?.cancel()
   }
 
   private func execute(_ program: String, _ arguments: [String], _ outputLimit: Int) async -> ScriptOutcome {
-    var options = PlatformOptions()
-    options.processGroupID = 0
-    let words = DescriptorBudget.shared.command(launching: arguments)
+    var child = ChildProgram(arguments)
+    child.path = program
+    child.grace = .zero
     do {
-      let result = try await Subprocess.run(
-        .path(FilePath(words == arguments ? program : words[0])),
-        arguments: Arguments(executablePathOverride: words.first, remainingValues: Array(words.dropFirst())),
-        platformOptions: options, input: .none, output: .sequence, error: .combinedWithOutput
-      ) { execution in
-        self.began(execution.processIdentifier.value)
-        var output = TailBuffer(limit: outputLimit)
-        for try await chunk in execution.standardOutput {
-          chunk.withUnsafeBytes { output.append($0) }
+      let result = try await child.run { configuration, began in
+        let result = try await Subprocess.run(
+          configuration, input: .none, output: .sequence, error: .combinedWithOutput
+        ) { execution in
+          began(execution.processIdentifier)
+          var output = TailBuffer(limit: outputLimit)
+          for try await chunk in execution.standardOutput {
+            chunk.withUnsafeBytes { output.append($0) }
+          }
+          return output
         }
-        return output
+        return (status: result.terminationStatus, output: result.closureResult)
       }
-      switch result.terminationStatus {
-      case .exited(let code): return .exited(code: Int(code), output: result.closureResult)
-      case .signaled: return .exited(code: -1, output: result.closureResult)
+      switch result.status {
+      case .exited(let code): return .exited(code: Int(code), output: result.output)
+      case .signaled: return .exited(code: -1, output: result.output)
       }
     } catch let error as SubprocessError {
       guard error.code == .spawnFailed, let cause = error.underlyingError else {
@@ -81,13 +72,6 @@ final class ScriptRun: Sendable {
       return .notStarted(reason: "fork/exec \(program): \(errnoText(cause.rawValue))")
     } catch {
       return .notStarted(reason: "\(program): \(error)")
-    }
-  }
-
-  private func began(_ group: pid_t) {
-    state.withLock { state in
-      state.group = group
-      if state.isKilled { _ = Glibc.kill(-group, SIGKILL) }
     }
   }
 

@@ -1,5 +1,5 @@
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// Everything that providers need from the machine and the network. Calls end when their task is cancelled.
 package protocol DiscoveryHost: Sendable {
@@ -11,30 +11,13 @@ package protocol DiscoveryHost: Sendable {
   func read(_ path: String) async throws -> [UInt8]?
 
   /// The response, whatever its status. Redirects are not followed.
-  func send(_ request: OutboundRequest, by route: ConnectionRoute) async throws(OutboundFailure) -> OutboundResponse
+  func send(_ request: OutboundRequest) async throws(OutboundFailure) -> OutboundResponse
 
   /// Runs a program without a shell, with `variables` added to the environment.
   func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult
 
   /// The SRV records of a name; empty if it has none. Throws if none of the name servers answers.
   func serviceRecords(of name: String, at nameServers: [String]) async throws -> [ServiceTarget]
-}
-
-/// How a connection is made, apart from the trusted CAs, which the request names.
-package struct ConnectionRoute: Sendable, Hashable {
-  package struct Identity: Sendable, Hashable {
-    /// PEM.
-    package var certificate: String
-    package var key: Secret
-  }
-
-  /// Nil to connect directly.
-  package var proxy: HTTPProxy?
-  /// The client certificate.
-  package var identity: Identity?
-  package var verifiesServer = true
-  /// The name in the server's certificate, if it is not the host of the URL.
-  package var serverName: String?
 }
 
 package struct ProgramResult: Sendable {

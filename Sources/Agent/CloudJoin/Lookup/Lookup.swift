@@ -1,6 +1,7 @@
 import Basics
 import Model
 import ProconsulAuthentication
+import ProconsulOutbound
 import Synchronization
 
 /// One run of a query. It holds the steps that providers share, and collects the secrets that pass through them: error responses
@@ -54,41 +55,37 @@ final class Lookup: Sendable {
 
   // MARK: Requests
 
-  /// The route to an API, through the proxy that the environment names.
-  func route(to url: String) throws -> ConnectionRoute {
-    ConnectionRoute(proxy: try HTTPProxy.choose(for: url, host.variables))
-  }
-
   /// The body of a successful response of an API.
-  func body(of request: OutboundRequest, by route: ConnectionRoute? = nil) async throws -> [UInt8] {
+  func body(of request: OutboundRequest) async throws -> [UInt8] {
     var request = request
     request.answerLimit = Self.pageSizeLimit
     request.timeout = .seconds(30)
-    return try await successfulBody(of: request, by: route ?? self.route(to: request.url))
+    // The POST requests of a query only read, or ask for a token.
+    request.retry = RetryRule()
+    return try await successfulBody(of: request)
   }
 
-  func json(_ request: OutboundRequest, by route: ConnectionRoute? = nil) async throws -> Dynamic {
-    try Self.object(await body(of: request, by: route), from: request)
+  func json(_ request: OutboundRequest) async throws -> Dynamic {
+    try Self.object(await body(of: request), from: request)
   }
 
-  /// The body of a successful response of a metadata service. A proxy would see its credentials, or answer with those of its own
-  /// machine, so none is used.
+  /// The body of a successful response of a metadata service.
   func metadata(_ request: OutboundRequest) async throws -> [UInt8] {
     var request = request
     // Outside of its cloud, nothing answers.
     request.timeout = .seconds(5)
-    return try await successfulBody(of: request, by: ConnectionRoute())
+    return try await successfulBody(of: request.direct)
   }
 
   func metadataJSON(_ request: OutboundRequest) async throws -> Dynamic {
     try Self.object(await metadata(request), from: request)
   }
 
-  private func successfulBody(of request: OutboundRequest, by route: ConnectionRoute) async throws -> [UInt8] {
+  private func successfulBody(of request: OutboundRequest) async throws -> [UInt8] {
     try Task.checkCancellation()
     let response: OutboundResponse
     do {
-      response = try await host.send(request, by: route)
+      response = try await host.send(request)
     } catch {
       throw DiscoveryError("\(request.summary): \(error.reason)")
     }

@@ -1,6 +1,6 @@
 import Basics
-import ProconsulAuthentication
 import ProconsulHTTPServer
+import ProconsulOutbound
 import ProconsulRoutes
 
 /// `/v1/internal/ui/metrics-proxy/`: lets the web interface query a metrics server that browsers cannot reach. The
@@ -56,6 +56,7 @@ package struct MetricsProxy: Sendable {
     let encoded = PercentEncoding.encode(path.utf8) { PercentEncoding.isUnreserved($0) || $0 == UInt8(ascii: "/") }
     let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
     var outbound = OutboundRequest(.get, baseURL + encoded + query)
+    outbound.retry = .never
     outbound.headers = headers
     outbound.answerLimit = Self.answerLimit
     return outbound

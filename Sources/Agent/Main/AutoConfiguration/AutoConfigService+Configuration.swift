@@ -21,7 +21,7 @@ extension AutoConfigService {
     } catch {
       throw .configuration("auto_config.authorization.static has invalid configuration: \(error)")
     }
-    self.init(authorizer: authorizer, providers: ProviderClient(), security: security) { [configuration] in
+    self.init(authorizer: authorizer, providers: OutboundClient.shared, security: security) { [configuration] in
       let servers = members.members().filter { ServerMember($0) != nil && $0.status == .alive }
       return AutoConfigSettings(
         configuration, key: keyrings.primaryKey(wan: false),

@@ -40,7 +40,7 @@ enum ServerSetup {
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches
     settings.primary = PrimaryDatacenter(configuration)
     settings.accessControl = AccessControlSettings(configuration, dataDirectory: dataDirectory)
-    settings.providers = ProviderClient()
+    settings.providers = OutboundClient.shared
     settings.authority = AuthoritySettings(configuration)
     settings.autoConfiguration = autoConfiguration
     settings.allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
@@ -142,8 +142,7 @@ extension AuthoritySettings {
     provider = configuration.connect.caProvider
     config = configuration.connect.caConfig
     externalProviders = ExternalAuthorities(
-      ownConfig: config, variables: Environment.all, transport: ProviderClient(),
-      vaultTransport: { VaultConnection($0) })
+      ownConfig: config, variables: Environment.all, transport: OutboundClient.shared)
     domain = configuration.domainName
     isPrimary =
       configuration.primaryDatacenter.isEmpty || configuration.primaryDatacenter == configuration.datacenter

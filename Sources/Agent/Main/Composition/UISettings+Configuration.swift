@@ -33,7 +33,7 @@ extension UISettings {
       metricsProxy = MetricsProxy(
         baseURL: proxy.baseURL, allowedPaths: proxy.pathAllowlist,
         headers: proxy.addHeaders.map { ($0.name, $0.value) },
-        transport: ProviderClient())
+        transport: OutboundClient.shared)
     }
   }
 }

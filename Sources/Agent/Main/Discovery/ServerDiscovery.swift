@@ -73,7 +73,6 @@ package final class ServerDiscovery: Sendable {
       defer { group.cancelAll() }
       return await group.next() ?? late
     }
-    await host.close()
     return report
   }
 

@@ -1,19 +1,18 @@
 import Basics
 import Model
 import NIOPosix
-import ProconsulAuthentication
 import ProconsulCloudJoin
 import ProconsulDNS
 import ProconsulFiles
+import ProconsulOutbound
 import ProconsulTelemetry
 
-/// This machine and its network, for one run of a query.
+/// This machine and its network.
 struct SystemDiscoveryHost: DiscoveryHost {
   /// In bytes. A kubeconfig has some kilobytes for each cluster.
   private static let fileLimit = 4 << 20
 
   let variables = Environment.all
-  private let clients = DiscoveryClients()
 
   var now: Timestamp { WallClock.now() }
 
@@ -27,12 +26,12 @@ struct SystemDiscoveryHost: DiscoveryHost {
     }
   }
 
-  func send(_ request: OutboundRequest, by route: ConnectionRoute) async throws(OutboundFailure) -> OutboundResponse {
-    try await clients.send(request, by: route)
+  func send(_ request: OutboundRequest) async throws(OutboundFailure) -> OutboundResponse {
+    try await OutboundClient.shared.send(request).get()
   }
 
   func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult {
-    try await DiscoveryProgram().run(command, variables: variables)
+    try await DiscoveryProgram.run(command, variables: variables)
   }
 
   func serviceRecords(of name: String, at nameServers: [String]) async throws -> [ServiceTarget] {
@@ -49,7 +48,4 @@ struct SystemDiscoveryHost: DiscoveryHost {
       return ServiceTarget(host: target.description, port: Int(port), addresses: addresses)
     }
   }
-
-  /// Closes all connections.
-  func close() async { await clients.close() }
 }

@@ -1,10 +1,11 @@
-import AsyncHTTPClient
 import Basics
+import Model
 import NIOCore
 import NIOHPACK
 import NIOPosix
 import NIOSSL
 import ProconsulGRPC
+import ProconsulOutbound
 import ProconsulTelemetry
 import Synchronization
 
@@ -24,7 +25,7 @@ final class Collector: Sendable {
   private let interface: Interface
   private let headers: [(String, String)]
   private let tls: TLSConfiguration
-  private let client: HTTPClient
+  private let authorities: String
   private let isFailing = Atomic(false)
 
   /// Nil for an empty URL.
@@ -39,10 +40,8 @@ final class Collector: Sendable {
     var tls = TLSConfiguration.makeClientConfiguration()
     tls.trustRoots = .file(authorities)
     self.tls = tls
-    client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: ProviderClient.configuration(tls))
+    self.authorities = authorities
   }
-
-  deinit { client.shutdown { _ in } }
 
   /// Sends a batch, and again after each failure that may pass, until `patience` is used up.
   ///
@@ -84,7 +83,7 @@ final class Collector: Sendable {
   private func send(_ message: [UInt8]) async -> ExportOutcome {
     do {
       switch interface {
-      case .http(let path, let contentType): return try await post(message, path, contentType)
+      case .http(let path, let contentType): return await post(message, path, contentType)
       case .grpc(let method): return try await call(method, message)
       }
     } catch {
@@ -92,18 +91,19 @@ final class Collector: Sendable {
     }
   }
 
-  private func post(_ message: [UInt8], _ path: String, _ contentType: String) async throws -> ExportOutcome {
+  private func post(_ message: [UInt8], _ path: String, _ contentType: String) async -> ExportOutcome {
     let origin = "\(address.isSecure ? "https" : "http")://\(address.authority)"
-    var request = HTTPClientRequest(url: origin + (address.target.count > 1 ? address.target : path))
-    request.method = .POST
-    request.headers = .init(headers + [("content-type", contentType)])
-    request.body = .bytes(ByteBuffer(bytes: message))
-    let response = try await client.execute(request, timeout: Self.timeout)
-    // The status stands even if the body does not arrive.
-    let body = try? await response.body.collect(upTo: 1 << 20)
-    return ExportOutcome(
-      httpStatus: Int(response.status.code), retryAfter: response.headers.first(name: "retry-after"),
-      body: body.map { Array($0.readableBytesView) } ?? [], now: WallClock.seconds)
+    let target = address.target.count > 1 ? address.target : path
+    var request = OutboundRequest(.post, origin + target, trust: .files(file: authorities))
+    request.headers = headers + [("content-type", contentType)]
+    request.body = message
+    request.timeout = GoDuration(nanoseconds: Self.timeout.nanoseconds)
+    request.isBodyOptional = true
+    return switch await OutboundClient.shared.send(request) {
+    case .success(let it):
+      ExportOutcome(httpStatus: it.status, retryAfter: it.retryAfter, body: it.body, now: WallClock.seconds)
+    case .failure(let failure): .retryable(reason: failure.reason)
+    }
   }
 
   private func call(_ method: String, _ message: [UInt8]) async throws -> ExportOutcome {

@@ -18,6 +18,8 @@ extension Agent {
   ///   stopped it; else 1.
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
+    // Until they are trapped, which may be long after: `auto_config` waits for servers.
+    for number in [SIGHUP, SIGUSR1] { signal(number, SIG_IGN) }
     var loader = loader
     var loaded = try loader.load()
     var configuration = loaded.configuration

@@ -3,10 +3,9 @@ import Logging
 import Model
 import NIOCore
 import ProconsulAgentConfiguration
-import ProconsulFileDescriptors
+import ProconsulProcesses
 import Subprocess
 import Synchronization
-import SystemPackage
 
 /// Runs the commands of `consul exec` on this machine, if `disable_remote_exec = false`.
 ///
@@ -132,28 +131,13 @@ final class RemoteExecutor: Sendable {
     if !job.command.isEmpty { words = [shell, "-c", job.command] }
     if !job.script.isEmpty { words = [shell, "-s"] }
     guard !words.isEmpty else { return 0 }
-    words = DescriptorBudget.shared.command(launching: words)
-    let program = words[0]
-    var platform = PlatformOptions()
-    platform.teardownSequence = [.send(signal: .terminate, allowedDurationToNextStep: .seconds(5))]
-    let configuration = Configuration(
-      executable: program.contains("/") ? .path(FilePath(program)) : .name(program),
-      arguments: Arguments(Array(words.dropFirst())), platformOptions: platform)
     do {
-      let result = try await Subprocess.run(
-        configuration, input: .inputWriter, output: .sequence, error: .combinedWithOutput
-      ) { execution in
-        // The program may not read its input.
-        _ = try? await execution.standardInputWriter.write(job.script)
-        try? await execution.standardInputWriter.finish()
-        for try await chunk in execution.standardOutput { chunk.withUnsafeBytes { output.add($0) } }
-      }
-      switch result.terminationStatus {
+      switch try await ChildProgram(words).run(input: job.script, output: output.add) {
       case .exited(let code): return Int(code)
       case .signaled(let number): return 128 + Int(number)
       }
     } catch let error as SubprocessError {
-      Array("\(program): \(error)\n".utf8).withUnsafeBytes { output.add($0) }
+      Array("\(words[0]): \(error)\n".utf8).withUnsafeBytes { output.add($0) }
       return 127
     }
   }
@@ -171,7 +155,7 @@ private final class OutputBuffer: Sendable {
 
   init(limit: Int) { self.limit = limit }
 
-  func add(_ bytes: UnsafeRawBufferPointer) { state.withLock { $0.bytes += bytes } }
+  @Sendable func add(_ bytes: UnsafeRawBufferPointer) { state.withLock { $0.bytes += bytes } }
 
   func end() { state.withLock { $0.isOver = true } }
 

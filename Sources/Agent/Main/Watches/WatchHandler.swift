@@ -1,11 +1,8 @@
-import AsyncHTTPClient
 import ConsulClient
 import Model
-import NIOCore
-import NIOSSL
-import ProconsulFileDescriptors
-import Subprocess
-import SystemPackage
+import ProconsulOutbound
+import ProconsulProcesses
+import Synchronization
 
 /// The handler of a watch, called with each new state.
 enum WatchHandler: Sendable {
@@ -61,42 +58,28 @@ enum WatchHandler: Sendable {
 
   private static func run(_ words: [String], _ update: Watch.Update) async -> String? {
     guard !words.isEmpty else { return "no program" }
-    let words = DescriptorBudget.shared.command(launching: words)
-    let program = words[0]
-    var platform = PlatformOptions()
-    platform.teardownSequence = [.send(signal: .terminate, allowedDurationToNextStep: .seconds(5))]
-    let configuration = Configuration(
-      executable: program.contains("/") ? .path(FilePath(program)) : .name(program),
-      arguments: Arguments(Array(words.dropFirst())),
-      environment: .inherit.updating([update.position.variable: update.position.value]), platformOptions: platform)
+    var program = ChildProgram(words)
+    program.variables = [update.position.variable: update.position.value]
+    let kept = Mutex<[UInt8]>([])
     do {
-      let result = try await Subprocess.run(
-        configuration, input: .inputWriter, output: .sequence, error: .combinedWithOutput
-      ) { execution in
-        // The program may not read its input.
-        _ = try? await execution.standardInputWriter.write(update.json + [UInt8(ascii: "\n")])
-        try? await execution.standardInputWriter.finish()
-        var output: [UInt8] = []
-        for try await chunk in execution.standardOutput {
-          chunk.withUnsafeBytes { output.append(contentsOf: $0.prefix(max(0, outputLimit - output.count))) }
-        }
-        return output
+      let ending = try await program.run(input: update.json + [UInt8(ascii: "\n")]) { piece in
+        kept.withLock { $0 += piece.prefix(outputLimit - $0.count) }
       }
-      let output = String(decoding: result.closureResult, as: UTF8.self)
-      switch result.terminationStatus {
+      let output = String(decoding: kept.withLock { $0 }, as: UTF8.self)
+      switch ending {
       case .exited(0): return nil
       case .exited(let code): return "exit status \(code)" + (output.isEmpty ? "" : ": \(output)")
       case .signaled(let number): return "signal \(number)"
       }
     } catch {
-      return "\(program): \(error)"
+      return "\(words[0]): \(error)"
     }
   }
 }
 
 extension Watch.Update {
   /// The index or hash passed to handlers.
-  fileprivate var position: (variable: Subprocess.Environment.Key, header: String, value: String) {
+  fileprivate var position: (variable: String, header: String, value: String) {
     if let hash { return ("CONSUL_HASH", "X-Consul-Hash", hash) }
     return ("CONSUL_INDEX", "X-Consul-Index", String(index))
   }
@@ -151,27 +134,16 @@ struct WatchRequest: Sendable, Equatable {
   }
 
   func send(_ update: Watch.Update) async -> String? {
-    var settings = HTTPClient.Configuration()
-    if !verifiesTLS {
-      var tls = TLSConfiguration.makeClientConfiguration()
-      tls.certificateVerification = .none
-      settings.tlsConfiguration = tls
+    var request = OutboundRequest(.init(method), url, trust: verifiesTLS ? .system : .unverified)
+    request.headers = [("Content-Type", "application/json"), (update.position.header, update.position.value)] + headers
+    request.body = update.json
+    request.timeout = timeout
+    request.isBodyOptional = true
+    request.retry = .never
+    request.route.followsRedirects = true
+    return switch await OutboundClient.shared.send(request) {
+    case .success(let response): response.isSuccess ? nil : "HTTP status \(response.status)"
+    case .failure(let failure): "\(Redaction.hidden(inURLs: url)): \(failure)"
     }
-    let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings)
-    let errorMessage: String?
-    do {
-      var request = HTTPClientRequest(url: url)
-      request.method = .RAW(value: method)
-      request.headers.add(name: "Content-Type", value: "application/json")
-      request.headers.add(name: update.position.header, value: update.position.value)
-      for header in headers { request.headers.replaceOrAdd(name: header.name, value: header.value) }
-      request.body = .bytes(ByteBuffer(bytes: update.json))
-      let response = try await client.execute(request, timeout: .nanoseconds(timeout.nanoseconds))
-      errorMessage = (200..<300).contains(response.status.code) ? nil : "HTTP status \(response.status.code)"
-    } catch {
-      errorMessage = "\(Redaction.hidden(inURLs: url)): \(error)"
-    }
-    try? await client.shutdown()
-    return errorMessage
   }
 }

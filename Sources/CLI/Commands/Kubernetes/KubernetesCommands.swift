@@ -31,9 +31,10 @@ enum KubernetesCommands {
     guard let threshold = LogLevel(invocation[level]) else {
       throw CommandFailure("Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
     }
-    signal(SIGPIPE, SIG_IGN)
     LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
-    return LogOutput.logger("kubernetes")
+    let logger = LogOutput.logger("kubernetes")
+    Interrupts.ignoreHangups(logger)
+    return logger
   }
 
   static func required(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> String {

@@ -54,7 +54,9 @@ enum AWSLogin {
     options.includesEntity = invocation[includesEntity]
     let now = Timestamp(unixSeconds: Int64(time(nil)), nanoseconds: 0)
     let token = signer(invocation, now: now).then { [options] in $0.bearerToken(options, now: now) }
-    return try await explaining("Error creating AWS IAM bearer token") { try await token.value(on: ProviderClient()) }
+    return try await explaining("Error creating AWS IAM bearer token") {
+      try await token.value(on: OutboundClient.shared)
+    }
   }
 
   /// Uses credentials from flags, or else from the sources of the AWS tools.
@@ -66,6 +68,6 @@ enum AWSLogin {
     return .done(
       AWSRequestSigner(
         accessKeyID: invocation[accessKeyID], secretAccessKey: Secret(invocation[secretKey]),
-        sessionToken: Secret(invocation[sessionToken]), region: place))
+        sessionToken: Secret(invocation[sessionToken]), region: place, endpoints: sources.endpoints))
   }
 }

@@ -6,6 +6,8 @@ package actor LoginSession {
     package var method: String
     /// Read at each login, because platforms rotate it.
     package var bearerTokenFile: String
+    /// Used if there is no file.
+    package var bearerToken = Secret()
     package var meta: [String: String]
 
     package init(method: String, bearerTokenFile: String, meta: [String: String]) {
@@ -53,7 +55,8 @@ package actor LoginSession {
   private static func logIn(_ credentials: Credentials, _ client: ConsulClient) async throws -> String {
     let bearer: String
     do {
-      bearer = try FileReader.readTrimmed(credentials.bearerTokenFile)
+      let file = credentials.bearerTokenFile
+      bearer = file.isEmpty ? credentials.bearerToken.revealed : try FileReader.readTrimmed(file)
     } catch {
       throw ClientError.configuration("Cannot read the bearer token for the login: \(error)")
     }

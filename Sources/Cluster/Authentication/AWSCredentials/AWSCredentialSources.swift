@@ -9,7 +9,7 @@ package struct AWSCredentialSources: Sendable {
     package var container: String
     /// The metadata service of EC2 instances.
     package var instance: String
-    /// The STS endpoint; "" for that of the region.
+    /// The STS endpoint; "" for that of `endpoints`.
     package var sts: String
 
     package init(container: String, instance: String, sts: String) {
@@ -55,6 +55,11 @@ package struct AWSCredentialSources: Sendable {
     variables["AWS_REGION"] ?? variables["AWS_DEFAULT_REGION"] ?? profiles[profileName]?["region"] ?? ""
   }
 
+  package var endpoints: AWSEndpoints {
+    AWSEndpoints(
+      variables: variables, profile: profiles[profileName] ?? [:], services: profiles.services(of: profileName))
+  }
+
   /// - Parameter region: "" for that of the instance, or else the default region.
   package func signer(region: String) -> Progress<AWSRequestSigner> {
     .attempt { () throws(AuthenticationError) in
@@ -69,16 +74,17 @@ package struct AWSCredentialSources: Sendable {
   }
 
   /// Nil if either half of the key is missing.
-  static func signer(
+  func signer(
     _ accessKeyID: String?, _ secret: String?, _ session: String?, _ region: String
   ) -> AWSRequestSigner? {
     guard let accessKeyID, let secret, !accessKeyID.isEmpty, !secret.isEmpty else { return nil }
     return AWSRequestSigner(
-      accessKeyID: accessKeyID, secretAccessKey: Secret(secret), sessionToken: Secret(session ?? ""), region: region)
+      accessKeyID: accessKeyID, secretAccessKey: Secret(secret), sessionToken: Secret(session ?? ""), region: region,
+      endpoints: endpoints)
   }
 
   private func keysOfEnvironment(_ region: String) -> AWSRequestSigner? {
-    Self.signer(
+    signer(
       variables["AWS_ACCESS_KEY_ID"], variables["AWS_SECRET_ACCESS_KEY"], variables["AWS_SESSION_TOKEN"], region)
   }
 
@@ -93,7 +99,7 @@ package struct AWSCredentialSources: Sendable {
       if name == "default", users.isEmpty { return nil }
       throw .provider("the AWS profile \(name.goQuoted) does not exist")
     }
-    let own = Self.signer(
+    let own = signer(
       profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["aws_session_token"], region)
     // A profile that assumes its role with its own keys names itself as their source.
     if let role = profile["role_arn"], users.last != name {

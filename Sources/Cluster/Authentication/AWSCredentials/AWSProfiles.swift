@@ -1,39 +1,48 @@
 /// The profiles in the shared files of the AWS tools: `~/.aws/credentials` and `~/.aws/config`.
 struct AWSProfiles: Sendable {
-  /// Settings by lower-case name.
-  private var profiles: [String: [String: String]] = [:]
+  private typealias Sections = [String: [String: String]]
+
+  private var profiles = Sections()
+  private var services = Sections()
 
   /// - Parameters:
   ///   - credentials: the credentials file, with sections like `[ops]`. It takes precedence.
   ///   - configuration: the configuration file, with sections like `[profile ops]`.
   init(credentials: String, configuration: String) {
-    read(configuration) { section in
-      if section == "default" { return section }
-      let words = section.split(maxSplits: 1, whereSeparator: \.isWhitespace)
-      return words.count == 2 && words[0] == "profile" ? String(words[1].filter { $0 != "\"" }).trimmed : nil
-    }
-    read(credentials) { $0 }
+    Self.read(configuration, into: &profiles) { $0 == "default" ? $0 : Self.name(of: $0, kind: "profile") }
+    Self.read(credentials, into: &profiles) { $0 }
+    Self.read(configuration, into: &services) { Self.name(of: $0, kind: "services") }
   }
 
+  /// Settings by lower-case name.
   subscript(name: String) -> [String: String]? { profiles[name] }
 
-  /// - Parameter profile: returns the profile name of a section; nil for other sections.
-  private mutating func read(_ text: String, _ profile: (String) -> String?) {
+  /// The section `[services …]` that a profile names.
+  func services(of name: String) -> [String: String] { profiles[name]?["services"].flatMap { services[$0] } ?? [:] }
+
+  private static func name(of section: String, kind: String) -> String? {
+    let words = section.split(maxSplits: 1, whereSeparator: \.isWhitespace)
+    return words.count == 2 && words[0] == kind ? String(words[1].filter { $0 != "\"" }).trimmed : nil
+  }
+
+  /// The indented lines below `s3 =` become settings such as `s3.endpoint_url`.
+  ///
+  /// - Parameter name: nil for the sections that are skipped.
+  private static func read(_ text: String, into sections: inout Sections, _ name: (String) -> String?) {
     var current: String?
-    /// Whether indented lines belong to the previous setting: `s3 =`.
-    var isNested = false
+    var parent: String?
     for line in text.split(whereSeparator: \.isNewline) {
-      let isIndented = line.first?.isWhitespace ?? false
-      let content = Self.withoutComment(line)
-      if content.isEmpty || isIndented && isNested { continue }
-      isNested = false
-      if content.hasPrefix("[") {
-        current = profile(String(content.dropFirst().prefix { $0 != "]" }).trimmed)
-        if let current, profiles[current] == nil { profiles[current] = [:] }
+      let content = withoutComment(line)
+      if content.isEmpty { continue }
+      if line.first?.isWhitespace != true { parent = nil }
+      if content.hasPrefix("["), parent == nil {
+        current = name(String(content.dropFirst().prefix { $0 != "]" }).trimmed)
+        if let current, sections[current] == nil { sections[current] = [:] }
       } else if let current, let equals = content.firstIndex(of: "=") {
+        let key = String(content[..<equals]).trimmed.lowercased()
         let value = String(content[content.index(after: equals)...]).trimmed
-        profiles[current]?[String(content[..<equals]).trimmed.lowercased()] = value
-        isNested = value.isEmpty
+        sections[current]?[parent.map { "\($0).\(key)" } ?? key] = value
+        if parent == nil, value.isEmpty { parent = key }
       }
     }
   }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulOutbound
 
 /// Assumed roles, with credentials from STS.
 extension AWSCredentialSources {
@@ -10,7 +11,7 @@ extension AWSCredentialSources {
   ) throws(AuthenticationError) -> Progress<AWSRequestSigner> {
     guard let token = file(tokenFile) else { throw .provider("the web identity in \(tokenFile) cannot be read") }
     let region = region.isEmpty ? AWSRequestSigner.usualRegion : region
-    var request = OutboundRequest(.post, sts(region))
+    var request = OutboundRequest(.post, sts(region), trust: endpoints.trust)
     request.headers = [("Content-Type", "application/x-www-form-urlencoded")]
     request.body = Array(
       FormEncoding.encode([
@@ -28,29 +29,25 @@ extension AWSCredentialSources {
       ("RoleSessionName", session ?? Self.sessionName),
     ]
     if let externalID { form.append(("ExternalId", externalID)) }
-    let endpoint = sts(signer.region)
-    let signed = signer.sign(
-      FormEncoding.encode(form), to: endpoint, service: "sts", region: signer.region, more: [], now: now)
-    var request = OutboundRequest(.post, endpoint)
-    request.headers = signed.headers
-    request.body = Array(signed.body.utf8)
+    let request = signer.request(
+      FormEncoding.encode(form), to: sts(signer.region), service: "sts", headers: [], now: now)
     return credentials(of: role, request, signer.region)
   }
 
   private func sts(_ region: String) -> String {
-    addresses.sts.isEmpty ? AWSPartition.stsURL(region: region) : addresses.sts
+    addresses.sts.isEmpty ? endpoints.url(of: "sts", in: region) : addresses.sts
   }
 
   private func credentials(
     of role: String, _ request: OutboundRequest, _ region: String
   ) -> Progress<AWSRequestSigner> {
-    Progress.askingAWS(request, retries: AWSRequestSigner.retries).map { (response) throws(AuthenticationError) in
+    Progress.askingAWS(request).map { [self] (response) throws(AuthenticationError) in
       guard response.status == 200 else {
         throw .provider("cannot assume role \(role): \(AWSErrorResponse.reason(response))")
       }
       let found = try XMLElement(xml: response.body).first("Credentials")
       guard
-        let signer = Self.signer(
+        let signer = self.signer(
           found?["AccessKeyId"]?.text, found?["SecretAccessKey"]?.text, found?["SessionToken"]?.text, region)
       else { throw .provider("the STS response has no credentials") }
       return signer

@@ -1,4 +1,5 @@
 import Model
+import ProconsulOutbound
 
 /// Credentials from the metadata services of containers and instances.
 extension AWSCredentialSources {
@@ -51,7 +52,7 @@ extension AWSCredentialSources {
     request.headers = [("X-aws-ec2-metadata-token-ttl-seconds", "60")]
     // Outside of AWS, there is no such service.
     request.timeout = .seconds(3)
-    return Progress.askingAWS(request, retries: 0)
+    return Progress.askingAWS(request.direct, retries: 0)
       .mapError { .provider("\(nothing), and this is not an EC2 instance: \($0)") }
       .then { [self] (response) throws(AuthenticationError) in
         let token = try Self.text(response, "a token")
@@ -72,7 +73,7 @@ extension AWSCredentialSources {
   }
 
   private func metadata(_ base: String, _ path: String, _ token: String) -> Progress<OutboundResponse> {
-    Progress.askingAWS(metadataRequest(base, path, token), retries: AWSRequestSigner.retries)
+    Progress.askingAWS(metadataRequest(base, path, token).direct)
   }
 
   private func metadataRequest(_ base: String, _ path: String, _ token: String) -> OutboundRequest {
@@ -91,10 +92,10 @@ extension AWSCredentialSources {
 
   /// Parses credentials from a metadata service.
   private func handedOut(_ request: OutboundRequest, _ region: String) -> Progress<AWSRequestSigner> {
-    Progress.askingAWS(request, retries: AWSRequestSigner.retries).map { (response) throws(AuthenticationError) in
+    Progress.askingAWS(request.direct).map { [self] (response) throws(AuthenticationError) in
       let answer = try? Dynamic(json: response.body)
       guard response.status == 200,
-        let signer = Self.signer(
+        let signer = self.signer(
           answer?["AccessKeyId"]?.string, answer?["SecretAccessKey"]?.string, answer?["Token"]?.string, region)
       else {
         let reason = answer?["message"]?.string ?? answer?["Message"]?.string ?? response.statusText

@@ -1,4 +1,5 @@
 import Model
+import ProconsulOutbound
 
 /// The bearer token of an AWS login: signed requests of the client, in JSON. Only identity requests are allowed, and only to
 /// AWS or the configured endpoints.

@@ -1,4 +1,5 @@
 import Model
+import ProconsulOutbound
 
 /// The type `aws-iam`: the client presents a signed AWS request, which is sent to AWS to verify the client's identity.
 package struct AWSMethod: Sendable {

@@ -4,31 +4,41 @@ struct AWSPartition: Sendable {
   let regions: String
   /// The domain of its hosts.
   let domain: String
+  /// That of the hosts that also have IPv6 addresses.
+  let dualStackDomain: String
   /// The host of IAM, which is global in a partition.
   let iamHost: String
   /// The region for signatures of IAM requests.
   let iamRegion: String
 
   private static let standard = AWSPartition(
-    regions: "", domain: "amazonaws.com", iamHost: "iam.amazonaws.com", iamRegion: "us-east-1")
+    regions: "", domain: "amazonaws.com", dualStackDomain: "api.aws", iamHost: "iam.amazonaws.com",
+    iamRegion: "us-east-1")
 
   private static let all = [
     AWSPartition(
-      regions: "cn-", domain: "amazonaws.com.cn", iamHost: "iam.cn-north-1.amazonaws.com.cn", iamRegion: "cn-north-1"),
+      regions: "cn-", domain: "amazonaws.com.cn", dualStackDomain: "api.amazonwebservices.com.cn",
+      iamHost: "iam.cn-north-1.amazonaws.com.cn", iamRegion: "cn-north-1"),
     AWSPartition(
-      regions: "us-gov-", domain: "amazonaws.com", iamHost: "iam.us-gov.amazonaws.com", iamRegion: "us-gov-west-1"),
+      regions: "us-gov-", domain: "amazonaws.com", dualStackDomain: "api.aws", iamHost: "iam.us-gov.amazonaws.com",
+      iamRegion: "us-gov-west-1"),
     AWSPartition(
-      regions: "eusc-", domain: "amazonaws.eu", iamHost: "iam.eusc-de-east-1.amazonaws.eu", iamRegion: "eusc-de-east-1"),
+      regions: "eusc-", domain: "amazonaws.eu", dualStackDomain: "api.amazonwebservices.eu",
+      iamHost: "iam.eusc-de-east-1.amazonaws.eu", iamRegion: "eusc-de-east-1"),
     AWSPartition(
-      regions: "us-iso-", domain: "c2s.ic.gov", iamHost: "iam.us-iso-east-1.c2s.ic.gov", iamRegion: "us-iso-east-1"),
+      regions: "us-iso-", domain: "c2s.ic.gov", dualStackDomain: "api.aws.ic.gov",
+      iamHost: "iam.us-iso-east-1.c2s.ic.gov", iamRegion: "us-iso-east-1"),
     AWSPartition(
-      regions: "us-isob-", domain: "sc2s.sgov.gov", iamHost: "iam.us-isob-east-1.sc2s.sgov.gov",
+      regions: "us-isob-", domain: "sc2s.sgov.gov", dualStackDomain: "api.aws.scloud",
+      iamHost: "iam.us-isob-east-1.sc2s.sgov.gov",
       iamRegion: "us-isob-east-1"),
     AWSPartition(
-      regions: "eu-isoe-", domain: "cloud.adc-e.uk", iamHost: "iam.eu-isoe-west-1.cloud.adc-e.uk",
+      regions: "eu-isoe-", domain: "cloud.adc-e.uk", dualStackDomain: "api.cloud-aws.adc-e.uk",
+      iamHost: "iam.eu-isoe-west-1.cloud.adc-e.uk",
       iamRegion: "eu-isoe-west-1"),
     AWSPartition(
-      regions: "us-isof-", domain: "csp.hci.ic.gov", iamHost: "iam.us-isof-south-1.csp.hci.ic.gov",
+      regions: "us-isof-", domain: "csp.hci.ic.gov", dualStackDomain: "api.aws.hci.ic.gov",
+      iamHost: "iam.us-isof-south-1.csp.hci.ic.gov",
       iamRegion: "us-isof-south-1"),
     standard,
   ]
@@ -36,9 +46,10 @@ struct AWSPartition: Sendable {
   /// The partition of a region.
   init(region: String) { self = Self.all.first { region.hasPrefix($0.regions) } ?? Self.standard }
 
-  private init(regions: String, domain: String, iamHost: String, iamRegion: String) {
+  private init(regions: String, domain: String, dualStackDomain: String, iamHost: String, iamRegion: String) {
     self.regions = regions
     self.domain = domain
+    self.dualStackDomain = dualStackDomain
     self.iamHost = iamHost
     self.iamRegion = iamRegion
   }

@@ -1,5 +1,7 @@
 import Basics
+import Crypto
 import Model
+import ProconsulOutbound
 
 /// A request to S3, or to a store with its API.
 package struct StorageRequest: Sendable {
@@ -30,13 +32,18 @@ extension AWSRequestSigner {
     let unsigned = Unsigned(
       method: request.method.rawValue, path: path, query: query, bodyHash: Self.hash(request.body))
     let origin = (bucket.isSecure ? "https://" : "http://") + bucket.authority
-    var sent = OutboundRequest(request.method, origin + path + (query.isEmpty ? "" : "?" + query))
+    var sent = OutboundRequest(
+      request.method, origin + path + (query.isEmpty ? "" : "?" + query), trust: endpoints.trust)
+    // A bucket with Object Lock takes no object and no part without it.
+    let digest =
+      request.method == .put ? [("Content-MD5", Base64.encode(Array(Insecure.MD5.hash(data: request.body))))] : []
     sent.headers = signed(
-      unsigned, [("Host", bucket.authority), ("X-Amz-Content-Sha256", unsigned.bodyHash)], more: request.headers,
+      unsigned, [("Host", bucket.authority), ("X-Amz-Content-Sha256", unsigned.bodyHash)],
+      more: request.headers + digest,
       service: "s3", region: region, now: now)
     sent.body = request.body
     sent.timeout = .minutes(3)
-    return Progress.askingAWS(sent, retries: Self.retries).map { (response) throws(AuthenticationError) in
+    return Progress.askingAWS(sent).map { (response) throws(AuthenticationError) in
       guard response.isSuccess else { throw .provider(AWSErrorResponse.reason(response)) }
       return response
     }

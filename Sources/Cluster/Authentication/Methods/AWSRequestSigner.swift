@@ -9,20 +9,21 @@ package struct AWSRequestSigner: Sendable {
   /// The session token of temporary credentials; "" for those of a user.
   package var sessionToken: Secret
   package var region: String
+  package var endpoints: AWSEndpoints
 
   /// The default region.
   static let usualRegion = "us-east-1"
 
   /// - Parameter region: "" for the default region.
-  package init(accessKeyID: String, secretAccessKey: Secret, sessionToken: Secret, region: String) {
+  package init(
+    accessKeyID: String, secretAccessKey: Secret, sessionToken: Secret, region: String, endpoints: AWSEndpoints
+  ) {
+    self.endpoints = endpoints
     self.accessKeyID = accessKeyID
     self.secretAccessKey = secretAccessKey
     self.sessionToken = sessionToken
     self.region = region.isEmpty ? Self.usualRegion : region
   }
-
-  /// Number of retries after transient failures.
-  static let retries = 2
 
   /// A signed request.
   struct Signed: Sendable {
@@ -108,11 +109,10 @@ package struct AWSRequestSigner: Sendable {
   package func bearerToken(_ options: Options, now: Timestamp) -> Progress<Secret> {
     let endpoint = options.stsEndpoint.isEmpty ? AWSPartition.stsURL(region: region) : options.stsEndpoint
     guard options.includesEntity else { return .done(token(endpoint, options, entity: [], now: now)) }
-    let identity = identityRequest(endpoint, more: [], now: now)
-    var request = OutboundRequest(.post, endpoint)
-    request.headers = identity.headers
-    request.body = Array(identity.body.utf8)
-    return Progress.askingAWS(request, retries: Self.retries).map { (response) throws(AuthenticationError) in
+    // The token names the public endpoint, which servers accept. This request goes where this machine reaches STS.
+    let own = options.stsEndpoint.isEmpty ? self.endpoint(of: "sts") : endpoint
+    let request = request(Self.identityForm, to: own, service: "sts", headers: [], now: now)
+    return Progress.askingAWS(request).map { (response) throws(AuthenticationError) in
       guard response.status == 200 else {
         throw .provider("sts:GetCallerIdentity failed: \(AWSErrorResponse.reason(response))")
       }
@@ -121,9 +121,10 @@ package struct AWSRequestSigner: Sendable {
     }
   }
 
+  private static let identityForm = "Action=GetCallerIdentity&Version=2011-06-15"
+
   private func identityRequest(_ endpoint: String, more: [(name: String, value: String)], now: Timestamp) -> Signed {
-    sign(
-      "Action=GetCallerIdentity&Version=2011-06-15", to: endpoint, service: "sts", region: region, more: more, now: now)
+    sign(Self.identityForm, to: endpoint, service: "sts", region: region, more: more, now: now)
   }
 
   /// A signed request for the role or user, encoded in headers.

@@ -1,23 +1,20 @@
-import Basics
 import Model
+import ProconsulOutbound
+
+extension RetryRule {
+  /// For requests to AWS that may safely arrive twice.
+  package static func aws(retries: Int = 2) -> RetryRule {
+    RetryRule(
+      count: retries, longestPause: .seconds(20), repeatsUnanswered: true, isTransient: AWSErrorResponse.isTransient)
+  }
+}
 
 extension Progress where Value == OutboundResponse {
-  /// Sends a request to AWS. Transient failures are retried with exponential back-off.
-  ///
   /// - Returns: the last response, whatever its status.
-  static func askingAWS(_ request: OutboundRequest, retries: Int, failures: Int = 0) -> Progress {
-    .ask(request) { result in
-      let isTransient = if case .success(let response) = result { AWSErrorResponse.isTransient(response) } else { true }
-      if isTransient, retries > 0 {
-        var again = request
-        again.delay = GoDuration(Backoff(from: .milliseconds(100), upTo: .seconds(2)).delay(after: failures + 1))
-        return askingAWS(again, retries: retries - 1, failures: failures + 1)
-      }
-      switch result {
-      case .success(let response): return .done(response)
-      case .failure(let failure): return .failed(.provider(request.failure(failure)))
-      }
-    }
+  static func askingAWS(_ request: OutboundRequest, retries: Int = 2) -> Progress {
+    var request = request
+    request.retry = .aws(retries: retries)
+    return asking(request) { .done($0) }
   }
 }
 
@@ -27,10 +24,11 @@ struct AWSErrorResponse: CustomStringConvertible {
   let code: String
   let message: String
 
-  /// Throttling may also have status 400, so check the error code.
+  /// These may come with the status 400, and from S3 with 200.
   private static let transientCodes: Set<String> = [
     "Throttling", "ThrottlingException", "ThrottledException", "RequestThrottled", "RequestThrottledException",
     "RequestLimitExceeded", "TooManyRequestsException", "SlowDown", "PriorRequestNotComplete", "IDPCommunicationError",
+    "RequestTimeout", "RequestTimeoutException", "InternalError", "ServiceUnavailable",
   ]
 
   /// Nil for responses without an error code.
@@ -44,9 +42,9 @@ struct AWSErrorResponse: CustomStringConvertible {
     message = error["Message"]?.text ?? ""
   }
 
-  static func isTransient(_ response: OutboundResponse) -> Bool {
+  @Sendable static func isTransient(_ response: OutboundResponse) -> Bool {
     if response.status >= 500 || response.status == 429 { return true }
-    return response.status >= 400 && AWSErrorResponse(response).map { transientCodes.contains($0.code) } ?? false
+    return AWSErrorResponse(response).map { transientCodes.contains($0.code) } ?? false
   }
 
   var description: String { message.isEmpty ? code : "\(code): \(message)" }

@@ -1,13 +1,14 @@
 import Model
 import ProconsulJWT
+import ProconsulOutbound
 
 /// The type `jwt`: the bearer token is signed by an issuer whose keys are configured or can be fetched.
 package struct JWTMethod: Sendable {
   /// The source of the keys.
   enum Source: Sendable {
     case keys(KeySet)
-    case keySet(url: String, OutboundRequest.Trust)
-    case discovery(url: String, OutboundRequest.Trust)
+    case keySet(url: String, OutboundRoute.Trust)
+    case discovery(url: String, OutboundRoute.Trust)
   }
 
   let source: Source
@@ -65,7 +66,7 @@ package struct JWTMethod: Sendable {
     return keys
   }
 
-  static func trust(_ authority: String, _ name: String) throws(AuthenticationError) -> OutboundRequest.Trust {
+  static func trust(_ authority: String, _ name: String) throws(AuthenticationError) -> OutboundRoute.Trust {
     if authority.isEmpty { return .system }
     guard AuthorityText.isValid(authority) else {
       throw .setting("error checking \(name): it holds no CA certificate in PEM format")
@@ -133,7 +134,7 @@ extension OIDCProvider {
   ///
   /// - Parameter allowed: the configured algorithms; if empty, only RS256, whatever the provider supports.
   func verify(
-    _ token: SignedToken, allowed: [SignatureAlgorithm], _ memory: ProviderMemory, trust: OutboundRequest.Trust,
+    _ token: SignedToken, allowed: [SignatureAlgorithm], _ memory: ProviderMemory, trust: OutboundRoute.Trust,
     now: Timestamp
   ) -> Progress<Void> {
     guard token.claims.issuer == issuer else {

@@ -1,6 +1,7 @@
 import Model
 import ProconsulAuthorization
 import ProconsulJWT
+import ProconsulOutbound
 
 /// The type `kubernetes`: the bearer token belongs to a service account and is reviewed by the cluster's API server.
 package struct KubernetesMethod: Sendable {
@@ -8,7 +9,7 @@ package struct KubernetesMethod: Sendable {
   private static let serviceNameAnnotation = "consul.hashicorp.com/service-name"
 
   let host: String
-  let trust: OutboundRequest.Trust
+  let trust: OutboundRoute.Trust
   private let reviewer: String
 
   package init(_ settings: DynamicMap) throws(AuthenticationError) {

@@ -1,12 +1,13 @@
 import Crypto
 import Model
 import ProconsulJWT
+import ProconsulOutbound
 
 /// The type `oidc`: a user logs in at an OpenID provider in the browser (OpenID Connect Core 1.0, section 3.1), which redirects
 /// back with a code that is exchanged for a signed token.
 package struct OIDCMethod: Sendable {
   let discoveryURL: String
-  let trust: OutboundRequest.Trust
+  let trust: OutboundRoute.Trust
   let clientID: String
   private let clientSecret: Secret
   private let clientAssertion: OIDCClientAssertion?

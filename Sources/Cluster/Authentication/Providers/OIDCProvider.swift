@@ -1,5 +1,6 @@
 import Model
 import ProconsulJWT
+import ProconsulOutbound
 
 /// The metadata of an OpenID provider (OpenID Connect Discovery 1.0, section 3).
 package struct OIDCProvider: Sendable, Equatable {
@@ -14,7 +15,7 @@ package struct OIDCProvider: Sendable, Equatable {
   /// Fetches the metadata.
   ///
   /// - Parameter url: without `/.well-known/…`. The provider's issuer must be the same.
-  package static func discover(_ url: String, trust: OutboundRequest.Trust) -> Progress<OIDCProvider> {
+  package static func discover(_ url: String, trust: OutboundRoute.Trust) -> Progress<OIDCProvider> {
     let base = url.hasSuffix("/") ? String(url.dropLast()) : url
     let request = OutboundRequest(.get, base + "/.well-known/openid-configuration", trust: trust)
     return .asking(request) { (response) throws(AuthenticationError) in
@@ -48,7 +49,7 @@ package struct OIDCProvider: Sendable, Equatable {
 
 extension KeySet {
   /// Fetches the keys at a URL.
-  package static func fetch(_ url: String, trust: OutboundRequest.Trust) -> Progress<KeySet> {
+  package static func fetch(_ url: String, trust: OutboundRoute.Trust) -> Progress<KeySet> {
     var request = OutboundRequest(.get, url, trust: trust)
     request.answerLimit = sizeLimit
     return .asking(request, unreachable: { .provider("oidc: get keys failed \($0)") }) {

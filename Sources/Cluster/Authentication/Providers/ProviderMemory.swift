@@ -1,5 +1,6 @@
 import Model
 import ProconsulJWT
+import ProconsulOutbound
 import Synchronization
 
 /// Caches a provider's keys and metadata between logins. If no cached key matches a signature, the keys are fetched again, but
@@ -22,7 +23,7 @@ package final class ProviderMemory: Sendable {
 
   package init() {}
 
-  func provider(_ url: String, trust: OutboundRequest.Trust, now: Timestamp) -> Progress<OIDCProvider> {
+  func provider(_ url: String, trust: OutboundRoute.Trust, now: Timestamp) -> Progress<OIDCProvider> {
     let known = kept.withLock { kept in
       kept.provider.flatMap { kept.providerTime.isWithin(Self.lifetime, of: now) ? $0 : nil }
     }
@@ -38,7 +39,7 @@ package final class ProviderMemory: Sendable {
 
   /// Succeeds if one of the keys at the URL matches the token's signature.
   func verify(
-    _ token: SignedToken, url: String, trust: OutboundRequest.Trust, now: Timestamp
+    _ token: SignedToken, url: String, trust: OutboundRoute.Trust, now: Timestamp
   ) -> Progress<Void> {
     let known = kept.withLock { kept in
       kept.keysURL == url && kept.keysTime.isWithin(Self.lifetime, of: now) ? (kept.keys, kept.keysTime) : nil

@@ -1,9 +1,9 @@
 import Logging
 import Model
 import NIOCore
-import ProconsulAuthentication
 import ProconsulAuthorization
 import ProconsulKernel
+import ProconsulOutbound
 import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjects

@@ -70,6 +70,7 @@ struct PrivateCA: Sendable {
       ("Csr", Self.blob(request.pem)), ("SigningAlgorithm", isRSA ? "SHA256WITHRSA" : "SHA256WITHECDSA"),
       ("TemplateArn", .string("arn:\(partition):acm-pca:::template/\(template.rawValue)/V1")),
       ("Validity", Self.validity(lifetime, end: issuer?.notAfter, now: WallClock.now().unixSeconds)),
+      ("IdempotencyToken", PrivateCAAPI.idempotencyToken(for: arn, template.rawValue, request.pem, "\(lifetime)")),
     ])
     let issued = try await api.call("IssueCertificate", order).text("CertificateArn")
     let answer = try await api.result(of: "GetCertificate", body([("CertificateArn", .string(issued))]))

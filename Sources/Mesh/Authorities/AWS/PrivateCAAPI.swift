@@ -1,7 +1,9 @@
 import Basics
+import Crypto
 import Model
 import ProconsulAuthentication
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// Calls AWS Private CA with the server's credentials, and turns its failures into a cause and a remedy.
@@ -36,14 +38,22 @@ actor PrivateCAAPI {
     }
   }
 
-  /// The same as `call`, repeated while AWS is still working on the result.
+  /// The same as `call`, repeated while AWS is still working on the result or cannot be reached: giving up would waste a
+  /// certificate that is paid for.
   func result(of action: String, _ body: Dynamic) async throws -> Dynamic {
     try await Self.poll(for: action, upTo: .seconds(45)) { @Sendable in
-      let response = try await self.send(action, body)
-      // Giving up here would waste a certificate that is paid for.
-      if ["RequestInProgressException", "ThrottlingException"].contains(Self.code(response)) { return nil }
-      return try await self.value(of: response, action)
+      do {
+        let response = try await self.send(action, body)
+        return Self.code(response) == "RequestInProgressException" ? nil : try await self.value(of: response, action)
+      } catch let error as CAProviderError where [.unavailable, .throttled].contains(error.kind) {
+        return nil
+      }
     }
+  }
+
+  /// For five minutes, AWS answers requests with the same token with the same result: also those of the next leader.
+  static func idempotencyToken(for purpose: String...) -> Dynamic {
+    .string(Hexadecimal.text(SHA256.hash(data: Array(purpose.joined(separator: ",").utf8)).prefix(16)))
   }
 
   /// A call about a CA goes to the region in its ARN.
@@ -54,10 +64,11 @@ actor PrivateCAAPI {
   private func send(_ action: String, _ body: Dynamic) async throws -> OutboundResponse {
     var signer = try await signer()
     if let region = body["CertificateAuthorityArn"]?.string.flatMap(PrivateCAOptions.region) { signer.region = region }
-    let url = machine.awsEndpoint("ACM_PCA") ?? signer.endpoint(of: "acm-pca")
+    let url = signer.endpoint(of: "acm-pca")
     let headers = [("Content-Type", "application/x-amz-json-1.1"), ("X-Amz-Target", "ACMPrivateCA.\(action)")]
     var request = signer.request(body.json, to: url, service: "acm-pca", headers: headers, now: WallClock.now())
     request.timeout = .seconds(10)
+    if body["IdempotencyToken"] != nil { request.retry = .aws() }
     return try await machine.transport.response(to: request).mapError {
       CAProviderError(
         .unavailable, "cannot reach AWS Private CA at \(url): \($0.reason)",
@@ -81,13 +92,13 @@ actor PrivateCAAPI {
 
   /// `ThrottlingException`; AWS may put a namespace in front of it.
   private static func code(_ response: OutboundResponse) -> String {
-    guard !response.isOK else { return "" }
+    guard !response.isSuccess else { return "" }
     return String(response.json["__type"]?.string?.split(separator: "#").last ?? "")
   }
 
   private func value(of response: OutboundResponse, _ action: String) throws(CAProviderError) -> Dynamic {
     let json = response.json
-    if response.isOK { return json }
+    if response.isSuccess { return json }
     let code = Self.code(response)
     let message = json["message"]?.string ?? json["Message"]?.string ?? ""
     // The message about a wrong signature goes on to quote the request, with its session token.

@@ -1,5 +1,4 @@
 import Basics
-import Crypto
 import Logging
 import Model
 import ProconsulCertificates
@@ -112,8 +111,6 @@ final class PrivateCAProvider: CAProvider {
   /// - Parameter rootID: "" for a root.
   private func create(under rootID: String) async throws -> PrivateCA {
     let clusterID = context.configuration.clusterID
-    // For five minutes, AWS answers the same token with the same CA: also to the next leader.
-    let purpose = [clusterID, context.datacenter, options.keyAlgorithm, rootID, attempt].joined(separator: ",")
     let request: Dynamic = [
       "CertificateAuthorityType": context.isPrimary ? "ROOT" : "SUBORDINATE",
       "CertificateAuthorityConfiguration": [
@@ -121,7 +118,8 @@ final class PrivateCAProvider: CAProvider {
         "KeyAlgorithm": .string(options.keyAlgorithm),
         "SigningAlgorithm": options.keyAlgorithm.hasPrefix("RSA") ? "SHA256WITHRSA" : "SHA256WITHECDSA",
       ],
-      "IdempotencyToken": .string(Hexadecimal.text(SHA256.hash(data: Array(purpose.utf8)).prefix(16))),
+      "IdempotencyToken": PrivateCAAPI.idempotencyToken(
+        for: clusterID, context.datacenter, options.keyAlgorithm, rootID, attempt),
       "Tags": [
         ["Key": "consul_cluster_id", "Value": .string(clusterID)],
         ["Key": "consul_datacenter", "Value": .string(context.datacenter)],

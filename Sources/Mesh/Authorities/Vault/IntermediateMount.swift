@@ -1,8 +1,8 @@
 import Basics
 import Model
-import ProconsulAuthentication
 import ProconsulCertificates
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// The PKI secrets engine that holds a datacenter's intermediates and signs its leaf certificates.
@@ -34,7 +34,7 @@ struct IntermediateMount: Sendable {
 
   /// - Returns: whether it had to be mounted.
   func ensure(lifetime: GoDuration) async throws -> Bool {
-    if try await session.send(system(.get).accepting(400, 404)).isOK { return false }
+    if try await session.send(system(.get).accepting(400, 404)).isSuccess { return false }
     let body: Dynamic = [
       "type": "pki", "description": "intermediate CA of a service mesh", "config": ["max_lease_ttl": lifetime.ttl],
     ]
@@ -75,7 +75,7 @@ struct IntermediateMount: Sendable {
   func find(_ certificate: SignedCertificate, known: Issuer? = nil) async throws -> Issuer? {
     if let known, let issuer = try await read(known.id, ifItIs: certificate) { return issuer }
     let list = try await session.send(call(.get, "issuers?list=true").accepting(404))
-    guard list.isOK else { return nil }
+    guard list.isSuccess else { return nil }
     guard let ids = list.json["data"]?["keys"]?.array else {
       throw CAProviderError.unexpectedAnswer(lacking: "issuers")
     }
@@ -94,7 +94,7 @@ struct IntermediateMount: Sendable {
   private func read(_ id: String, ifItIs certificate: SignedCertificate) async throws -> Issuer? {
     // Vault answers 500 for an issuer that does not exist.
     let response = try await session.send(call(.get, "issuer/\(id)").accepting(400, 404, 500))
-    return response.isOK ? try Self.issuer(id, response, ifItIs: certificate) : nil
+    return response.isSuccess ? try Self.issuer(id, response, ifItIs: certificate) : nil
   }
 
   private static func issuer(

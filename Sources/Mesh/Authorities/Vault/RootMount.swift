@@ -1,7 +1,7 @@
 import Model
-import ProconsulAuthentication
 import ProconsulCertificates
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// The PKI secrets engine that holds the mesh's root. It is filled if it is empty, and never changed or unmounted.
@@ -19,7 +19,7 @@ struct RootMount: Sendable {
   private func read() async throws -> OutboundResponse { try await session.send(call(.get, "ca/pem").accepting(404)) }
 
   private static func certificate(in response: OutboundResponse) throws(CAProviderError) -> SignedCertificate? {
-    guard response.isOK, !response.body.isEmpty else { return nil }
+    guard response.isSuccess, !response.body.isEmpty else { return nil }
     guard let certificate = try? SignedCertificate(pem: response.text), certificate.isAuthority else {
       throw .unexpectedAnswer(lacking: "CA certificate")
     }
@@ -33,7 +33,7 @@ struct RootMount: Sendable {
       let chain = try SignedCertificate.chain(pem: try await session.send(call(.get, "ca_chain")).text)
       return (chain.first?.der == root.der ? chain : [root]).map(\.pem).joined()
     }
-    if !found.isOK {
+    if !found.isSuccess {
       let body: Dynamic = [
         "type": "pki", "description": "root CA of a service mesh",
         "config": ["max_lease_ttl": lifetime.ttl, "default_lease_ttl": lifetime.ttl],

@@ -4,29 +4,46 @@ import Model
 struct TokenLease: Sendable, Equatable {
   /// In seconds; 0 for a token that does not expire.
   let duration: Int64
-  /// Whether a renewal would gain time.
-  let isExtendable: Bool
+  let isRenewable: Bool
   let start: UInt64
+  /// The renewals in a row that granted less than the one before. One may mean that the token's role has a shorter period now.
+  private var declines = 0
+  /// The seconds that the next renewal is expected to grant.
+  private var usual: Int64
 
   /// Longer leases are treated as this many seconds, ten years, which keeps the arithmetic in range.
   private static let longest: Int64 = 10 * 365 * 86400
+  /// After the first decline, a renewal this much later shows whether the token nears its maximum lifetime.
+  private static let recheck = Duration.seconds(5)
 
-  /// - Parameter usual: the duration of a full lease. Vault grants less when the token nears its maximum lifetime.
-  init(seconds: Int64, isRenewable: Bool, usual: Int64 = 0, now: UInt64) {
+  /// - Parameter usual: the duration of a full lease, if a part of this one has passed.
+  init(seconds: Int64, isRenewable: Bool, usual: Int64? = nil, now: UInt64) {
     duration = min(max(seconds, 0), Self.longest)
-    isExtendable = isRenewable && seconds >= usual
+    self.isRenewable = isRenewable
+    self.usual = usual ?? duration
     start = now
   }
 
-  /// Nil for a token that does not expire.
-  func remaining(at now: UInt64) -> Duration? {
-    guard duration > 0 else { return nil }
-    return .seconds(duration) - .nanoseconds(now > start ? now - start : 0)
+  func following(_ former: TokenLease) -> TokenLease {
+    var lease = self
+    lease.declines = duration < former.usual ? former.declines + 1 : 0
+    return lease
   }
 
+  /// Whether a renewal would gain time.
+  var isExtendable: Bool { isRenewable && declines < 2 }
+
+  /// Nil for a token that does not expire.
+  func remaining(at now: UInt64) -> Duration? { duration > 0 ? .seconds(duration) - age(at: now) : nil }
+
   /// The time until half of the lease is over, which is negative afterwards.
-  func untilRenewal(at now: UInt64) -> Duration? { remaining(at: now).map { $0 - .seconds(duration) / 2 } }
+  func untilRenewal(at now: UInt64) -> Duration? {
+    let half = Duration.seconds(duration) / 2
+    return duration > 0 ? (declines == 1 ? min(half, Self.recheck) : half) - age(at: now) : nil
+  }
 
   func isDue(at now: UInt64) -> Bool { untilRenewal(at: now).map { $0 <= .zero } ?? false }
   func isOver(at now: UInt64) -> Bool { remaining(at: now).map { $0 <= .zero } ?? false }
+
+  private func age(at now: UInt64) -> Duration { .nanoseconds(now > start ? now - start : 0) }
 }

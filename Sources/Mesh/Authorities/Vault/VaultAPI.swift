@@ -1,5 +1,6 @@
 import Model
-import ProconsulAuthentication
+import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// A call of Vault's HTTP API.
@@ -37,25 +38,42 @@ struct VaultCall: Sendable {
 
 /// Sends calls to Vault, and turns its failures into a cause and a remedy.
 struct VaultAPI: Sendable {
-  let address: String
-  let transport: any ProviderTransport
+  /// Vault has not executed these: 412 comes from a standby that is behind the active node.
+  private static let retry = RetryRule(longestPause: .seconds(2)) { [412, 429].contains($0.status) }
+
+  private let address: String
+  private let transport: any ProviderTransport
+  private let route: OutboundRoute
+  /// For calls that name none.
+  private let namespace: String
   /// Removed from Vault's messages, some of which repeat what was sent.
   var secrets: [String]
+
+  init(_ options: VaultOptions, on machine: Machine, secrets: [String]) throws(CAOptionError) {
+    address = options.address
+    transport = machine.transport
+    route = try OutboundRoute(options.tls, on: machine)
+    namespace = machine.variable("VAULT_NAMESPACE") ?? ""
+    self.secrets = secrets
+  }
 
   func send(_ call: VaultCall, token: Secret?) async throws -> OutboundResponse {
     var request = OutboundRequest(call.method, "\(address)/v1/\(call.path)")
     request.timeout = call.timeout
+    request.route = route
+    request.retry = Self.retry
     // Vault's agent and proxy can be told to refuse requests without this header.
     request.headers = [("X-Vault-Request", "true")]
     if let token { request.headers.append(("X-Vault-Token", token.revealed)) }
-    if !call.namespace.isEmpty { request.headers.append(("X-Vault-Namespace", call.namespace)) }
+    let namespace = call.namespace.isEmpty ? namespace : call.namespace
+    if !namespace.isEmpty { request.headers.append(("X-Vault-Namespace", namespace)) }
     if let body = call.body {
       request.headers.append(("Content-Type", "application/json"))
       request.body = Array(body.json.utf8)
     }
     switch await transport.response(to: request) {
     case .success(let response):
-      if response.isOK || call.accepted.contains(response.status) { return response }
+      if response.isSuccess || call.accepted.contains(response.status) { return response }
       throw failure(call, response, token: token)
     case .failure(let failure):
       throw CAProviderError(
@@ -73,7 +91,7 @@ struct VaultAPI: Sendable {
     case 503 where message.contains("sealed"):
       return CAProviderError(
         .unavailable, "Vault at \(address) is sealed", remedy: "unseal it with `vault operator unseal`")
-    case 501...599: return CAProviderError(.unavailable, cause, remedy: "check `vault status` at \(address)")
+    case 412, 501...599: return CAProviderError(.unavailable, cause, remedy: "check `vault status` at \(address)")
     case 300..<400:
       return CAProviderError(
         .unavailable, "Vault at \(address) redirects to another node",

@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulAuthentication
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// Gathers what a server sends to an auth method of Vault: from the configuration, from files, or from its cloud.
@@ -37,9 +38,10 @@ struct VaultLogin: Sendable {
   /// A signed `GetCallerIdentity`, which Vault sends to AWS.
   private func aws(_ options: VaultAuthMethod.AWS) async throws -> Fields {
     var signer = AWSRequestSigner(
-      accessKeyID: options.accessKey, secretAccessKey: options.secretKey, sessionToken: options.sessionToken, region: ""
-    )
+      accessKeyID: options.accessKey, secretAccessKey: options.secretKey, sessionToken: options.sessionToken,
+      region: "", endpoints: .standard)
     if options.accessKey.isEmpty { signer = try await machine.awsSigner() }
+    signer.endpoints = .standard
     // Unless it is told otherwise, Vault asks the global endpoint, which expects the signature of us-east-1.
     signer.region = ["", "auto"].contains(options.region) ? "us-east-1" : options.region
     if options.region == "auto" { signer.region = try await machine.awsSigner().region }
@@ -63,7 +65,7 @@ struct VaultLogin: Sendable {
     let folder = "computeMetadata/v1/instance/service-accounts/\(FormEncoding.escape(account))"
     var request = OutboundRequest(.get, "http://\(host)/\(folder)/\(path)")
     request.headers = [("Metadata-Flavor", "Google")]
-    return try await ask("Google's metadata service", request)
+    return try await ask("Google's metadata service", request.direct)
   }
 
   private func instanceToken(_ role: String, _ account: String) async throws -> String {
@@ -102,7 +104,7 @@ struct VaultLogin: Sendable {
     let address = machine.variable("AZURE_POD_IDENTITY_AUTHORITY_HOST") ?? "http://169.254.169.254"
     var request = OutboundRequest(.get, "\(address)/metadata/\(path)")
     request.headers = [("Metadata", "true")]
-    return try await ask("Azure's metadata service", request)
+    return try await ask("Azure's metadata service", request.direct)
   }
 
   // MARK: Requests
@@ -111,7 +113,7 @@ struct VaultLogin: Sendable {
     var request = request
     request.timeout = .seconds(5)
     switch await machine.transport.response(to: request) {
-    case .success(let response) where response.isOK: return response
+    case .success(let response) where response.isSuccess: return response
     case .success(let response): throw Self.noIdentity("\(service) answered \(response.status) \(response.text)")
     case .failure(let failure): throw Self.noIdentity("cannot reach \(service): \(failure.reason)")
     }

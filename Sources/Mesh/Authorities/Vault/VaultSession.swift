@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulAuthentication
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 
 /// Calls Vault with a valid token: renews it half way, and with an auth method logs in again when it ends or is revoked.
@@ -19,8 +20,6 @@ actor VaultSession {
   private var token: Secret?
   /// Nil until Vault has been asked about a configured token.
   private var lease: TokenLease?
-  /// The seconds of a full lease.
-  private var usualDuration: Int64 = 0
   private var loginTime: UInt64 = 0
   private var loggingIn: Task<Secret, any Error>?
 
@@ -61,7 +60,8 @@ actor VaultSession {
     let wasKnown = lease != nil
     if !wasKnown { try await lookUp() }
     // Nobody knows how much of a configured token's lease has passed.
-    if let lease, lease.isExtendable, !wasKnown || lease.isDue(at: now()) {
+    // Without an auth method there is nothing better than to try, even if the last renewals gained no time.
+    if let lease, method == nil ? lease.isRenewable : lease.isExtendable, !wasKnown || lease.isDue(at: now()) {
       do {
         try await renew()
       } catch let error as CAProviderError where error.kind != .unavailable {
@@ -70,9 +70,11 @@ actor VaultSession {
     }
     if let method, lease?.isDue(at: now()) == true { _ = try await logIn(method) }
     guard let lease, let remaining = lease.remaining(at: now()) else { return upkeep }
-    if method != nil || lease.isExtendable {
-      if upkeep.warning == nil { upkeep.next = lease.untilRenewal(at: now()) }
-    } else if remaining < Self.notice {
+    if method != nil || lease.isRenewable, let wait = lease.untilRenewal(at: now()), remaining > .zero {
+      // A renewal that has failed is tried again while there is time.
+      upkeep.next = wait > .zero ? wait : max(remaining / 2, .seconds(1))
+    }
+    if method == nil, !lease.isExtendable, remaining < Self.notice {
       // Somebody else may have renewed it.
       if lease.isOver(at: now()) { self.lease = nil }
       let end = Timestamp(unixSeconds: WallClock.now().unixSeconds + remaining.components.seconds)
@@ -98,21 +100,21 @@ actor VaultSession {
   private func lookUp() async throws {
     let data = try await api.send(lookup, token: token).json["data"]
     guard let seconds = data?["ttl"]?.int else { throw CAProviderError.unexpectedAnswer(lacking: "ttl") }
-    usualDuration = data?["creation_ttl"]?.int ?? 0
-    lease = TokenLease(seconds: seconds, isRenewable: data?["renewable"]?.bool == true, now: now())
+    lease = TokenLease(
+      seconds: seconds, isRenewable: data?["renewable"]?.bool == true, usual: data?["creation_ttl"]?.int, now: now())
   }
 
   private func renew() async throws {
     let used = token
     let call = VaultCall(.put, "auth/token/renew-self", [:], in: namespace)
-    let renewed = try lease(in: try await api.send(call, token: used), usual: usualDuration)
-    if token == used { lease = renewed }
+    let renewed = try lease(in: try await api.send(call, token: used))
+    if token == used { lease = lease.map(renewed.following) }
   }
 
-  private func lease(in response: OutboundResponse, usual: Int64) throws(CAProviderError) -> TokenLease {
+  private func lease(in response: OutboundResponse) throws(CAProviderError) -> TokenLease {
     let auth = response.json["auth"]
     guard let seconds = auth?["lease_duration"]?.int else { throw .unexpectedAnswer(lacking: "lease_duration") }
-    return TokenLease(seconds: seconds, isRenewable: auth?["renewable"]?.bool == true, usual: usual, now: now())
+    return TokenLease(seconds: seconds, isRenewable: auth?["renewable"]?.bool == true, now: now())
   }
 
   /// Concurrent callers share one login.
@@ -140,9 +142,7 @@ actor VaultSession {
     guard let text = response.json["auth"]?["client_token"]?.string, !text.isEmpty,
       text.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
     else { throw CAProviderError.unexpectedAnswer(lacking: "client_token") }
-    let new = try lease(in: response, usual: 0)
-    lease = new
-    usualDuration = new.duration
+    lease = try lease(in: response)
     loginTime = now()
     token = Secret(text)
     return Secret(text)

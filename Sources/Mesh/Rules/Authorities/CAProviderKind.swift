@@ -53,5 +53,5 @@ package enum CAProviderKind: String, Sendable {
 package struct CAOptionError: Error, Equatable, CustomStringConvertible {
   package let description: String
 
-  init(_ description: String) { self.description = description }
+  package init(_ description: String) { self.description = description }
 }

@@ -2,6 +2,7 @@ import Logging
 import Model
 import ProconsulAuthentication
 import ProconsulKernel
+import ProconsulOutbound
 import ProconsulStore
 import Synchronization
 

@@ -4,6 +4,7 @@ import NIOCore
 import ProconsulAuthentication
 import ProconsulCertificates
 import ProconsulKernel
+import ProconsulOutbound
 import TransportSecurity
 
 /// A server's side of `auto_config` (`auto_config.authorization`).

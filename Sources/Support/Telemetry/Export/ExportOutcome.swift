@@ -15,7 +15,7 @@ package enum ExportOutcome: Sendable, Equatable {
     switch status {
     case 200..<300: self.init(response: body)
     case 429, 502, 503, 504:
-      self = .retryable(reason: "status \(status)", delay: retryAfter.flatMap { Self.delay(retryAfter: $0, now: now) })
+      self = .retryable(reason: "status \(status)", delay: retryAfter.flatMap { RetryAfter.delay($0, now: now) })
     default: self = .refused(reason: "status \(status)")
     }
   }
@@ -39,17 +39,6 @@ package enum ExportOutcome: Sendable, Equatable {
     let partial = try? ProtobufFields(response).message(1)
     let rejected = Int64(truncatingIfNeeded: (try? partial?.number(1)) ?? 0)
     self = .accepted(rejected: Int(max(rejected, 0)), reason: String(((try? partial?.text(2)) ?? "").prefix(200)))
-  }
-
-  /// Seconds, or a date such as `Sun, 06 Nov 1994 08:49:37 GMT`.
-  private static func delay(retryAfter text: String, now: Int64) -> Duration? {
-    if let seconds = UInt32(text) { return .seconds(seconds) }
-    let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
-    let words = text.split(separator: " ")
-    guard words.count == 6, let month = months.firstIndex(of: words[2]),
-      let date = Timestamp("\(words[3])-\(month < 9 ? "0" : "")\(month + 1)-\(words[1])T\(words[4])Z")
-    else { return nil }
-    return .seconds(max(date.unixSeconds - now, 0))
   }
 
   /// The `RetryInfo` in a `google.rpc.Status`, whose base 64 may lack its padding.

@@ -45,7 +45,7 @@ import Testing
       )
     }
     #expect(try await host.addresses(Self.query).count == 2)
-    #expect(host.sent.map(\.route.proxy?.host) == ["proxy.test", "proxy.test"])
+    #expect(host.sent.map(\.proxy?.host) == ["proxy.test", "proxy.test"])
     #expect(host.sent.last?.request.header("Authorization").contains("ASIA/20261121/eu-west-1/ec2/") == true)
   }
 

@@ -1,5 +1,5 @@
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 import Synchronization
 
 @testable import ProconsulCloudJoin
@@ -12,7 +12,7 @@ final class FakeHost: DiscoveryHost {
   private let program: ProgramResult
   private let records: [String: [ServiceTarget]]
   private let respond: @Sendable (OutboundRequest) -> (status: Int, body: String)
-  private let log = Mutex<[(request: OutboundRequest, route: ConnectionRoute)]>([])
+  private let log = Mutex<[(request: OutboundRequest, proxy: HTTPProxy?)]>([])
   private let calls = Mutex<[[String]]>([])
 
   init(
@@ -28,14 +28,15 @@ final class FakeHost: DiscoveryHost {
     self.respond = respond
   }
 
-  var sent: [(request: OutboundRequest, route: ConnectionRoute)] { log.withLock { $0 } }
+  var sent: [(request: OutboundRequest, proxy: HTTPProxy?)] { log.withLock { $0 } }
   /// The commands that were run, and the names that were looked up, each followed by its name servers.
   var called: [[String]] { calls.withLock { $0 } }
 
   func read(_ path: String) -> [UInt8]? { files[path].map { Array($0.utf8) } }
 
-  func send(_ request: OutboundRequest, by route: ConnectionRoute) -> OutboundResponse {
-    log.withLock { $0.append((request, route)) }
+  func send(_ request: OutboundRequest) throws(OutboundFailure) -> OutboundResponse {
+    let proxy = try request.route.proxy(for: request.url, variables)
+    log.withLock { $0.append((request, proxy)) }
     let (status, body) = respond(request)
     return OutboundResponse(status: status, body: Array(body.utf8))
   }

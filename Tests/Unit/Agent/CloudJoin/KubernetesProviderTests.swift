@@ -39,7 +39,7 @@ import Testing
     }
     #expect(try await host.addresses("provider=k8s host_network=\(usesHost)").first == expected)
     #expect(host.sent.first?.request.url == "https://api.test/prefix/api/v1/namespaces/default/pods?limit=100")
-    #expect(host.sent.first?.route.serverName == "name.test")
+    #expect(host.sent.first?.request.route.serverName == "name.test")
   }
 
   private static let refusals = [

@@ -55,8 +55,8 @@ import Testing
     let host = FakeHost(variables: variables.merging(more) { $1 }, files: ["/t": "identity\n"]) { _ in (200, Self.token)
     }
     _ = try await host.addresses("provider=azure tag_name=a tag_value=b")
-    let (request, route) = try #require(host.sent.first)
-    #expect((request.url + request.text).hasSuffix(ending) && (route.proxy != nil) == usesProxy)
+    let (request, proxy) = try #require(host.sent.first)
+    #expect((request.url + request.text).hasSuffix(ending) && (proxy != nil) == usesProxy)
     #expect(host.sent.last?.request.header("Authorization") == "Bearer granted")
   }
 

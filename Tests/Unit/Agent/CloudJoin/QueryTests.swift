@@ -1,3 +1,4 @@
+import ProconsulOutbound
 import Testing
 
 @testable import ProconsulCloudJoin
@@ -81,12 +82,12 @@ import Testing
     ] as [(String, String, String?)])
   func theEnvironmentChoosesTheProxy(_ url: String, _ exceptions: String, _ proxy: String?) throws {
     let variables = ["HTTPS_PROXY": "http://secure:3128/", "http_proxy": "plain:3128", "no_proxy": exceptions]
-    #expect(try HTTPProxy.choose(for: url, variables)?.host == proxy)
+    #expect(try OutboundRoute().proxy(for: url, variables)?.host == proxy)
   }
 
   @Test func anUnsupportedProxyIsNotBypassed() async {
     let host = FakeHost(variables: ["HTTPS_PROXY": "socks5://ada:hush@proxy.test"])
     let error = await host.error("provider=hcloud api_token=token")
-    #expect(error.hasPrefix("HTTPS_PROXY is not a supported proxy") && !error.contains("hush") && host.sent.isEmpty)
+    #expect(error.contains("HTTPS_PROXY is not a supported proxy") && !error.contains("hush") && host.sent.isEmpty)
   }
 }

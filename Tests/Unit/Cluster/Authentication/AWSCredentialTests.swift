@@ -1,5 +1,6 @@
 import Model
 import ProconsulJWTTestSupport
+import ProconsulOutbound
 import Testing
 
 @testable import ProconsulAuthentication
@@ -235,18 +236,56 @@ import Testing
 
   @Test(
     arguments: [
-      (400, "Throttling", 3), (400, "RequestLimitExceeded", 3), (429, "", 3), (503, "", 3), (400, "ValidationError", 1),
-      (403, "AccessDenied", 1),
+      (400, "Throttling", true), (400, "RequestLimitExceeded", true), (429, "", true), (503, "", true),
+      (400, "RequestTimeout", true), (200, "InternalError", true), (400, "ValidationError", false),
+      (403, "AccessDenied", false),
     ])
-  func `What may work a moment later is asked again after a pause`(_ status: Int, _ code: String, _ count: Int) throws {
-    var script = Script()
-    script.answer(
-      .post, Self.sts, "<ErrorResponse><Error><Code>\(code)</Code></Error></ErrorResponse>", status: status)
-    var request = OutboundRequest(.post, Self.sts)
-    request.body = [1]
-    let (result, asked) = script.run(Progress.askingAWS(request, retries: 2))
-    #expect(try result.get().status == status)
-    #expect(asked.map(\.delay) == Array([.zero, .milliseconds(100), .milliseconds(200)].prefix(count)))
-    #expect(asked.allSatisfy { $0.body == [1] })
+  func `What may work a moment later is asked again`(_ status: Int, _ code: String, _ isRetried: Bool) {
+    let response = OutboundResponse(status: status, body: Array("<Error><Code>\(code)</Code></Error>".utf8))
+    #expect((RetryRule.aws().decide(.success(response), attempts: 1, now: 0) != .finish) == isRetried)
+  }
+
+  /// The hosts are those that botocore resolves.
+  @Test(
+    arguments: [
+      ("s3", "eu-west-1", "", "s3.eu-west-1.amazonaws.com"),
+      ("s3", "us-east-1", "FIPS", "s3-fips.us-east-1.amazonaws.com"),
+      ("s3", "us-east-1", "FIPS DUALSTACK", "s3-fips.dualstack.us-east-1.amazonaws.com"),
+      ("sts", "us-east-1", "DUALSTACK", "sts.us-east-1.api.aws"),
+      ("sts", "us-gov-west-1", "FIPS", "sts.us-gov-west-1.amazonaws.com"),
+      ("ecs", "us-gov-west-1", "FIPS", "ecs-fips.us-gov-west-1.amazonaws.com"),
+      ("acm-pca", "cn-north-1", "DUALSTACK", "acm-pca.cn-north-1.api.amazonwebservices.com.cn"),
+    ])
+  func `Variables choose the endpoints for FIPS and IPv6`(
+    _ service: String, _ region: String, _ kinds: String, _ host: String
+  ) {
+    let variables = kinds.split(separator: " ").map { ("AWS_USE_\($0)_ENDPOINT", "true") }
+    let endpoints = AWSEndpoints(variables: Dictionary(uniqueKeysWithValues: variables), profile: [:], services: [:])
+    #expect(endpoints.url(of: service, in: region) == "https://\(host)/")
+  }
+
+  @Test(
+    arguments: [
+      ([:], "s3", "http://of-service/"), ([:], "sts", "http://of-profile/"),
+      (["AWS_ENDPOINT_URL": "http://all"], "s3", "http://all/"),
+      (["AWS_ENDPOINT_URL": "http://all", "AWS_ENDPOINT_URL_ACM_PCA": "http://own/"], "acm-pca", "http://own/"),
+      (["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "true"], "s3", "https://s3.r.amazonaws.com/"),
+    ] as [([String: String], String, String)])
+  func `Variables name an endpoint before the profile does`(
+    _ variables: [String: String], _ service: String, _ url: String
+  ) {
+    let configuration = """
+      [default]
+      endpoint_url = http://of-profile
+      services = own
+      ca_bundle = /ca.pem
+      [services own]
+      s3 =
+        endpoint_url = http://of-service
+      """
+    let sources = AWSCredentialSources(variables: variables, addresses: .standard(), now: Timestamp()) {
+      $0.hasSuffix("config") ? configuration : nil
+    }
+    #expect(sources.endpoints.url(of: service, in: "r") == url && sources.endpoints.trust == .files(file: "/ca.pem"))
   }
 }

@@ -1,5 +1,6 @@
 import Model
 import ProconsulJWTTestSupport
+import ProconsulOutbound
 import Testing
 
 @testable import ProconsulAuthentication
@@ -8,7 +9,7 @@ import Testing
   private let now = TestIssuer.now
   private let signer = AWSRequestSigner(
     accessKeyID: "AKIDEXAMPLE", secretAccessKey: Secret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"),
-    sessionToken: Secret(), region: "us-east-1")
+    sessionToken: Secret(), region: "us-east-1", endpoints: .standard)
 
   private func bearer(_ options: AWSRequestSigner.Options = .init(), _ script: Script = Script()) throws -> String {
     try script.run(signer.bearerToken(options, now: now)).0.get().revealed
@@ -142,7 +143,7 @@ import Testing
       .post, "http://127.91.3.3/", "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>", status: 400)
     let patient = try method(("STSEndpoint", "http://127.91.3.3/"), ("MaxRetries", 3))
     let (result, asked) = script.run(patient.identify(try bearer()))
-    #expect(result.failure?.description.contains("received error code 400") == true && asked.count == 4)
+    #expect(result.failure?.description.contains("received error code 400") == true && asked.map(\.retry.count) == [3])
   }
 
   @Test(arguments: [

@@ -1,5 +1,6 @@
 import Model
 import ProconsulJWTTestSupport
+import ProconsulOutbound
 import Testing
 
 @testable import ProconsulAuthentication

@@ -2,6 +2,7 @@ import Crypto
 import Foundation
 import Model
 import ProconsulJWTTestSupport
+import ProconsulOutbound
 import Testing
 import X509
 
@@ -52,7 +53,7 @@ import X509
         "serviceaccount.namespace": "default", "serviceaccount.name": "web", "serviceaccount.uid": "7",
       ])
     #expect(asked.map(\.url) == [review, lookup])
-    #expect(asked.allSatisfy { $0.trust == .authorities(Self.authority) })
+    #expect(asked.allSatisfy { $0.route.trust == .authorities(Self.authority) })
     #expect(asked.allSatisfy { $0.headers.contains { $0.name == "Authorization" && $0.value.hasPrefix("Bearer ey") } })
     #expect(String(decoding: asked[0].body, as: UTF8.self).contains("\"kind\":\"TokenReview\""))
 

@@ -1,6 +1,7 @@
 import Model
 import ProconsulAuthentication
 import ProconsulMeshRules
+import ProconsulOutbound
 import ProconsulSubjects
 import Synchronization
 import Testing
@@ -32,7 +33,8 @@ import Testing
           ("Address", "http://vault"), ("IntermediatePKIPath", "i"), ("Namespace", "n"), (name, credentials),
         ]))
       let options = try VaultOptions(config, isPrimary: false)
-      let api = VaultAPI(address: options.address, transport: self, secrets: VaultSecrets.all(in: config))
+      let api = try VaultAPI(
+        options, on: Machine(variables: [:], transport: self), secrets: VaultSecrets.all(in: config))
       let login = VaultLogin(machine: Machine(variables: [:], transport: self), files: CredentialFiles(named: []))
       return VaultSession(api, options, login: login) { self.seconds.load(ordering: .relaxed) * 1_000_000_000 }
     }
@@ -64,8 +66,51 @@ import Testing
     #expect(world.calls(thenWait: 49) == ["lookup-self", "renew-self"])
     #expect(try await session.maintain().next == .seconds(1))
     #expect(world.calls(thenWait: 1) == [])
-    granted.store(8, ordering: .relaxed)
+    granted.store(30, ordering: .relaxed)
+    #expect(try await session.maintain().next == .seconds(5))
+    #expect(world.calls(thenWait: 5) == ["renew-self"])
+    granted.store(25, ordering: .relaxed)
     #expect(try await session.maintain().warning?.cause.contains("cannot be renewed") == true)
+  }
+
+  @Test(arguments: [12, 8, 2] as [Int64])
+  func renewalsGoOnAfterThePeriodOfTheRoleWasShortened(period: Int64) async throws {
+    let world = World { request in
+      guard request.url.hasSuffix("lookup-self") else { return Self.lease(period) }
+      return (200, ["data": ["ttl": 16, "creation_ttl": 16, "renewable": true]])
+    }
+    let session = try world.session("Token", "t")
+    for _ in 0..<5 {
+      let upkeep = try await session.maintain()
+      let next = try #require(upkeep.next).components.seconds
+      #expect(upkeep.warning == nil && next <= period / 2)
+      #expect(world.calls(thenWait: UInt64(next)).last == "renew-self")
+    }
+  }
+
+  @Test func aStandbyThatIsBehindIsAPassingFailure() async throws {
+    let world = World { _ in (412, ["errors": ["required index state not present"]]) }
+    let error = await #expect(throws: CAProviderError.self) { try await world.session("Token", "t").maintain() }
+    let rule = try #require(world.requests.withLock { $0.first?.retry })
+    #expect(error?.kind == .unavailable && rule.isTransient(OutboundResponse(status: 412, body: [])))
+  }
+
+  @Test func theVariablesOfVaultFillInWhatTheOptionsLeaveOpen() throws {
+    func route(_ variables: [String: String], _ more: DynamicObject = DynamicObject()) throws -> OutboundRoute {
+      var config = more
+      for name in ["Token", "IntermediatePKIPath"] { config[name] = "a" }
+      config["Address"] = "https://vault"
+      let machine = Machine(variables: variables, transport: World { _ in (200, [:]) })
+      return try OutboundRoute(VaultOptions(DynamicMap(config), isPrimary: false).tls, on: machine)
+    }
+    let all = try route([
+      "VAULT_CACERT": "/ca", "VAULT_CLIENT_CERT": "/c", "VAULT_CLIENT_KEY": "/k", "VAULT_TLS_SERVER_NAME": "n",
+    ])
+    #expect(
+      all.trust == .files(file: "/ca") && all.identity == .files(certificate: "/c", key: "/k") && all.serverName == "n")
+    #expect(try route(["VAULT_SKIP_VERIFY": "1"]).trust == .unverified)
+    #expect(try route(["VAULT_SKIP_VERIFY": "1"], DynamicObject([("CAFile", "/own")])).trust == .files(file: "/own"))
+    #expect(throws: CAOptionError.self) { try route(["VAULT_CLIENT_CERT": "/c"]) }
   }
 
   @Test func aTokenThatIsPartlyUsedUpIsStillRenewed() async throws {
@@ -78,12 +123,13 @@ import Testing
   }
 
   @Test func aTokenThatNearsItsMaximumIsReplacedByALogin() async throws {
-    let world = World { Self.lease($0.url.hasSuffix("login") ? 100 : 60) }
+    let left = Atomic<Int64>(65)
+    let world = World { Self.lease($0.url.hasSuffix("login") ? 100 : left.subtract(5, ordering: .relaxed).newValue) }
     let session = try world.session("AuthMethod", Self.approle)
-    _ = try await session.maintain()
-    #expect(world.calls(thenWait: 50) == ["login"])
-    _ = try await session.maintain()
-    #expect(world.calls(thenWait: 30) == ["renew-self"])
+    for (call, wait) in [("login", 50), ("renew-self", 5), ("renew-self", 28)] as [(String, UInt64)] {
+      _ = try await session.maintain()
+      #expect(world.calls(thenWait: wait) == [call])
+    }
     #expect(try await session.maintain().warning == nil)
     #expect(world.calls() == ["login"])
   }

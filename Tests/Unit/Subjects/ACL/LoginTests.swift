@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulAuthentication
 import ProconsulAuthorization
+import ProconsulOutbound
 import ProconsulSubjectTestSupport
 import Synchronization
 import Testing

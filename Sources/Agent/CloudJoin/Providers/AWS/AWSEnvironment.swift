@@ -1,5 +1,6 @@
 import Model
 import ProconsulAuthentication
+import ProconsulOutbound
 import Synchronization
 
 /// What the machine tells about its place in AWS: the region, credentials and endpoints.
@@ -9,14 +10,12 @@ struct AWSEnvironment {
 
   init(_ lookup: Lookup) async throws {
     self.lookup = lookup
-    let addresses = AWSCredentialSources.Addresses.standard(
-      sts: Self.endpoint(of: "sts", lookup).map { $0 + "/" } ?? "")
     let variables = lookup.host.variables
     // The chain reads files synchronously, before its first request. So it is begun until it has all that it asks for.
     var files: [String: String?] = [:]
     while true {
       let missing = MissingFiles()
-      let attempt = AWSCredentialSources(variables: variables, addresses: addresses, now: lookup.host.now) {
+      let attempt = AWSCredentialSources(variables: variables, addresses: .standard(), now: lookup.host.now) {
         [files] path in
         if files[path] == nil { missing.paths.withLock { $0.append(path) } }
         return files[path] ?? nil
@@ -35,13 +34,7 @@ struct AWSEnvironment {
     let paths = Mutex<[String]>([])
   }
 
-  /// The URL that the variables of the AWS tools give for a service.
-  func endpoint(of service: String) -> String? { Self.endpoint(of: service, lookup) }
-
-  private static func endpoint(of service: String, _ lookup: Lookup) -> String? {
-    (lookup.variable("AWS_ENDPOINT_URL_\(service.uppercased())") ?? lookup.variable("AWS_ENDPOINT_URL"))?
-      .withoutFinalSlash
-  }
+  var endpoints: AWSEndpoints { sources.endpoints }
 
   // MARK: Region
 
@@ -94,10 +87,8 @@ struct AWSEnvironment {
       case .failed(let error): throw error
       case .ask(let request, let resume):
         rememberSecrets(of: request)
-        // The chain posts to STS; all its other requests go to metadata services.
-        let route = request.method == .post ? try lookup.route(to: request.url) : ConnectionRoute()
         do throws(OutboundFailure) {
-          progress = resume(.success(try await lookup.host.send(request, by: route)))
+          progress = resume(.success(try await lookup.host.send(request)))
         } catch {
           progress = resume(.failure(error))
         }

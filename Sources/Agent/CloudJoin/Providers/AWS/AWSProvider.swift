@@ -1,6 +1,7 @@
 import Basics
 import Model
 import ProconsulAuthentication
+import ProconsulOutbound
 
 /// `provider=aws`: running EC2 instances or ECS tasks with a tag.
 struct AWSProvider: Provider {
@@ -57,11 +58,13 @@ struct AWSProvider: Provider {
     let region = if let given = self.region { given } else { try await environment.region() }
     let signer =
       if let keys {
-        AWSRequestSigner(accessKeyID: keys.id, secretAccessKey: keys.secret, sessionToken: keys.session, region: region)
+        AWSRequestSigner(
+          accessKeyID: keys.id, secretAccessKey: keys.secret, sessionToken: keys.session, region: region,
+          endpoints: environment.endpoints)
       } else {
         try await environment.signer(region: region)
       }
-    let url = endpoint ?? environment.endpoint(of: service.rawValue) ?? signer.endpoint(of: service.rawValue)
+    let url = endpoint ?? signer.endpoint(of: service.rawValue)
     let api = AWSAPI(lookup: lookup, signer: signer, service: service.rawValue, url: url.withoutFinalSlash + "/")
     switch service {
     case .ec2: return try await EC2Instances(api: api, tag: tag, addressType: addressType).addresses()

@@ -1,5 +1,6 @@
 import Basics
 import ProconsulAuthentication
+import ProconsulOutbound
 
 /// Running EC2 instances with a tag. Needs only `ec2:DescribeInstances`.
 struct EC2Instances {

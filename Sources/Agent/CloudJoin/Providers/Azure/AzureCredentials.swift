@@ -1,5 +1,6 @@
 import Model
 import ProconsulAuthentication
+import ProconsulOutbound
 
 /// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the
 /// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity.

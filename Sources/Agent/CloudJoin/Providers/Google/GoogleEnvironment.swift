@@ -1,6 +1,6 @@
 import Model
-import ProconsulAuthentication
 import ProconsulJWT
+import ProconsulOutbound
 
 /// What the machine tells about its place in Google Cloud: the project, and application default credentials.
 struct GoogleEnvironment {

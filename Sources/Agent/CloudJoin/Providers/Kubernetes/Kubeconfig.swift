@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// The cluster and user of the current context in a kubeconfig file.
 struct Kubeconfig {
@@ -38,18 +38,16 @@ struct Kubeconfig {
     guard WebAddress(url) != nil else { throw DiscoveryError("the cluster in \(path) has no valid server") }
     var server = KubernetesServer(url: url.withoutFinalSlash)
     if let proxy = cluster["proxy-url"]?.text {
-      server.route.proxy = try HTTPProxy(proxy, source: "proxy-url in \(path)")
-    } else {
-      server.route = try lookup.route(to: url)
+      server.route.proxy = .server(try HTTPProxy(proxy, source: "proxy-url in \(path)"))
     }
     server.route.serverName = cluster["tls-server-name"]?.text
-    server.route.verifiesServer = cluster["insecure-skip-tls-verify"]?.bool != true
+    if cluster["insecure-skip-tls-verify"]?.bool == true { server.route.trust = .unverified }
     let authorities = try await pem("certificate-authority", in: cluster)
     if let authorities {
-      guard server.route.verifiesServer else {
+      guard server.route.trust != .unverified else {
         throw DiscoveryError("\(path) has both a CA and insecure-skip-tls-verify: remove one")
       }
-      server.trust = .authorities(authorities)
+      server.route.trust = .authorities(authorities)
     }
     try await addCredentials(to: &server, authorities: authorities)
     return server
@@ -76,7 +74,7 @@ struct Kubeconfig {
     }
     if let token { server.useToken(token, lookup) }
     switch (certificate, key) {
-    case (let certificate?, let key?): server.route.identity = .init(certificate: certificate, key: Secret(key))
+    case (let certificate?, let key?): server.route.identity = .pem(certificate: certificate, key: Secret(key))
     case (nil, nil): break
     default: throw DiscoveryError("the user in \(path) has only one of client certificate and key: add the other")
     }

@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// `provider=k8s`: pods that are running and ready. Needs only the permission to list pods in their namespace.
 struct KubernetesProvider: Provider {
@@ -30,9 +30,9 @@ struct KubernetesProvider: Provider {
         "\(server.url)/api/v1/namespaces/\(namespace)/pods",
         [("labelSelector", labels), ("fieldSelector", fields), ("limit", "100"), ("continue", cursor)],
         headers: [("Accept", "application/json")])
-      request.trust = server.trust
+      request.route = server.route
       if let authorization = server.authorization { request.headers.append(("Authorization", authorization.revealed)) }
-      let page = try await lookup.json(request, by: server.route)
+      let page = try await lookup.json(request)
       return (page.list("items").compactMap(address(of:)), page["metadata"]?["continue"]?.string)
     }
   }

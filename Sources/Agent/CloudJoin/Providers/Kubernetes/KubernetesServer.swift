@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// An API server, and the credentials for it.
 struct KubernetesServer {
@@ -8,8 +8,7 @@ struct KubernetesServer {
 
   /// Without a final slash.
   var url: String
-  var trust = OutboundRequest.Trust.system
-  var route = ConnectionRoute()
+  var route = OutboundRoute()
   /// The value of the header.
   var authorization: Secret?
 
@@ -33,10 +32,9 @@ struct KubernetesServer {
       let port = lookup.variable("KUBERNETES_SERVICE_PORT").flatMap({ Int($0) })
     else { return nil }
     var server = KubernetesServer(url: "https://\(HostAndPort.join(host, port))")
-    server.route = try lookup.route(to: server.url)
     do {
       server.useToken(try await lookup.text(ofFile: "\(serviceAccount)/token"), lookup)
-      server.trust = .authorities(try await lookup.text(ofFile: "\(serviceAccount)/ca.crt"))
+      server.route.trust = .authorities(try await lookup.text(ofFile: "\(serviceAccount)/ca.crt"))
     } catch {
       throw DiscoveryError("the pod has no service account (\(error)): set automountServiceAccountToken")
     }

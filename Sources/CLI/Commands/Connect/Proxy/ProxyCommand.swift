@@ -66,14 +66,13 @@ enum ProxyCommand {
           "==> Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
       }
       if !invocation[managed], !invocation[json] { invocation.console.out("==> Consul Connect proxy starting...") }
+      Interrupts.ignoreHangups(LogOutput.logger("proxy"))
       let parent = getppid()
       let failure = "==> Error preparing configuration"
       let connection = try await explaining(failure) { try AgentlessFlags.client(invocation) }
       let (settings, source) = try await explaining(failure) {
         try await prepare(invocation, connection.client)
       }
-      // The reader of the log may exit first.
-      signal(SIGPIPE, SIG_IGN)
       LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
       let proxy = MeshProxy(settings, fetchKeySet: fetchKeySet, logger: source.logger)
       try await explaining("==> Error running proxy") {

@@ -5,39 +5,6 @@ import Logging
 import Model
 import ProconsulSnapshotArchive
 
-/// Names an archive by the time at which it was taken.
-struct ArchiveID: Sendable, Comparable {
-  /// Since 1970.
-  var nanoseconds: Int64
-
-  var fileName: String { "consul-\(nanoseconds).snap" }
-  var time: Timestamp { Timestamp(unixNanoseconds: nanoseconds) }
-
-  static func < (a: Self, b: Self) -> Bool { a.nanoseconds < b.nanoseconds }
-
-  /// The archives to delete so that `retain` are left. The new one is always among those, whatever the clock has done.
-  static func surplus(of stored: [ArchiveID], retain: Int, new: ArchiveID) -> [ArchiveID] {
-    retain == 0 ? [] : stored.filter { $0 != new }.sorted().dropLast(retain - 1)
-  }
-}
-
-extension ArchiveID {
-  /// Nil for any other file, which is never touched.
-  init?(fileName: some StringProtocol) {
-    guard let number = Int64(fileName.dropFirst("consul-".count).dropLast(".snap".count)) else { return nil }
-    self.init(nanoseconds: number)
-    guard self.fileName == fileName else { return nil }
-  }
-}
-
-/// Where archives are kept.
-protocol SnapshotStore: Sendable, CustomStringConvertible {
-  /// Stores a verified archive, all of it or nothing.
-  func add(_ path: String, as id: ArchiveID) async throws
-  func archives() async throws -> [ArchiveID]
-  func remove(_ id: ArchiveID) async throws
-}
-
 /// Takes one snapshot to all stores.
 struct Backup: Sendable {
   struct Saved: Sendable {
@@ -45,9 +12,13 @@ struct Backup: Sendable {
     var index: UInt64
     /// Of the state, in bytes.
     var size: Int64
+    /// Why old archives are still there.
+    var deletionFailures: [String] = []
   }
 
   private static let unverified = ".unverified"
+  /// In one store, after one snapshot.
+  private static let deletionFailuresMax = 10
 
   let client: ConsulClient
   let stores: [any SnapshotStore]
@@ -65,50 +36,77 @@ struct Backup: Sendable {
     let file = SnapshotFile("\(scratchFolder)/\(id.fileName)\(Self.unverified)")
     let metadata = try await file.download(client, options)
     defer { unlink(file.path) }
+    var saved = Saved(id: id, index: metadata.index, size: metadata.size)
     var failures: [String] = []
-    for store in await dueStores(at: id.time) {
+    for store in await dueStores(at: id) {
       do {
         try await store.add(file.path, as: id)
         logger.info(
-          "Saved snapshot", metadata: ["id": "\(id.nanoseconds)", "index": "\(metadata.index)", "to": "\(store)"])
-        await prune(store, keeping: id)
+          "Saved snapshot",
+          metadata: ["id": "\(id.nanoseconds)", "index": "\(metadata.index)", "to": "\(store.place(of: id))"])
+        saved.deletionFailures += await prune(store, after: id)
       } catch {
-        failures.append("Error storing the snapshot in \(store): \(describe(error))")
+        failures.append("Error storing the snapshot as \(store.place(of: id)): \(describe(error))")
       }
     }
     guard failures.isEmpty else { throw CommandFailure(failures.joined(separator: "; ")) }
-    return Saved(id: id, index: metadata.index, size: metadata.size)
+    return saved
   }
 
   /// The newest archive of the store that is furthest behind; nil if one has none, or cannot say.
   func newest() async -> ArchiveID? {
     var newest: [ArchiveID] = []
     for store in stores {
-      guard let id = try? await store.archives().max() else { return nil }
+      guard let id = await Self.newest(in: store, now: ArchiveID(nanoseconds: WallClock.nanoseconds)) else {
+        return nil
+      }
       newest.append(id)
     }
     return newest.min()
   }
 
+  private static func newest(in store: any SnapshotStore, now: ArchiveID) async -> ArchiveID? {
+    Retention((try? await store.archives()) ?? [], keeping: 1, now: now, isWhole: store.isWhole).kept.first
+  }
+
   /// Retries for one store must not fill the others with archives that push out their older ones.
-  private func dueStores(at now: Timestamp) async -> [any SnapshotStore] {
+  private func dueStores(at now: ArchiveID) async -> [any SnapshotStore] {
+    guard stores.count > 1 else { return stores }
     var due: [any SnapshotStore] = []
     for store in stores {
-      let age = try? await store.archives().max().map { now.since($0.time).duration }
-      if age.map({ $0 < .zero || $0 >= schedule.interval.duration * 0.9 }) ?? true { due.append(store) }
+      let age = await Self.newest(in: store, now: now).map { now.time.since($0.time).duration }
+      if age.map({ $0 >= schedule.interval.duration * 0.9 }) ?? true { due.append(store) }
     }
     return due.isEmpty ? stores : due
   }
 
-  private func prune(_ store: any SnapshotStore, keeping id: ArchiveID) async {
-    guard schedule.retain > 0 else { return }
+  /// - Returns: what has failed.
+  private func prune(_ store: any SnapshotStore, after new: ArchiveID) async -> [String] {
+    guard schedule.retain > 0 else { return [] }
+    var failures: [String] = []
     do {
-      for old in ArchiveID.surplus(of: try await store.archives(), retain: schedule.retain, new: id) {
-        try await store.remove(old)
+      let retention = Retention(try await store.archives(), keeping: schedule.retain, now: new, isWhole: store.isWhole)
+      for (ids, reason) in [(retention.future, "is dated in the future"), (retention.damaged, "cannot be read")] {
+        for id in ids {
+          logger.warning("A snapshot \(reason) and does not count", metadata: ["file": "\(store.place(of: id))"])
+        }
+      }
+      for old in retention.surplus.reversed() where !Task.isCancelled {
+        do {
+          try await store.remove(old)
+          logger.info(
+            "Deleted snapshot", metadata: ["file": "\(store.place(of: old))", "retain": "\(schedule.retain)"])
+        } catch {
+          failures.append("Error deleting \(store.place(of: old)): \(describe(error))")
+          // With a missing permission, there may be thousands.
+          if failures.count == Self.deletionFailuresMax { break }
+        }
       }
     } catch {
-      logger.warning("failed to delete old snapshots", metadata: ["in": "\(store)", "error": "\(describe(error))"])
+      failures.append("Error listing the snapshots beside \(store.place(of: new)): \(describe(error))")
     }
+    for failure in failures { logger.warning("\(failure)") }
+    return failures
   }
 
   /// The downloads of instances that were killed.

@@ -22,6 +22,7 @@ struct BackupStatus: Sendable {
     // An attempt that hangs reports no error.
     let waited = now.since(max(newest?.time ?? leadingSince, leadingSince)).duration
     if waited > interval.duration * 2 + .seconds(60) { return (.critical, "A snapshot is overdue\n\(text)") }
+    if let failure = saved?.deletionFailures.first { return (.warning, "\(failure)\n\(text)") }
     return (newest == nil ? .warning : .passing, text)
   }
 
@@ -42,6 +43,10 @@ struct BackupStatus: Sendable {
       ("last_index", "gauge", "Raft index of the last snapshot that it saved.", Int64(clamping: saved?.index ?? 0)),
       ("last_size_bytes", "gauge", "Size of the state in that snapshot, before compression.", saved?.size ?? 0),
       ("failures_total", "counter", "Failed attempts to save a snapshot.", Int64(failures)),
+      (
+        "deletion_failures", "gauge", "Failures to delete old snapshots after the last one.",
+        Int64(saved?.deletionFailures.count ?? 0)
+      ),
     ]
     return all.map { metric in
       let name = "consul_snapshot_agent_" + metric.name

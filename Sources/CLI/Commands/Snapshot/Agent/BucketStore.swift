@@ -3,6 +3,7 @@ import ConsulClient
 import Model
 import ProconsulAgent
 import ProconsulAuthentication
+import ProconsulOutbound
 import SystemPackage
 
 /// Archives in a bucket of S3, or of a store with its API.
@@ -31,10 +32,14 @@ struct BucketStore: SnapshotStore {
     guard endpoint.isEmpty || WebAddress(endpoint) != nil else { throw CommandFailure("Invalid S3 endpoint: \(named)") }
   }
 
-  var description: String { "s3://\(settings.name)/\(folder)" }
+  func place(of id: ArchiveID) -> String { "s3://\(settings.name)/\(key(of: id))" }
+
+  private func key(of id: ArchiveID) -> String {
+    settings.staticName.isEmpty ? folder + id.fileName : settings.staticName
+  }
 
   func add(_ path: String, as id: ArchiveID) async throws {
-    let key = settings.staticName.isEmpty ? folder + id.fileName : settings.staticName
+    let key = key(of: id)
     let file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec)
     defer { try? file.close() }
     let bucket = try await connect()
@@ -89,20 +94,25 @@ struct BucketStore: SnapshotStore {
   }
 
   /// None under a static name, whose versions the bucket manages.
-  func archives() async throws -> [ArchiveID] {
+  func archives() async throws -> [StoredArchive] {
     guard settings.staticName.isEmpty else { return [] }
     let bucket = try await connect()
     var request = StorageRequest(.get, "", ["list-type": "2", "prefix": folder + "consul-"])
-    var found: [ArchiveID] = []
+    var found: [StoredArchive] = []
     repeat {
       let page = try await bucket.document(request)
-      let keys = page.children.filter { $0.name == "Contents" }.compactMap { $0["Key"]?.text }
-      found += keys.compactMap { ArchiveID(fileName: $0.dropFirst(folder.count)) }
+      for object in page.children where object.name == "Contents" {
+        guard let id = ArchiveID(fileName: object["Key"]?.text.dropFirst(folder.count) ?? "") else { continue }
+        found.append(StoredArchive(id: id, size: object["Size"].flatMap { Int64($0.text) } ?? 0))
+      }
       request.query["continuation-token"] =
         page["IsTruncated"]?.text == "true" ? page["NextContinuationToken"]?.text : nil
     } while request.query["continuation-token"] != nil
     return found
   }
+
+  /// The credentials need not allow reading it. An upload is stored whole or not at all.
+  func isWhole(_ archive: StoredArchive) -> Bool { archive.size > 0 }
 
   func remove(_ id: ArchiveID) async throws {
     try await connect().perform(StorageRequest(.delete, folder + id.fileName))
@@ -112,7 +122,7 @@ struct BucketStore: SnapshotStore {
   private func connect() async throws -> Connection {
     let sources = AWSCredentialSources(variables: variables, stsEndpoint: settings.stsEndpoint, now: WallClock.now())
     let region = settings.region.isEmpty ? sources.region : settings.region
-    let signer = try await sources.signer(region: region).value(on: ProviderClient())
+    let signer = try await sources.signer(region: region).value(on: OutboundClient.shared)
     guard let store = WebAddress(endpoint.isEmpty ? signer.endpoint(of: "s3") : endpoint) else {
       throw CommandFailure("invalid region \(region.goQuoted)")
     }
@@ -131,7 +141,7 @@ struct BucketStore: SnapshotStore {
 
     @discardableResult
     func perform(_ request: StorageRequest) async throws -> OutboundResponse {
-      try await signer.perform(request, in: address, now: WallClock.now()).value(on: ProviderClient())
+      try await signer.perform(request, in: address, now: WallClock.now()).value(on: OutboundClient.shared)
     }
 
     /// S3 may report an error after it has sent the status 200.

@@ -1,10 +1,13 @@
 import ConsulClient
 import Glibc
 import ProconsulFiles
+import Synchronization
 
 /// Archives in a folder of this machine.
-struct FolderStore: SnapshotStore {
+final class FolderStore: SnapshotStore {
   private let folder: String
+  /// Each is read once.
+  private let verified = Mutex<Set<StoredArchive>>([])
 
   /// - Throws: if the folder does not exist. It is not created, since that would hide a volume that is not mounted.
   init(_ folder: String) throws(FileError) {
@@ -12,12 +15,10 @@ struct FolderStore: SnapshotStore {
     self.folder = folder
   }
 
-  var description: String { folder }
-
-  private func path(_ id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
+  func place(of id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
 
   func add(_ source: String, as id: ArchiveID) throws {
-    if link(source, path(id)) != 0 { try copy(source, to: path(id)) }
+    if link(source, place(of: id)) != 0 { try copy(source, to: place(of: id)) }
     // The new name has to be on disk before older archives are deleted.
     let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard descriptor >= 0 else { throw FileError(operation: "open", path: folder, code: errno) }
@@ -37,11 +38,27 @@ struct FolderStore: SnapshotStore {
     guard rename(partial, target) == 0 else { throw FileError(operation: "rename", path: partial, code: errno) }
   }
 
-  func archives() throws -> [ArchiveID] { try FileReader.list(folder).compactMap { ArchiveID(fileName: $0) } }
+  func archives() throws -> [StoredArchive] {
+    let found = try FileReader.list(folder).compactMap { name -> StoredArchive? in
+      var status = stat()
+      guard let id = ArchiveID(fileName: name), lstat(place(of: id), &status) == 0, status.st_mode & S_IFMT == S_IFREG
+      else { return nil }
+      return StoredArchive(id: id, size: Int64(status.st_size))
+    }
+    verified.withLock { $0.formIntersection(found) }
+    return found
+  }
+
+  func isWhole(_ archive: StoredArchive) -> Bool {
+    if verified.withLock({ $0.contains(archive) }) { return true }
+    guard (try? SnapshotFile(place(of: archive.id)).read { _ in }) != nil else { return false }
+    verified.withLock { _ = $0.insert(archive) }
+    return true
+  }
 
   func remove(_ id: ArchiveID) throws {
-    guard unlink(path(id)) == 0 || errno == ENOENT else {
-      throw FileError(operation: "remove", path: path(id), code: errno)
+    guard unlink(place(of: id)) == 0 || errno == ENOENT else {
+      throw FileError(operation: "remove", path: place(of: id), code: errno)
     }
   }
 }

@@ -41,6 +41,7 @@ final class SnapshotAgent: Sendable {
     }
     await Task { try? await client.agent.deregister(service: serviceID) }.value
     await metrics?.stop()
+    logger.info("Snapshot agent stopped")
   }
 
   private func change(_ change: (inout BackupStatus) -> Void) {

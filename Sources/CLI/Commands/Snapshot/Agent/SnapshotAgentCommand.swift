@@ -38,12 +38,13 @@ enum SnapshotAgentCommand {
       "How long the service of a dead instance stays, by default 72h."),
     Option("local-path", "local_storage.path", "path", "Folder for the snapshots, by default the working directory."),
     Option(
-      "local-scratch-path", "snapshot.local_scratch_path", "path", "Folder for a snapshot on its way to a bucket."),
+      "local-scratch-path", "snapshot.local_scratch_path", "path", "Folder for a snapshot until it is verified."),
     Option("metrics-addr", "metrics_addr", "host:port", "Where to serve metrics for Prometheus, under /metrics."),
     Option("log-level", "log.level", "string", "Log level: trace, debug, info, warn or error."),
     Option("syslog", "log.enable_syslog", nil, "Also log to syslog."),
     Option("syslog-facility", "log.syslog_facility", "string", "Facility for syslog, by default LOCAL0."),
     Option("login-auth-method", "login.auth_method", "string", "Auth method to get a token from."),
+    Option("login-bearer-token", "login.bearer_token", "string", "Bearer token for that login, unless a file has it."),
     Option("login-bearer-token-file", "login.bearer_token_file", "path", "File with the bearer token for that login."),
     Option("aws-s3-bucket", "aws_storage.s3_bucket", "string", "Bucket for the snapshots, instead of a folder."),
     Option("aws-s3-region", "aws_storage.s3_region", "string", "Region of the bucket."),
@@ -55,7 +56,7 @@ enum SnapshotAgentCommand {
       "aws-s3-force-path-style", "aws_storage.s3_force_path_style", nil, "Name the bucket in the path, not the host."),
     Option(
       "aws-s3-static-snapshot-name", "aws_storage.s3_static_snapshot_name", "string",
-      "Save every snapshot under this name, for buckets with versioning."),
+      "Save every snapshot under this whole key, for buckets with versioning."),
     Option("aws-s3-server-side-encryption", "aws_storage.s3_server_side_encryption", nil, "Encrypt with a key of S3."),
     Option("aws-s3-enable-kms", "aws_storage.s3_enable_kms", nil, "Encrypt with a key of KMS."),
     Option("aws-s3-kms-key", "aws_storage.s3_kms_key", "string", "That key, unless it is the account's default."),
@@ -85,6 +86,7 @@ enum SnapshotAgentCommand {
       about: """
         Saves snapshots on a schedule, verifies each, and deletes the oldest. Of several instances, the one with the lock
         saves. Each registers a service, whose checks say that it runs and when its last good snapshot was saved.
+        SIGHUP makes it read its configuration files again.
 
             $ consul snapshot agent -interval=30m -retain=48 -local-path=/var/backups/consul
             $ consul snapshot agent -aws-s3-bucket=backups -aws-s3-region=eu-west-1
@@ -94,34 +96,100 @@ enum SnapshotAgentCommand {
       run: run)
   }
 
-  @Sendable
-  private static func run(_ invocation: Invocation) async throws -> Int32 {
-    try invocation.requireArguments(atMost: 0)
-    let settings = try settings(invocation)
-    let configuration = try connection(settings, invocation)
-    let login = settings.login
-    let credentials = LoginSession.Credentials(
-      method: login.method, bearerTokenFile: login.bearerTokenFile, meta: login.meta)
-    let access = try AgentlessClient(configuration, servers: nil, credentials: login.method.isEmpty ? nil : credentials)
-    { _ in }
-    var stores: [any SnapshotStore] = try settings.folders.map { try FolderStore($0) }
-    stores += try settings.buckets.map { try BucketStore($0, variables: invocation.environment.all) }
-    let scratch = [settings.folders.first, settings.schedule.scratchPath, invocation.environment["TMPDIR"]]
-    let backup = Backup(
-      client: access.client, stores: stores, scratchFolder: scratch.compactMap(\.self).first { !$0.isEmpty } ?? "/tmp",
-      schedule: settings.schedule, logger: try logger(settings.log))
-    defer { LogOutput.flush() }
-    try await Interrupts.cancelling {
+  /// What valid settings result in.
+  private struct Setup: Sendable {
+    let settings: SnapshotAgentSettings
+    let access: AgentlessClient
+    let backup: Backup
+    private let datacenter: String?
+
+    init(_ settings: SnapshotAgentSettings, _ invocation: Invocation, _ logger: Logger) throws {
+      self.settings = settings
+      let configuration = try connection(settings, invocation)
+      datacenter = configuration.datacenter
+      let login = settings.login
+      var credentials = LoginSession.Credentials(
+        method: login.method, bearerTokenFile: login.bearerTokenFile, meta: login.meta)
+      credentials.bearerToken = login.bearerToken
+      access = try AgentlessClient(configuration, servers: nil, credentials: login.method.isEmpty ? nil : credentials) {
+        _ in
+      }
+      var stores: [any SnapshotStore] = try settings.folders.map { try FolderStore($0) }
+      stores += try settings.buckets.map { try BucketStore($0, variables: invocation.environment.all) }
+      let scratch: [String?] = [
+        settings.schedule.scratchPath, settings.folders.first, invocation.environment["TMPDIR"],
+      ]
+      backup = Backup(
+        client: access.client, stores: stores,
+        scratchFolder: scratch.compactMap(\.self).first { !$0.isEmpty } ?? "/tmp",
+        schedule: settings.schedule, logger: logger)
+    }
+
+    func run() async throws {
       try await access.loggingOutAfter {
         guard settings.schedule.interval != .zero else {
           try await backup.save()
           return
         }
-        try await requireOwnDatacenter(configuration.datacenter, access.client)
+        try await requireOwnDatacenter(datacenter, access.client)
         try await SnapshotAgent(backup).run(metricsAddress: settings.metricsAddress)
       }
     }
+  }
+
+  @Sendable
+  private static func run(_ invocation: Invocation) async throws -> Int32 {
+    try invocation.requireArguments(atMost: 0)
+    let (hangups, hangup) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let settings = try settings(invocation)
+    let first = try Setup(settings, invocation, try logger(settings.log))
+    defer { LogOutput.flush() }
+    if settings.schedule.interval != .zero { Interrupts.onHangup { hangup.yield() } }
+    try await Interrupts.cancelling {
+      var next: Setup? = first
+      while let current = next {
+        next = try await withThrowingTaskGroup(of: Setup?.self) { tasks in
+          defer { tasks.cancelAll() }
+          tasks.addTask {
+            try await current.run()
+            return nil
+          }
+          tasks.addTask { await successor(of: current, hangups, invocation) }
+          // An interrupt ends both, and the error of an interrupted snapshot must not get lost.
+          while let found = try await tasks.next() {
+            if found != nil || !Task.isCancelled { return found }
+          }
+          return nil
+        }
+      }
+    }
     return 0
+  }
+
+  /// Waits for a `SIGHUP` after which the settings are valid and different; nil if the task is cancelled.
+  private static func successor(of current: Setup, _ hangups: AsyncStream<Void>, _ invocation: Invocation) async
+    -> Setup?
+  {
+    let logger = current.backup.logger
+    for await _ in hangups {
+      do {
+        let new = try settings(invocation)
+        guard new != current.settings else {
+          logger.info("Caught SIGHUP; the configuration has not changed")
+          continue
+        }
+        guard new.schedule.interval != .zero, new.log == current.settings.log,
+          new.datacenter == current.settings.datacenter,
+          new.metricsAddress == current.settings.metricsAddress
+        else { throw CommandFailure("log, datacenter, metrics_addr and an interval of 0 take a restart") }
+        let setup = try Setup(new, invocation, logger)
+        logger.info("Caught SIGHUP; reloading the configuration")
+        return setup
+      } catch {
+        logger.error("Caught SIGHUP; the former configuration stays in force: \(describe(error))")
+      }
+    }
+    return nil
   }
 
   /// The lock needs a session of the agent's node.
@@ -147,7 +215,7 @@ enum SnapshotAgentCommand {
     given += invocation[loginMeta].map { (["login", "meta", $0], .string($1)) }
     if invocation[ClientFlags.stale] { given.append((["snapshot", "stale"], true)) }
     for (path, value) in given { layers.append(path.reversed().reduce(value) { .object(DynamicObject([($1, $0)])) }) }
-    return try SnapshotAgentSettings.merging(layers)
+    return try SnapshotAgentSettings.merging(layers, flags: Set(given.map { $0.0.joined(separator: ".") }))
   }
 
   private static func block(in path: String) throws -> Dynamic? {
@@ -186,7 +254,6 @@ enum SnapshotAgentCommand {
     guard let level = LogLevel(log.level) else {
       throw CommandFailure("Invalid log level: \(log.level). Choose trace, debug, info, warn or error")
     }
-    signal(SIGPIPE, SIG_IGN)
     LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: level, json: false))
     if log.usesSyslog {
       guard let sink = SyslogSink(facility: log.facility, level: level, json: false) else {

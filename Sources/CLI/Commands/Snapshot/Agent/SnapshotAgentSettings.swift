@@ -29,7 +29,7 @@ struct SnapshotAgentSettings: Record {
 
   struct Login: Record {
     var method = ""
-    var bearerToken = ""
+    var bearerToken = Secret()
     var bearerTokenFile = ""
     var meta: [String: String] = [:]
 
@@ -155,8 +155,10 @@ struct SnapshotAgentSettings: Record {
     $0.field("backup_destinations", \.destinations)
   }
 
-  /// - Parameter layers: blocks of files, then the flags. Later values replace earlier ones.
-  static func merging(_ layers: [Dynamic]) throws(CommandFailure) -> SnapshotAgentSettings {
+  /// - Parameters:
+  ///   - layers: blocks of files, then the flags. Later values replace earlier ones.
+  ///   - flags: the paths that flags have set. In a file, a default value does not count as set: Consul's example lists them all.
+  static func merging(_ layers: [Dynamic], flags: Set<String> = []) throws(CommandFailure) -> SnapshotAgentSettings {
     func merged(_ old: Dynamic?, _ new: Dynamic) -> Dynamic {
       guard var members = old?.object, let added = new.object else { return new }
       for (name, value) in added { members[name] = merged(members[name], value) }
@@ -169,13 +171,15 @@ struct SnapshotAgentSettings: Record {
     } catch {
       throw CommandFailure("Invalid configuration: \(error)")
     }
-    if let problem = settings.problem { throw CommandFailure("Invalid configuration: \(problem)") }
+    if let problem = settings.problem ?? settings.ineffective(flags) {
+      throw CommandFailure("Invalid configuration: \(problem)")
+    }
     return settings
   }
 
   var buckets: [Bucket] { (bucket.name.isEmpty ? [] : [bucket]) + destinations.buckets }
 
-  /// As in Consul, a bucket replaces `local_storage`, and without any destination it is the working directory.
+  /// Without any destination, it is the working directory.
   var folders: [String] {
     let listed = destinations.folders.map(\.path)
     if bucket.name.isEmpty, !folder.path.isEmpty { return [folder.path] + listed }
@@ -187,16 +191,15 @@ struct SnapshotAgentSettings: Record {
     if otherClouds.contains(where: { $0.values.contains { !$0.isEmpty } }) {
       return "Azure and Google storage are not supported; use a folder, or a store with the API of S3"
     }
-    if !login.bearerToken.isEmpty { return "login.bearer_token is not supported; use login.bearer_token_file" }
-    if login.method.isEmpty != login.bearerTokenFile.isEmpty {
-      return "a login needs auth_method and bearer_token_file"
+    if login.method.isEmpty ? login != Login() : login.bearerToken.isEmpty && login.bearerTokenFile.isEmpty {
+      return "a login needs auth_method, and bearer_token or bearer_token_file"
     }
     if schedule.interval != .zero, schedule.interval < .seconds(1) { return "the interval must be 0, or at least 1s" }
     if schedule.retain < 0 { return "retain is negative; 0 keeps all snapshots" }
     if schedule.maxFailures < 1 { return "max_failures must be at least 1" }
     if schedule.lockKey.isEmpty || schedule.service.isEmpty { return "lock_key and service must not be empty" }
     if folders.contains("") { return "a local_storage has no path" }
-    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && !(bucket.region + bucket.endpoint).isEmpty {
+    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && bucket != Bucket() {
       return "an aws_storage has no s3_bucket"
     }
     if buckets.contains(where: { $0.role.isEmpty != $0.webIdentityTokenFile.isEmpty }) {
@@ -204,6 +207,34 @@ struct SnapshotAgentSettings: Record {
     }
     if buckets.contains(where: { $0.accessKeyID.isEmpty != $0.secretAccessKey.isEmpty }) {
       return "access_key_id and secret_access_key go together"
+    }
+    return nil
+  }
+
+  /// A setting that would do nothing, while somebody relies on it.
+  private func ineffective(_ flags: Set<String>) -> String? {
+    if !bucket.name.isEmpty, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
+      return "the local path has no effect beside a bucket: remove it, or list both under backup_destinations"
+    }
+    for bucket in buckets {
+      let hasPrefix = flags.contains("aws_storage.s3_key_prefix") || bucket.keyPrefix != Bucket().keyPrefix
+      if !bucket.staticName.isEmpty, !bucket.keyPrefix.isEmpty, hasPrefix {
+        let whole = (bucket.keyPrefix.split(separator: "/") + [bucket.staticName[...]]).joined(separator: "/")
+        return
+          "the key prefix has no effect beside a static name, which is the whole key: remove the prefix, and make the name \(whole.goQuoted) to save below it"
+      }
+      if !bucket.accessKeyID.isEmpty, !bucket.role.isEmpty {
+        return "role_arn has no effect beside access_key_id: remove one"
+      }
+      if bucket.accessKeyID.isEmpty, !bucket.sessionToken.isEmpty {
+        return "session_token has no effect without access_key_id"
+      }
+      if bucket.role.isEmpty, !bucket.roleSession.isEmpty { return "role_session_name has no effect without role_arn" }
+    }
+    let hasRetain = schedule.retain > 0 && (flags.contains("snapshot.retain") || schedule.retain != Schedule().retain)
+    if hasRetain, folders.isEmpty, buckets.allSatisfy({ !$0.staticName.isEmpty }) {
+      return
+        "retain has no effect with a static name: remove it, and let a lifecycle rule of the bucket expire old versions"
     }
     return nil
   }

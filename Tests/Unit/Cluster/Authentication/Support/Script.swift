@@ -1,4 +1,5 @@
 import Model
+import ProconsulOutbound
 
 @testable import ProconsulAuthentication
 

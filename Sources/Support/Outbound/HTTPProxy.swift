@@ -1,5 +1,5 @@
 import Basics
-import Model
+import ProconsulCodec
 
 /// An HTTP proxy, which is asked for tunnels with `CONNECT`.
 package struct HTTPProxy: Sendable, Hashable {
@@ -9,9 +9,9 @@ package struct HTTPProxy: Sendable, Hashable {
   package let credentials: Secret?
 
   /// - Parameter source: where the URL comes from. Errors show that instead of the URL, which may contain a password.
-  init(_ text: String, source: String) throws(DiscoveryError) {
+  package init(_ text: String, source: String) throws(OutboundFailure) {
     let url = text.contains("://") ? text : "http://\(text)"
-    let invalid = DiscoveryError("\(source) is not a supported proxy: write http://[USER:PASSWORD@]HOST:PORT")
+    let invalid = OutboundFailure("\(source) is not a supported proxy: write http://[USER:PASSWORD@]HOST:PORT")
     guard url.lowercased().hasPrefix("http://"), let address = WebAddress(url), ["", "/"].contains(address.target)
     else {
       throw invalid
@@ -27,7 +27,7 @@ package struct HTTPProxy: Sendable, Hashable {
 
   /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` choose for a URL. Loopback and link-local addresses have none,
   /// because they would be those of the proxy's machine.
-  static func choose(for url: String, _ variables: [String: String]) throws(DiscoveryError) -> HTTPProxy? {
+  static func choose(for url: String, _ variables: [String: String]) throws(OutboundFailure) -> HTTPProxy? {
     func variable(_ name: String) -> String? {
       [name, name.lowercased()].compactMap { variables[$0] }.first { !$0.isEmpty }
     }
@@ -35,7 +35,9 @@ package struct HTTPProxy: Sendable, Hashable {
     let name = target.isSecure ? "HTTPS_PROXY" : "HTTP_PROXY"
     guard let proxy = variable(name), target.host.lowercased() != "localhost" else { return nil }
     if let address = IPAddress(target.host), address.isLoopback || address.isLinkLocal { return nil }
-    let exceptions = (variable("NO_PROXY") ?? "").split(separator: ",").map { $0.withoutSurroundingSpace.lowercased() }
+    let exceptions = (variable("NO_PROXY") ?? "").split(separator: ",").map {
+      $0.filter { !$0.isWhitespace }.lowercased()
+    }
     return exceptions.contains { covers($0, target) } ? nil : try HTTPProxy(proxy, source: name)
   }
 

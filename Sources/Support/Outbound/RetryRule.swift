@@ -1,0 +1,50 @@
+import Basics
+import ProconsulCodec
+
+/// When a request is sent again.
+package struct RetryRule: Sendable {
+  package static let never = RetryRule(count: 0)
+  /// The longest `Retry-After` that is obeyed.
+  package static let longestHold = Duration.seconds(300)
+
+  private static let backoff = Backoff(from: .milliseconds(100), upTo: .seconds(2))
+
+  /// Attempts after the first.
+  package var count: Int
+  /// If the service asks for a longer pause, its response is the result.
+  package var longestPause: Duration
+  /// Whether a request without a response is repeated, although it may have had its effect.
+  package var repeatsUnanswered: Bool
+  package var isTransient: @Sendable (OutboundResponse) -> Bool
+
+  package init(
+    count: Int = 2, longestPause: Duration = .seconds(5), repeatsUnanswered: Bool = false,
+    isTransient: @escaping @Sendable (OutboundResponse) -> Bool = { [429, 502, 503, 504].contains($0.status) }
+  ) {
+    self.count = count
+    self.longestPause = longestPause
+    self.repeatsUnanswered = repeatsUnanswered
+    self.isTransient = isTransient
+  }
+
+  package enum Decision: Sendable, Equatable {
+    case finish
+    case retry(after: Duration)
+    /// The response is the result, and also that of the same request for so long.
+    case hold(Duration)
+  }
+
+  /// - Parameters:
+  ///   - attempts: so far, with this one.
+  ///   - now: seconds since 1970.
+  package func decide(_ result: Result<OutboundResponse, OutboundFailure>, attempts: Int, now: Int64) -> Decision {
+    let pause = Self.backoff.delay(after: attempts)
+    guard case .success(let response) = result else {
+      return repeatsUnanswered && attempts <= count ? .retry(after: pause) : .finish
+    }
+    guard count > 0, isTransient(response) else { return .finish }
+    let asked = response.retryAfter.flatMap { RetryAfter.delay($0, now: now) } ?? .zero
+    if attempts <= count, asked <= longestPause { return .retry(after: max(pause, asked)) }
+    return asked > .zero ? .hold(min(asked, Self.longestHold)) : .finish
+  }
+}
