@@ -580,7 +580,8 @@ let fuzzer: [Target] = [
   program(
     "fuzz", at: "Tests/Fuzz",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAgentConfiguration", "ProconsulAuthentication",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHTTP1", "ProconsulAgentConfiguration",
+      "ProconsulAuthentication",
       "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages",
       "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT",
       "ProconsulKernel", "ProconsulLibFuzzer", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming",

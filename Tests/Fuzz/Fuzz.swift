@@ -14,7 +14,7 @@ enum Fuzz {
       LogTarget(), GossipTarget(), RPCTarget(), RaftTarget(), TokenTarget(), KeySetTarget(), BearerTarget(),
       StreamTarget(), EnvoyTarget(), ProxyRequestTarget(isHTTP2: false), ProxyRequestTarget(isHTTP2: true),
       ProxyIdentityTarget(), JoinQueryTarget(), HTTP2Target(), PeeringTokenTarget(), PeerStreamTarget(),
-      ForwardedCallerTarget(),
+      ForwardedCallerTarget(), ComparedHTTP1Target(parser: .api), ComparedHTTP1Target(parser: .proxy), HistoryTarget(),
     ]
   }
 

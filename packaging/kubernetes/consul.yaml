@@ -57,46 +57,6 @@ metadata:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: consul-ca-cert
-  namespace: consul
-  labels: {app: consul}
-  annotations: {helm.sh/resource-policy: keep}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: consul-ca-key
-  namespace: consul
-  labels: {app: consul}
-  annotations: {helm.sh/resource-policy: keep}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: consul-gossip-encryption-key
-  namespace: consul
-  labels: {app: consul}
-  annotations: {helm.sh/resource-policy: keep}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: consul-bootstrap-acl-token
-  namespace: consul
-  labels: {app: consul}
-  annotations: {helm.sh/resource-policy: keep}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: consul-server-acl-tokens
-  namespace: consul
-  labels: {app: consul}
-  annotations: {helm.sh/resource-policy: keep}
----
-apiVersion: v1
-kind: Secret
-metadata:
   name: consul-controller
   namespace: consul
   labels: {app: consul}
@@ -450,7 +410,7 @@ metadata: {name: consul-controller, labels: {app: consul}}
 rules:
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [services], verbs: [list, watch]}
-  - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch]}
+  - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*/status"], verbs: [patch]}
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
@@ -489,7 +449,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [consul-ca-cert, consul-ca-key, consul-gossip-encryption-key, consul-bootstrap-acl-token, consul-server-acl-tokens]
-    verbs: [get, patch]
+    verbs: [get, patch, create]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -579,7 +539,7 @@ spec:
           labelSelector: {matchLabels: {app: consul, component: controller}}
       containers:
         - name: controller
-          image: "proconsul:0.3.0"
+          image: "proconsul:0.4.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -596,7 +556,7 @@ spec:
             - -login-method=consul-k8s-auth-method
             - -login-meta=pod=consul/$(POD_NAME)
             - -login-meta=pod-uid=$(POD_UID)
-            - -sidecar-image=proconsul:0.3.0
+            - -sidecar-image=proconsul:0.4.0
             - -sidecar-pull-policy=IfNotPresent
             - '-sidecar-resources={"requests":{"cpu":"10m","memory":"32Mi"}}'
             - -transparent-proxy=true
@@ -652,7 +612,7 @@ spec:
             - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: consul, component: server}}}}
       initContainers:
         - name: companion
-          image: "proconsul:0.3.0"
+          image: "proconsul:0.4.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -663,6 +623,7 @@ spec:
             - server-companion
             - -node=$(POD_NAME)
             - -config-dir=/consul/secrets
+            - -data-dir=/consul/data
             - -datacenter=dc1
             - -domain=consul
             - -acls=true
@@ -675,11 +636,12 @@ spec:
           startupProbe: {httpGet: {path: /started, port: 8080}, periodSeconds: 1, failureThreshold: 3600}
           readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           volumeMounts:
+            - {name: data, mountPath: /consul/data}
             - {name: secrets, mountPath: /consul/secrets}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
         - name: consul
-          image: "proconsul:0.3.0"
+          image: "proconsul:0.4.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

@@ -6,6 +6,8 @@ enum WatchCommand {
   private static let changes = Flag.bool(
     "changes", "Follow every change under -prefix instead of its latest state. Prints one line of JSON for each.")
   private static let index = Flag<UInt64?>.optionalUInt("index", "Resume -changes after this index; by default now.")
+  private static let history = Flag.string(
+    "history", "The CONSUL_HISTORY that came with -index, so that a restore since then is noticed.")
   private static let filter = Flag.string("filter", "Filter expression for the results.")
   private static let key = Flag.string("key", "Key to watch; for the type key.").offering(.keys)
   private static let name = Flag.string(
@@ -42,7 +44,8 @@ enum WatchCommand {
             $ consul watch -type=service -service=web ./update-balancer.sh
 
         With -changes, it misses no change of the keys under a prefix. A program receives them as a JSON list, and the
-        index to resume from in CONSUL_INDEX. If the servers no longer have the next change, the exit code is 2.
+        place to resume from in CONSUL_INDEX and CONSUL_HISTORY. If the servers no longer have the next change, the exit
+        code is 2.
 
             $ consul watch -changes -prefix=app/ -index=844
 
@@ -50,7 +53,8 @@ enum WatchCommand {
         """,
       clientFlags: ClientFlags.query,
       flags: [
-        changes.any, filter.any, index.any, key.any, name.any, passingOnly.any, prefix.any, service.any, shell.any,
+        changes.any, filter.any, history.any, index.any, key.any, name.any, passingOnly.any, prefix.any, service.any,
+        shell.any,
         state.any, tag.any,
         type.any,
       ],
@@ -61,7 +65,9 @@ enum WatchCommand {
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     if invocation[changes] { return try await Interrupts.cancelling { try await followChanges(invocation) } }
-    guard invocation[index] == nil else { throw CommandFailure("-index resumes -changes: add -changes") }
+    guard invocation[index] == nil, invocation[history].isEmpty else {
+      throw CommandFailure("-index and -history resume -changes: add -changes")
+    }
     let watch = try watch(invocation)
     let client = try invocation.client()
     _ = try await explaining("Error querying Consul agent") { try await client.status.leader() }
@@ -121,13 +127,14 @@ enum WatchCommand {
     let kv = try invocation.client().kv
     let options = invocation.queryOptions
     let console = invocation.console
-    var start = invocation[index]
-    if start == nil {
-      start = try await explaining("Error querying Consul agent") {
-        try await kv.page(prefix: invocation[prefix], limit: 1, options).index
+    var start = (index: invocation[index] ?? 0, history: invocation[history].isEmpty ? nil : invocation[history])
+    if invocation[index] == nil {
+      let now = try await explaining("Error querying Consul agent") {
+        try await kv.page(prefix: invocation[prefix], limit: 1, options)
       }
+      start = (now.index, start.history ?? now.history)
     }
-    let pages = kv.changes(prefix: invocation[prefix], after: start ?? 0, options) {
+    let pages = kv.changes(prefix: invocation[prefix], after: start.index, history: start.history, options) {
       console.err("Watch failed, and is retried: \(describe($0))")
     }
     do {
@@ -136,7 +143,8 @@ enum WatchCommand {
         if invocation.arguments.isEmpty {
           console.write(.out, shown.flatMap { ($0.json + "\n").utf8 })
         } else {
-          try await runHandler(with: Array(Dynamic.array(shown).json.utf8), index: page.index, invocation)
+          try await runHandler(
+            with: Array(Dynamic.array(shown).json.utf8), index: page.index, history: page.history, invocation)
         }
       }
     } catch let error as HistoryGone {
@@ -147,10 +155,12 @@ enum WatchCommand {
     return 0
   }
 
-  private static func runHandler(with json: [UInt8], index: UInt64, _ invocation: Invocation) async throws {
+  private static func runHandler(with json: [UInt8], index: UInt64, history: String? = nil, _ invocation: Invocation)
+    async throws
+  {
     let handler = ChildProcess(
       words: invocation.arguments, shell: invocation[shell] ? invocation.environment.shell : nil,
-      environment: ["CONSUL_INDEX": String(index)])
+      environment: ["CONSUL_INDEX": String(index), "CONSUL_HISTORY": history].compactMapValues(\.self))
     let outcome = await handler.run(input: .bytes(json + [UInt8(ascii: "\n")]))
     try Task.checkCancellation()
     if let errorMessage = outcome.errorMessage { throw CommandFailure("Error executing handler: \(errorMessage)") }

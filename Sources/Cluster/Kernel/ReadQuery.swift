@@ -37,6 +37,8 @@ package protocol ReadQuery: Sendable {
   func includesMetadata(_ reply: Reply) -> Bool
   /// Adds what only servers know, before the query is executed.
   func with(_ server: ServerContext) -> Self
+  /// An index that the caller says this cluster has reached, if the query has to know whether that is true.
+  var claimedIndex: UInt64? { get }
   /// Why a server with these settings does not answer the query; nil if it does.
   func refusal(by server: ServerContext) -> ServerError?
   /// Updates the query's counters, once per read.
@@ -82,6 +84,7 @@ extension ReadQuery {
   package var needsRefining: Bool { false }
   package func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply { reply }
   package func with(_ server: ServerContext) -> Self { self }
+  package var claimedIndex: UInt64? { nil }
   package func refusal(by server: ServerContext) -> ServerError? { nil }
   package static var usesGRPC: Bool { false }
   package func includesMetadata(_ reply: Reply) -> Bool { true }
@@ -115,7 +118,7 @@ package struct ServerContext: Sendable {
   package var allowsByDefault: Bool
   /// The settings, services and leader tasks of the subjects.
   package var components: Components
-  /// Whether this server leads and its log has not reached an index, which therefore comes from another cluster.
+  /// Whether the leader's log is known not to have reached an index, which therefore comes from another cluster.
   package var isBeyondLog: @Sendable (_ index: UInt64) -> Bool = { _ in false }
 
   package init(datacenter: String, allowsByDefault: Bool, components: Components = Components()) {

@@ -81,6 +81,8 @@ package struct WriteContext: Sendable {
   package var allowsLocalTokens = true
   /// Whether the service mesh is enabled.
   package var hasMesh = true
+  /// For a write that can do without a feature.
+  package var allServersKnow: @Sendable (LogFeature) -> Bool = { _ in true }
   /// Returns the latest state, for example after the command was applied.
   package var current: @Sendable () -> StateSnapshot = { StateSnapshot() }
 

@@ -70,10 +70,22 @@ package struct KubernetesAPI: Sendable {
   @discardableResult
   func patch(_ path: String, _ changes: Dynamic, ifVersion version: String? = nil) async throws -> KubernetesObject {
     var changes = changes
-    if let version { changes.set("metadata", ["resourceVersion": .string(version)]) }
+    if let version {
+      var metadata = changes.member("metadata")
+      metadata.set("resourceVersion", .string(version))
+      changes.set("metadata", metadata)
+    }
     var request = APIRequest("PATCH", path, body: Array(changes.json.utf8))
     request.headers.append(("Content-Type", "application/merge-patch+json"))
     return try await perform(request)
+  }
+
+  /// Creates an object by server-side apply. Unlike a POST it names the object, so a role can allow it for some names.
+  func apply(_ path: String, _ object: Dynamic) async throws {
+    var request = APIRequest("PATCH", path, body: Array(object.json.utf8))
+    request.add("fieldManager", "consul")
+    request.headers.append(("Content-Type", "application/apply-patch+yaml"))
+    _ = try await perform(request)
   }
 
   /// Passes on all objects of a collection as of one moment, a page at a time.

@@ -1,8 +1,7 @@
 import ConsulClient
 import Model
 
-/// A Secret in this pod's namespace. The manifests create it empty, because the permission to create Secrets cannot be
-/// limited to some names.
+/// A Secret in this pod's namespace.
 struct KubernetesSecret: Sendable {
   let name: String
   let api: KubernetesAPI
@@ -16,13 +15,15 @@ struct KubernetesSecret: Sendable {
     updatedBy change: ([String: String]) throws -> [String: String]? = { _ in nil }
   ) async throws -> [String: String] {
     while true {
-      guard let secret = try await api.get(path) else {
-        throw ObjectProblem("the Secret \(api.namespace)/\(name) does not exist; apply the manifests again")
-      }
-      let present = try secret.json.texts("data").mapValues {
+      let secret = try await api.get(path)
+      let present = try (secret?.json.texts("data") ?? [:]).mapValues {
         String(decoding: try Base64.decode($0).get(), as: UTF8.self)
       }
       guard let changes = try change(present) else { return present }
+      guard let secret else {
+        try await create()
+        continue
+      }
       do {
         let data = Dynamic(texts: changes.mapValues { Base64.encode(Array($0.utf8)) })
         try await api.patch(path, ["data": data], ifVersion: secret.version)
@@ -33,8 +34,18 @@ struct KubernetesSecret: Sendable {
     }
   }
 
+  /// Empty, so that it does no harm if another pod was first.
+  private func create() async throws {
+    do {
+      try await api.apply(
+        path, ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": .string(name), "labels": ["app": "consul"]]])
+    } catch ClientError.unexpectedStatus(403, _) {
+      throw ObjectProblem("the Secret \(api.namespace)/\(name) does not exist, and this pod may not create it")
+    }
+  }
+
   /// The value of a key, which is generated if there is none.
-  func value(_ key: String, orElse make: () -> String) async throws -> String {
-    try await values { $0[key, default: ""].isEmpty ? [key: make()] : nil }[key, default: ""].trimmed
+  func value(_ key: String, orElse make: () throws -> String) async throws -> String {
+    try await values { $0[key, default: ""].isEmpty ? [key: try make()] : nil }[key, default: ""].trimmed
   }
 }

@@ -16,6 +16,8 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   private let objects = Mutex<[String: Value]?>(nil)
   /// Where the next watch begins; nil if a list is needed.
   private let version = Mutex<String?>(nil)
+  /// Whether no watch has followed the last list.
+  private let isFresh = Atomic(false)
 
   init(
     _ path: String, labels: String? = nil, _ api: KubernetesAPI, changed: @escaping @Sendable () -> Void,
@@ -34,18 +36,26 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   /// Runs until the task is cancelled.
   func follow(logger: Logger) async {
     await Repetition("watch \(path)", logger).run(pause: .milliseconds(100)) {
-      try await withTimeout(.seconds(Self.watchSeconds * 2)) { try await self.advance() }
+      // A list and its first watch fail together, so that lists are not repeated without a growing pause.
+      if version.withLock({ $0 }) == nil { try await advanceInTime() }
+      try await advanceInTime()
     }
+  }
+
+  private func advanceInTime() async throws {
+    try await withTimeout(.seconds(Self.watchSeconds * 2)) { try await self.advance() }
   }
 
   /// Lists the collection if that is needed, and else applies the events of one watch.
   func advance() async throws {
     guard let since = version.withLock({ $0 }) else { return try await list() }
+    let isAfterList = isFresh.exchange(false, ordering: .relaxed)
     do {
       try await watch(since: since)
-    } catch ClientError.unexpectedStatus(410, _) {
-      // The server has forgotten the events since that version.
-      version.withLock { $0 = nil }
+    } catch ClientError.unexpectedStatus(410, let reason) {
+      // The server has forgotten the events since that version. That is routine, unless it has just named that version.
+      let hasMoved = version.withLock { $0.take() } != since
+      if isAfterList, !hasMoved { throw ClientError.unexpectedStatus(code: 410, body: reason) }
     }
   }
 
@@ -54,6 +64,7 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
     let listed = try await api.list(path, labels: labels) { all[$0.key] = parse($0) }
     objects.withLock { [all] in $0 = all }
     version.withLock { $0 = listed }
+    isFresh.store(true, ordering: .relaxed)
     changed()
   }
 
@@ -72,11 +83,14 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   }
 
   private func apply(_ line: [UInt8]) throws {
-    guard let event = try? Dynamic(json: line), event.text("type") != "ERROR" else {
-      // Whatever went wrong, a list repairs it.
-      throw ClientError.unexpectedStatus(code: 410, body: "")
+    // Whatever was lost, a list repairs it.
+    guard let event = try? Dynamic(json: line) else {
+      throw ClientError.unexpectedStatus(code: 410, body: "an event is not JSON")
     }
     let object = KubernetesObject(event.member("object"))
+    if event.text("type") == "ERROR" {
+      throw ClientError.unexpectedStatus(code: object.json.integer("code") ?? 410, body: object.json.text("message"))
+    }
     version.withLock { $0 = object.version.isEmpty ? nil : object.version }
     if event.text("type") == "BOOKMARK" { return }
     let value = event.text("type") == "DELETED" ? nil : parse(object)

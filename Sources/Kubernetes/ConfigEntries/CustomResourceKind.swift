@@ -43,9 +43,22 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     self == .serviceIntentions ? resource.spec.member("destination").text("name") : resource.name
   }
 
+  private static let scopes = ["namespace", "partition"]
+  /// Members whose keys are the user's own.
+  private static let maps = ["config", "meta", "arguments", "add", "set"]
+
+  /// Templates and consul-k8s write `namespace: ""` for the default.
+  private static func withoutEmptyScopes(_ value: Dynamic) -> Dynamic {
+    if let elements = value.array { return .array(elements.map(withoutEmptyScopes)) }
+    guard let members = value.object else { return value }
+    let kept = members.filter { $0.value != "" || !(scopes + ["samenessGroup"]).contains($0.key) }
+    return .object(
+      DynamicObject(kept.map { ($0.key, maps.contains($0.key) ? $0.value : withoutEmptyScopes($0.value)) }))
+  }
+
   /// - Throws: for what the servers would refuse whatever other entries there are.
   func entry(of resource: KubernetesObject) throws(ObjectProblem) -> ConfigEntry {
-    var body = resource.spec
+    var body = Self.withoutEmptyScopes(resource.spec)
     if let member = body.object?.first(where: { ["kind", "name"].contains($0.key.lowercased()) }) {
       throw ObjectProblem("spec.\(member.key): the resource's kind and name say that; remove it")
     }
@@ -54,7 +67,8 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     }
     if self == .serviceIntentions {
       if entryName(of: resource).isEmpty { throw ObjectProblem("spec.destination.name is missing") }
-      for (key, value) in body.texts("destination") where key != "name" && (key != "namespace" || value != "default") {
+      for (key, value) in body.texts("destination")
+      where key != "name" && (!Self.scopes.contains(key) || value != "default") {
         throw ObjectProblem("spec.destination.\(key) is not supported")
       }
       body.set("destination", nil)
@@ -83,12 +97,25 @@ struct CustomResource: Sendable, Equatable {
   /// Whether it may replace an entry that somebody else has written.
   let migrates: Bool
   let status: SyncStatus?
+  /// For one that is being deleted and waits for consul-k8s: its version, and its other finalizers.
+  let release: Release?
+
+  struct Release: Sendable, Equatable {
+    let version: String
+    let finalizers: [Dynamic]
+  }
+
+  private static let foreignFinalizer: Dynamic = "finalizers.consul.hashicorp.com"
 
   var key: String { "\(namespace)/\(name)" }
 
-  /// Nil for one that is being deleted.
+  /// Nil for one that is being deleted without waiting for this controller.
   init?(_ resource: KubernetesObject, _ kind: CustomResourceKind) {
-    if resource.isTerminating { return nil }
+    let finalizers = resource.json.member("metadata").items("finalizers")
+    if resource.isTerminating, !finalizers.contains(Self.foreignFinalizer) { return nil }
+    release =
+      resource.isTerminating
+      ? Release(version: resource.version, finalizers: finalizers.filter { $0 != Self.foreignFinalizer }) : nil
     name = resource.name
     namespace = resource.namespace
     uid = resource.uid

@@ -27,7 +27,9 @@ struct EntryWriter {
   }
 
   /// - Throws: also if the servers have refused something, which a change of another entry may mend.
-  mutating func reconcile(_ resources: [CustomResource]) async throws {
+  mutating func reconcile(_ all: [CustomResource]) async throws {
+    for resource in all { try await release(resource) }
+    let resources = all.filter { $0.release == nil }
     let stored = try await client.configEntries.list(kind.entryKind.rawValue)
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
@@ -66,11 +68,23 @@ struct EntryWriter {
     logger.info("wrote a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
   }
 
+  /// Its entry needs no finalizer: it is deleted as one without a resource.
+  private func release(_ resource: CustomResource) async throws {
+    guard let release = resource.release else { return }
+    do {
+      try await api.patch(
+        path(of: resource), ["metadata": ["finalizers": .array(release.finalizers)]], ifVersion: release.version)
+    } catch let error as ClientError where error.isNotFound || error.isConflict {}
+  }
+
+  private func path(of resource: CustomResource) -> String {
+    "\(CustomResourceKind.groupPath)/namespaces/\(resource.namespace)/\(kind.plural)/\(resource.name)"
+  }
+
   private func publish(_ status: SyncStatus, of resource: CustomResource) async throws {
     if status == resource.status { return }
-    let path = "\(CustomResourceKind.groupPath)/namespaces/\(resource.namespace)/\(kind.plural)/\(resource.name)/status"
     do {
-      try await api.patch(path, ["status": status.json(at: WallClock.now())])
+      try await api.patch(path(of: resource) + "/status", ["status": status.json(at: WallClock.now())])
     } catch let error as ClientError where error.isNotFound {}
   }
 }

@@ -89,6 +89,9 @@ struct AccessControlSetup: Sendable {
   private func authMethod() async throws {
     // Kubernetes fills this Secret with a token that does not expire.
     let reviewer = try await KubernetesSecret(name: "\(prefix)-auth-method", api: api).values()
+    if reviewer.isEmpty {
+      throw ObjectProblem("the Secret \(prefix)-auth-method has no token; apply the manifests again")
+    }
     let settings: [String: String] = [
       "Host": api.url, "CACert": reviewer["ca.crt", default: ""], "ServiceAccountJWT": reviewer["token", default: ""],
     ]

@@ -28,12 +28,12 @@ struct IssuedCertificate {
     return try CertificateAuthority.root(template, key: .generate(.p256))
   }
 
-  /// Whether a certificate is missing, unreadable, past half of its lifetime, or from when lifetimes were longer.
+  /// Whether a certificate is missing, unreadable, not valid yet, past half of its lifetime, or from when lifetimes were longer.
   static func isDue(_ pem: String?, lifetime: Duration) -> Bool {
     guard let certificate = pem.flatMap({ try? SignedCertificate(pem: $0) }) else { return true }
     let now = WallClock.now().unixSeconds
     if certificate.notAfter - certificate.notBefore > clockSkew + lifetime.components.seconds { return true }
-    return now > (certificate.notBefore + clockSkew + certificate.notAfter) / 2
+    return now < certificate.notBefore || now > (certificate.notBefore + clockSkew + certificate.notAfter) / 2
   }
 
   private static func validity(_ lifetime: Duration) throws -> Validity {

@@ -20,6 +20,8 @@ package final class ServerCompanion: Sendable {
     package var nodeName = ""
     /// Shared with the server, which reads the configuration there.
     package var folder = ""
+    /// The server's data directory; "" if it is not mounted.
+    package var dataFolder = ""
     /// Those whose pods may join the mesh; empty for all.
     package var namespaces: [String] = []
     package var usesTLS = true
@@ -87,19 +89,30 @@ package final class ServerCompanion: Sendable {
   private func secret(_ name: String) -> KubernetesSecret {
     KubernetesSecret(name: "\(settings.prefix)-\(name)", api: api)
   }
+
+  private var inUse: SecretsInUse { SecretsInUse(dataFolder: settings.dataFolder) }
+
+  private func lastingValue(_ name: String, _ key: String, orElse make: () -> String) async throws -> String {
+    let secret = secret(name)
+    return try await secret.value(key) {
+      try inUse.requireUnused(secret.name)
+      return make()
+    }
+  }
+
   private func path(_ file: String) -> String { "\(settings.folder)/\(file)" }
 
   private func prepare() async throws -> ServerTokens {
     var configuration: Dynamic = [:]
     var tokens = ServerTokens()
     if settings.encryptsGossip {
-      let key = try await secret("gossip-encryption-key").value("key") {
+      let key = try await lastingValue("gossip-encryption-key", "key") {
         Base64.encode((0..<32).map { _ in UInt8.random(in: .min ... .max) })
       }
       configuration.set("encrypt", .string(key))
     }
     if settings.usesACLs {
-      tokens.management = try await secret("bootstrap-acl-token").value("token", orElse: Identifier.random)
+      tokens.management = try await lastingValue("bootstrap-acl-token", "token", orElse: Identifier.random)
       tokens.agent = try await secret("server-acl-tokens").value("agent", orElse: Identifier.random)
       tokens.dns = try await secret("server-acl-tokens").value("dns", orElse: Identifier.random)
       let named = ["initial_management": tokens.management, "agent": tokens.agent, "dns": tokens.dns]
@@ -110,6 +123,11 @@ package final class ServerCompanion: Sendable {
       let files = ["ca_file": "ca.pem", "cert_file": "server.pem", "key_file": "server.pem"]
       configuration.set("tls", ["defaults": Dynamic(texts: files.mapValues(path))])
     }
+    let used = [
+      ("gossip-encryption-key", settings.encryptsGossip), ("bootstrap-acl-token", settings.usesACLs),
+      ("ca-key", settings.usesTLS),
+    ]
+    try inUse.record(used.filter(\.1).map { secret($0.0).name }, with: write)
     try write(Secret(configuration.json), path("secrets.json"))
     return tokens
   }
@@ -135,6 +153,7 @@ package final class ServerCompanion: Sendable {
   private func authority() async throws -> CertificateAuthority {
     let values = try await secret("ca-key").values { present in
       guard present["tls.key", default: ""].isEmpty else { return nil }
+      try inUse.requireUnused(secret("ca-key").name)
       let new = try IssuedCertificate.authority("Consul Agent CA", lifetime: Self.authorityLifetime)
       return ["tls.key": new.key.pem, "tls.crt": new.certificate.pem]
     }

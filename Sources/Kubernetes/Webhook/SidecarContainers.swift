@@ -11,6 +11,8 @@ struct SidecarContainers {
   let settings: InjectionSettings
   let options: PodOptions
   let service: String
+  /// `spec.resources` of the pod.
+  let podResources: Dynamic
 
   private var usesTLS: Bool { !settings.authorities.isEmpty }
   private var logsIn: Bool { !settings.authMethod.isEmpty }
@@ -109,6 +111,14 @@ struct SidecarContainers {
 
   private func container(_ name: String, _ words: [String], user: Int, capabilities: [String]) -> Dynamic {
     var resources = settings.resources
+    // What the pod has as a whole is shared: Kubernetes refuses containers that ask for more than that.
+    let shared = Set(["requests", "limits"].flatMap { podResources.texts($0).keys })
+    for (kind, amounts) in settings.resources.object ?? DynamicObject() where !shared.isEmpty {
+      if let members = amounts.object {
+        resources.set(
+          kind, .object(DynamicObject(members.filter { !shared.contains($0.key) }.map { ($0.key, $0.value) })))
+      }
+    }
     for (kind, amounts) in options.resources where !amounts.isEmpty {
       resources.set(kind, Dynamic(texts: resources.texts(kind).merging(amounts) { _, own in own }))
     }

@@ -35,7 +35,8 @@ struct SidecarInjection {
     let isTransparent = options.isTransparent ?? settings.isTransparentByDefault
     try checkPod(isTransparent: isTransparent)
 
-    let added = SidecarContainers(settings: settings, options: options, service: service)
+    let added = SidecarContainers(
+      settings: settings, options: options, service: service, podResources: pod.spec.member("resources"))
     var probes = ProbeRewriting(options, containers: allContainers)
     func adapted(_ list: String) throws(ObjectProblem) -> [Dynamic] {
       try pod.spec.items(list).map { container throws(ObjectProblem) in

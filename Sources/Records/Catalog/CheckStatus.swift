@@ -33,6 +33,14 @@ extension HealthCheck {
   /// The parsed status. Unknown values count as critical.
   public var health: CheckStatus { min(CheckStatus(rawValue: status) ?? .critical, .critical) }
 
+  /// The output of an imported check whose instance is in maintenance.
+  package static let maintenanceAtPeer = "The instance is in maintenance at the peer."
+
+  /// Peers send maintenance as a status, and leaders of Consul and of Proconsul 0.3 store it as such.
+  package var isMaintenanceAtPeer: Bool {
+    status == CheckStatus.maintenance.rawValue || (!peerName.isEmpty && output == Self.maintenanceAtPeer)
+  }
+
   fileprivate var isMaintenance: Bool {
     checkID == CheckID.nodeMaintenance || checkID.hasPrefix(CheckID.serviceMaintenancePrefix)
   }

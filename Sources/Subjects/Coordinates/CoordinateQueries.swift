@@ -18,7 +18,7 @@ package struct CoordinateNodes: PlainQuery, IndexedQuery {
 package typealias IndexedCoordinates = IndexedReply<CoordinateNodes>
 
 /// The coordinates of one node, one per segment.
-package struct CoordinateNode: NodeQuery {
+package struct CoordinateNode: LocalNodeQuery {
   package static let method = "Coordinate.Node"
   package var node: String
 

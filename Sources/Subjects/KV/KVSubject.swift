@@ -5,7 +5,9 @@ import ProconsulStore
 
 /// The key-value store, with the tombstones of deleted keys and the history of changes.
 enum KVSubject: Subject {
-  static let commands: [any LogCommand.Type] = [KVSRequest.self, TombstoneRequest.self, KVPurge.self]
+  static let commands: [any LogCommand.Type] = [
+    KVSRequest.self, TombstoneRequest.self, KVPurge.self, HistoryBeginning.self,
+  ]
   static let queries: [any ReadQuery.Type] = [
     KVGet.self, KVList.self, KVKeys.self, KVListPage.self, KVListChanges.self, KVListVersions.self,
   ]
@@ -29,6 +31,7 @@ enum KVSubject: Subject {
   static func addLeaderTasks(to leader: inout LeaderContext) {
     leader.add(TombstoneReaper(leader))
     leader.add(KeyReaper(leader))
+    leader.add(InitialRecords(leader) { HistoryBeginning.missing(in: $0) })
   }
 }
 

@@ -17,14 +17,18 @@ extension Schemas {
   enum KVIndex {
     /// Only locked keys.
     static let session = 0
-    /// Only keys with a TTL, the earliest first.
+    /// Only keys with a TTL, the earliest first; those that a session holds come last.
     static let expiration = 1
   }
   static let kv = TableKey<Row<KVEntry>>(
     primary: { .exact($0.value.key) }, changed: { $0.value.modifyIndex },
     indexes: [
       .init { $0.value.session.isEmpty ? [] : [Key.of($0.value.session, closed: true) + .exact($0.value.key)] },
-      .init { $0.value.expirationTime.isUnset ? [] : [$0.value.expirationTime.sortKey + .exact($0.value.key)] },
+      .init { row in
+        if row.value.expirationTime.isUnset { return [] }
+        let held: Key = [row.value.session.isEmpty ? 0 : 1]
+        return [held + row.value.expirationTime.sortKey + .exact(row.value.key)]
+      },
     ])
 
   static let tombstones = TableKey<Tombstone>(primary: { .exact($0.key) }, changed: { $0.index })

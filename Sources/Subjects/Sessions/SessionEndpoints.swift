@@ -55,6 +55,7 @@ enum Sessions {
   private static func fill(_ session: inout Session, from request: borrowing Request) throws(HTTPError) {
     let value = try request.json()
     if case .null = value { return }
+    try Namespaces.check(body: value)
     guard let members = value.object else {
       throw .badRequest(
         "Request decode failed: "

@@ -31,7 +31,7 @@ package struct SessionList: ReadQuery {
 }
 
 /// The sessions of one node.
-package struct NodeSessions: NodeQuery {
+package struct NodeSessions: LocalNodeQuery {
   package static let method = "Session.NodeSessions"
   package var node: String
 

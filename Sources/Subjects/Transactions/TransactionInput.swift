@@ -41,7 +41,7 @@ struct KVOperation: Record {
   var flags: UInt64 = 0
   var index: UInt64 = 0
   var session = ""
-  /// Accepted and ignored.
+  /// Only the default.
   var namespace = ""
   var partition = ""
 
@@ -156,7 +156,7 @@ struct CheckOperation: Record {
   }
 }
 
-/// A check, plus fields that are accepted and ignored.
+/// A check, with the default namespace and partition that clients may name.
 struct CheckInput: Record {
   var row = HealthCheck()
   var namespace = ""

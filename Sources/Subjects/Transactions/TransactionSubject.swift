@@ -28,12 +28,14 @@ extension TxnRequest: RecordCommand {
   package var requiredFeatures: [LogFeature] {
     var features = ops.compactMap { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap(LogFeature.verb) }
     features += ops.flatMap { $0.kv?.dirEnt.features ?? [] }
+    if ops.first?.kv.flatMap(UnchangedKeys.keys) != nil { features.append(.unchangedKeys) }
     if ops.contains(where: { $0.check?.value.check.followsSession == true }) { features.append(.sessionCheck) }
     return features + ops.flatMap { $0.service?.value.service.features ?? [] }
   }
 
   package static var contentFeatures: [LogFeature] {
-    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expiringKeys] + NodeService.allFeatures
+    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expiringKeys, .unchangedKeys]
+      + NodeService.allFeatures
   }
 
   package var exceededLimit: String? {

@@ -6,7 +6,11 @@ extension StateTransaction {
   mutating func execute(_ op: TxnKVOp, _ results: inout [TxnResult]) throws(OperationError) {
     let entry = op.dirEnt
     let key = entry.key
-    guard let verb = KVVerb(rawValue: op.verb) else { throw .unknownVerb(.kv, op.verb) }
+    guard let verb = KVVerb(rawValue: op.verb) else {
+      guard let keys = UnchangedKeys.keys(of: op) else { throw .unknownVerb(.kv, op.verb) }
+      guard UnchangedKeys.holds(op, for: keys, tables) else { throw .staleSet(.key(key)) }
+      return
+    }
     switch verb {
     case .get:
       guard let row = keyEntry(key) else { throw .missing(.key(key)) }

@@ -8,7 +8,7 @@ import ProconsulRoutes
 extension Endpoints {
   static let transactions: [Endpoint] = [
     Endpoint(
-      "/v1/txn", .ignoresNamespace,
+      "/v1/txn", [],
       Route(
         .put, .servers, bodyLimit: .transaction, Transactions.put,
         doc: .init(
@@ -60,6 +60,7 @@ struct TransactionBody: Sendable {
       let mismatch = DecodingError.mismatch(path: "", found: value.typeName, expected: "")
       throw .badRequest(Self.failure + mismatch.apiText("api.TxnOps"))
     }
+    try Namespaces.check(body: value)
     let operations = try Self.operations(elements)
     if operations.count > operationLimit {
       throw HTTPError(

@@ -21,8 +21,9 @@ package struct KeySet: Sendable {
 
   /// Encryption keys and unsupported keys are skipped.
   ///
+  /// - Parameter allowsSecrets: whether shared secrets count as keys. Anybody can read the key set of an identity provider.
   /// - Throws: `.tooLarge`, `.malformedKeySet`
-  package init(json: [UInt8]) throws(JWTError) {
+  package init(json: [UInt8], allowsSecrets: Bool = false) throws(JWTError) {
     guard json.count <= Self.sizeLimit else { throw .tooLarge(what: "key set", limit: Self.sizeLimit) }
     let document: Dynamic
     do throws(JSONError) {
@@ -36,7 +37,7 @@ package struct KeySet: Sendable {
     guard keys.count <= Self.countLimit else { throw .malformedKeySet("oidc: more than \(Self.countLimit) keys") }
     entries = keys.compactMap { element in
       guard let members = element.object, members["use"]?.string ?? "sig" == "sig",
-        let key = VerificationKey(jwk: members)
+        let key = VerificationKey(jwk: members, allowsSecret: allowsSecrets)
       else { return nil }
       let algorithm = members["alg"]?.string
       let known = algorithm.flatMap { SignatureAlgorithm(rawValue: $0) }

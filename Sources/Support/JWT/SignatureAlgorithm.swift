@@ -1,5 +1,4 @@
-/// The supported signature algorithms (RFC 7518, section 3.1; RFC 8037). Only asymmetric ones: `none` and the HMAC algorithms
-/// are not supported, so that a public key can never be used as a shared secret.
+/// The supported signature algorithms (RFC 7518, section 3.1; RFC 8037). `none` is not among them.
 package enum SignatureAlgorithm: String, Sendable, CaseIterable {
   case rs256 = "RS256"
   case rs384 = "RS384"
@@ -11,4 +10,9 @@ package enum SignatureAlgorithm: String, Sendable, CaseIterable {
   case ps384 = "PS384"
   case ps512 = "PS512"
   case edDSA = "EdDSA"
+  case hs256 = "HS256"
+  case hs384 = "HS384"
+  case hs512 = "HS512"
+
+  package var usesSharedSecret: Bool { self == .hs256 || self == .hs384 || self == .hs512 }
 }

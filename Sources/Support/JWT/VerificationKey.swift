@@ -3,7 +3,7 @@ import CryptoExtras
 import ProconsulCodec
 import X509
 
-/// A public key for verifying signatures. The key type determines the possible algorithms, regardless of the token (RFC 8725,
+/// A key for verifying signatures. The key type determines the possible algorithms, regardless of the token (RFC 8725,
 /// section 3.1).
 package enum VerificationKey: Sendable {
   case rsa(_RSA.Signing.PublicKey)
@@ -11,6 +11,7 @@ package enum VerificationKey: Sendable {
   case p384(P384.Signing.PublicKey)
   case p521(P521.Signing.PublicKey)
   case ed25519(Curve25519.Signing.PublicKey)
+  case secret(SymmetricKey)
 
   /// Parses a key or certificate in PEM format; RSA keys need at least 2048 bits.
   package init?(pem: String) {
@@ -42,7 +43,7 @@ package enum VerificationKey: Sendable {
   }
 
   /// Parses a key of a key set (RFC 7517, section 4; RFC 7518, section 6). Nil for unsupported and invalid keys.
-  package init?(jwk: DynamicObject) {
+  package init?(jwk: DynamicObject, allowsSecret: Bool = false) {
     func bytes(_ name: String) -> [UInt8]? { jwk[name]?.string.flatMap { Base64URL.decode($0) } }
     switch (jwk["kty"]?.string, jwk["crv"]?.string) {
     case ("RSA", _):
@@ -56,6 +57,9 @@ package enum VerificationKey: Sendable {
     case ("OKP", "Ed25519"):
       guard let x = bytes("x"), let key = try? Curve25519.Signing.PublicKey(rawRepresentation: x) else { return nil }
       self = .ed25519(key)
+    case ("oct", _) where allowsSecret:
+      guard let k = bytes("k"), !k.isEmpty else { return nil }
+      self = .secret(SymmetricKey(data: k))
     default: return nil
     }
   }
@@ -87,6 +91,12 @@ package enum VerificationKey: Sendable {
       (try? P521.Signing.ECDSASignature(rawRepresentation: signature))
         .map { key.isValidSignature($0, for: SHA512.hash(data: message)) } ?? false
     case (.ed25519(let key), .edDSA): key.isValidSignature(signature, for: message)
+    case (.secret(let key), .hs256):
+      HMAC<SHA256>.isValidAuthenticationCode(signature, authenticating: message, using: key)
+    case (.secret(let key), .hs384):
+      HMAC<SHA384>.isValidAuthenticationCode(signature, authenticating: message, using: key)
+    case (.secret(let key), .hs512):
+      HMAC<SHA512>.isValidAuthenticationCode(signature, authenticating: message, using: key)
     default: false
     }
   }

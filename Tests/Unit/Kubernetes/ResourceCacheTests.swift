@@ -67,12 +67,23 @@ struct ResourceCacheTests {
 
   @Test(arguments: ["410", #"{"type": "ERROR", "object": {"code": 410}}"# + "\n", "garbage\n"])
   func aWatchThatHasExpiredLosesNothing(end: String) async throws {
-    let server = ScriptedServer([Self.list(["a", "b"], at: 1), end, Self.list(["b", "c"], at: 9), ""])
+    let server = ScriptedServer([Self.list(["a", "b"], at: 1), "", end, Self.list(["b", "c"], at: 9), ""])
     let cache = server.cache
-    for _ in 1...2 { try await cache.advance() }
+    for _ in 1...3 { try await cache.advance() }
     #expect(cache.values?.sorted() == ["a", "b"])
     for _ in 1...2 { try await cache.advance() }
     #expect(cache.values?.sorted() == ["b", "c"])
-    #expect(server.versions.withLock { $0 } == ["1", "9"])
+    #expect(server.versions.withLock { $0 } == ["1", "1", "9"])
+  }
+
+  @Test(arguments: [(429, ["1", "1"]), (500, ["1", "1"]), (410, ["1"])])
+  func aWatchThatFailsIsReportedAndOnlyAnExpiredOneLeadsToAList(code: Int, watched: [String]) async throws {
+    let error = #"{"type": "ERROR", "object": {"code": \#(code), "message": "why"}}"# + "\n"
+    let server = ScriptedServer([Self.list(["a"], at: 1), error, Self.list(["a"], at: 1)])
+    let cache = server.cache
+    try await cache.advance()
+    let thrown = await #expect(throws: ClientError.self) { try await cache.advance() }
+    try await cache.advance()
+    #expect(thrown?.description.contains("why") == true && server.versions.withLock { $0 } == watched)
   }
 }

@@ -31,18 +31,22 @@ def test_agents_share_the_checks_of_external_nodes_and_take_over_from_one_that_d
                 "Service": {"Service": "db", "Port": 5432},
                 "Checks": [
                     {"CheckID": "port", "ServiceID": "db", "Definition": {"TCP": f"{address}:5432", "Interval": "1s"}},
-                    {"CheckID": "script", "Status": "warning", "Definition": {"ScriptArgs": ["/bin/true"], "Interval": "1s"}},
+                    {"CheckID": "script", "Status": "passing", "Definition": {"ScriptArgs": ["/bin/true"], "Interval": "1s"}},
+                    {"CheckID": "ttl", "Status": "passing", "Definition": {"TTL": "1s"}},
+                    {"CheckID": "by-hand", "Status": "warning"},
                 ],
             })
         wait_until("all pass", lambda: statuses(server, "port") + statuses(server, "externalNodeHealth") == ["passing"] * 2 * NODES)
         assert all("Check is now passing" in agent.log.read_text() for agent in cluster.agents)
+        wait_until("those that cannot run fail", lambda: statuses(server, "script") + statuses(server, "ttl") == ["critical"] * 2 * NODES)
+        assert "external nodes have no ttl checks" in str(server.get("/v1/health/node/db1"))
         client.kill()
         listener.close()
         server.put("/v1/catalog/deregister", {"Node": "db0"})
         Path("/proc/sys/net/ipv4/icmp_echo_ignore_all").write_text("1")
         for check in "port", "externalNodeHealth":
             wait_until("all fail", lambda check=check: statuses(server, check) == ["critical"] * (NODES - 1))
-        assert statuses(server, "script") == ["warning"] * (NODES - 1)
+        assert statuses(server, "by-hand") == ["warning"] * (NODES - 1)
 
 
 def test_below_its_threshold_a_service_is_found_with_its_failing_instances(binary):

@@ -112,6 +112,51 @@ def test_a_reader_of_changes_has_the_keys_of_every_index_across_kills_snapshots_
         assert mirror.comparisons > 20
 
 
+@pytest.mark.duration(8)
+def test_a_reader_is_told_when_its_cluster_was_built_anew(binary):
+    with Agent(binary, "127.1.9.1", mode="server") as lost:
+        lost.put("/v1/kv/k", "old")
+        archive = lost.request("GET", "/v1/snapshot").body
+        for number in range(20):
+            lost.put("/v1/kv/k", str(number))
+        seen = lost.request("GET", "/v1/kv-list/")
+    changes = f"/v1/kv-changes/?stale&wait=1s&index={seen.consul_index}"
+    with Cluster(binary) as cluster:
+        leader = cluster.wait_for_leader()
+
+        def statuses(path):
+            for number in range(40):
+                leader.put("/v1/kv/other", str(number))
+            wait_until("all servers have it", lambda: all(versions(it, "other")[:1] == ["39"] for it in cluster.servers))
+            return {server.request("GET", path).status for server in cluster.servers}
+
+        assert statuses(f"{changes}&history={seen.headers['X-Consul-History']}") == {410}
+        assert statuses("/v1/kv-changes/?stale&wait=1s&index=999999") == {410}
+        own = leader.request("GET", "/v1/kv-list/").headers["X-Consul-History"]
+        assert statuses(f"{changes}&history={own}") == {200}
+    with Agent(binary, "127.1.9.1", mode="server") as rebuilt:
+        rebuilt.put("/v1/snapshot", archive)
+        for number in range(40):
+            rebuilt.put("/v1/kv/other", str(number))
+        assert rebuilt.request("GET", changes).status == 410
+        assert rebuilt.request("GET", f"/v1/kv-history/k?at={seen.consul_index}").status == 410
+        assert rebuilt.request("GET", "/v1/kv-list/").headers["X-Consul-History"] != seen.headers["X-Consul-History"]
+
+
+@pytest.mark.duration(15)
+def test_former_values_leave_the_file_with_a_restore_and_with_their_retention(binary):
+    with Agent(binary, config={"kv_history": {"prefixes": [{"prefix": "kept/"}], "retention": "1s"}}, mode="server", tuned=False) as server:
+        file = server.data_dir / "raft/kv-history"
+        archive = server.request("GET", "/v1/snapshot").body
+        for key, text in ("a", "expires"), ("kept/a", "stays"), ("a", ""), ("kept/a", ""):
+            server.put(f"/v1/kv/{key}", text)
+        server.request("GET", "/v1/snapshot")
+        wait_until("the file has forgotten it", lambda: b"expires" not in file.read_bytes())
+        assert b"stays" in file.read_bytes()
+        server.put("/v1/snapshot", archive)
+        assert not file.exists()
+
+
 @pytest.mark.duration(10)
 def test_the_history_reaches_a_new_server_and_a_purge_reaches_one_that_was_down(binary):
     config = {"raft_trailing_logs": 1, "kv_history": {"max_bytes": 65536, "prefixes": [{"prefix": "config/"}]}}
@@ -183,10 +228,19 @@ def test_a_team_follows_and_takes_back_its_own_keys_through_a_secured_client_age
         agent.cli("kv", "rollback", "-recurse", f"-to={start}", "app/many/", token=token)
         assert len(agent.get("/v1/kv/app/many/?keys")) == 1500
 
+        for name, advice in ("app/", "add -recurse"), ("app/presnce", "Nothing to purge"):
+            refused = agent.cli("kv", "purge", name, token=token, check=False)
+            assert (refused.returncode, refused.stdout) == (1, "") and advice in refused.stderr
+        agent.cli("kv", "purge", "app/presence", token=token)
+        assert f"(purged by {accessor})" in agent.cli("kv", "history", "app/presence").stdout
+        assert "Permission denied" in agent.cli("watch", "-changes", "-prefix=other/", token=token, check=False).stderr
+        assert agent.request("GET", "/v1/kv-changes/?limit=1", token="").status == 403
+
 
 @pytest.mark.parametrize("request_line", [
     "GET /v1/kv-changes/?limit=0", "GET /v1/kv-changes/?index=", "GET /v1/kv-history/", "GET /v1/kv-history/a?at=now",
     "GET /v1/kv-list/?separator=/", "GET /v1/kv-list/?index=5", "PUT /v1/kv-rollback/a", "PUT /v1/kv-rollback/?to=1",
+    "GET /v1/kv-changes/?filter=Key==a", "GET /v1/kv/a?at=3", "GET /v1/health/service/web?sameness-group=g", "GET /v1/session/list?peer=east",
     "DELETE /v1/kv-history/", "PUT /v1/kv-ttl/a", "PUT /v1/kv-ttl/a?ttl=30", "PUT /v1/kv-ttl/a?ttl=-1s", "PUT /v1/kv-ttl/a?ttl=5s&acquire=x",
 ])
 def test_a_request_that_is_unclear_is_refused(development_agent, request_line):

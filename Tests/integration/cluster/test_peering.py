@@ -107,4 +107,6 @@ def test_a_peering_from_its_token_to_its_deletion(binary, tmp_path):
         east.clients[0].cli("peering", "delete", "-name=west")
         wait_for_addresses(west)
         assert state(west, "east") == "TERMINATED" and "east has deleted the peering" in diagnosis(west)
+        refused = west.clients[0].cli("peering", "generate-token", "-name=east", check=False)
+        assert "peering delete -name=east" in refused.stderr
         wait_until("the record to go", lambda: json.loads(east.clients[0].cli("peering", "list", "-format=json").stdout) == [])

@@ -170,6 +170,12 @@ class TestMesh:
         done = kubernetes.attempt("kubectl create -f -", json.dumps(alone("wrong", pod("stranger", {annotation: value}))))
         assert f"denied the request: annotation {PREFIX}{annotation}: " in done.stderr
 
+    def test_a_pod_with_resources_of_its_own_shares_them_with_its_sidecar(self, kubernetes):
+        small = alone("small", pod("stranger"))
+        small["spec"]["resources"] = {kind: {"cpu": "5m", "memory": "24Mi"} for kind in ("requests", "limits")}
+        admitted = json.loads(kubernetes.run("kubectl create --dry-run=server --output=json -f -", json.dumps(small)))
+        assert admitted["spec"]["resources"] == small["spec"]["resources"] and admitted["spec"]["initContainers"]
+
     def test_a_pod_that_evades_the_webhook_cannot_take_another_name(self, kubernetes, servers):
         forged = alone("forged", pod("stranger", {"connect-inject": "false", "connect-service": "api"}))
         forged["metadata"]["labels"] = {f"{PREFIX}connect-inject-managed-by": "proconsul"}
@@ -200,7 +206,12 @@ class TestMesh:
         servers.call("PUT", "/v1/config", {"Kind": "service-defaults", "Name": "theirs", "Protocol": "grpc"})
         kubernetes.apply(resource("ServiceDefaults", "theirs", {"protocol": "http"}))
         wait_until("a conflict", lambda: synced(kubernetes, "servicedefaults/theirs") == ("False", "ExternallyManagedConfigError"))
-        kubernetes.run("kubectl delete servicedefaults,servicerouters --all")
+        inherited = resource("ServiceIntentions", "spare", {"destination": {"name": "spare", "namespace": ""},
+                                                            "sources": [{"name": "a", "namespace": "", "partition": "", "action": "deny"}]})
+        inherited["metadata"]["finalizers"] = ["finalizers.consul.hashicorp.com"]
+        kubernetes.apply(inherited)
+        wait_until("the intention", lambda: synced(kubernetes, "serviceintentions/spare") == ("True", ""))
+        kubernetes.run("kubectl delete servicedefaults,servicerouters --all; kubectl delete serviceintentions/spare --timeout=60s")
         wait_until("the deletion", lambda: [entry["Name"] for entry in servers.get("/v1/config/service-defaults")] == ["theirs"])
 
     def test_nothing_outlives_pods_that_end_while_the_controller_is_down(self, kubernetes, servers):
@@ -240,6 +251,17 @@ class TestMesh:
             kubernetes.await_installation()
         assert min(ready) == 2
         wait_until("three healthy voters", lambda: servers.get("/v1/operator/autopilot/health")["FailureTolerance"] == 1)
+
+    def test_replacing_the_release_keeps_the_secrets_and_a_server_without_them_waits(self, kubernetes, servers):
+        kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --server-side=false --force-replace")
+        assert kubernetes.secret("consul-bootstrap-acl-token", "token") == servers.token
+        assert kubernetes.secret("consul-ca-cert", "tls.crt") == servers.authority
+
+        key = kubernetes.secret("consul-gossip-encryption-key", "key")
+        kubernetes.run("kubectl -n consul delete secret/consul-gossip-encryption-key pod/consul-server-2")
+        wait_until("the refusal", lambda: "data depends on it" in kubernetes.attempt("kubectl -n consul logs consul-server-2 -c companion").stdout, PATIENCE)
+        kubernetes.run(f"kubectl -n consul create secret generic consul-gossip-encryption-key --from-literal=key={key}")
+        kubernetes.await_installation()
 
     def test_other_namespaces_get_neither_a_sidecar_nor_an_identity(self, kubernetes, servers):
         def logs_in(namespace):

@@ -111,11 +111,27 @@ def test_what_cannot_be_enforced_closes_its_listener_and_nothing_else(mesh):
     wait_until("denials arrive all the same", lambda: who(api) == 403)
 
 
-@pytest.mark.parametrize("default", ["allow", "deny"])
-def test_a_token_that_an_intention_asks_for_is_needed(start_mesh, default):
-    key = jwk.ECKey.generate_key()
-    keys = base64.b64encode(json.dumps({"keys": [key.as_dict(private=False)]}).encode()).decode()
-    token = jwt.encode({"alg": "ES256"}, {"iss": "staff", "exp": int(time.time()) + 600}, key)
+def test_a_denied_header_value_is_found_in_a_list(mesh):
+    mesh.speak("api")
+    mesh.service("api", 9090)
+    mesh.service("web", 8080, upstreams={"api": 9191})
+    matches = {"a": {"Exact": "ad.min"}, "b": {"Prefix": "AD.", "IgnoreCase": True}, "c": {"Suffix": ".min"}, "d": {"Regex": r"^ad\.m.n$"}}
+    intend(mesh, *(
+        {"Action": "deny", "HTTP": {"PathPrefix": f"/{path}", "Header": [{"Name": "x-role", **match}]}} for path, match in matches.items()
+    ), permission("allow", "/"))
+    mesh.sidecars("api", "web")
+    wait_until("web reaches api", lambda: ask(mesh.at(9191))[0] == 200)
+    expected = dict.fromkeys(["ad.min", "guest,ad.min", "guest, ad.min", "ad.min \t,guest", "\xff,\t ad.min , b"], 403)
+    expected |= dict.fromkeys(["guest", "guest, adxmin", "guest, bad.mini"], 200)
+    for path in matches:
+        assert {role: ask(mesh.at(9191), f"/{path}", {"x-role": role})[0] for role in expected} == expected, path
+
+
+@pytest.mark.parametrize(("default", "algorithm"), [("allow", "ES256"), ("deny", "HS256")])
+def test_a_token_that_an_intention_asks_for_is_needed(start_mesh, default, algorithm):
+    key = jwk.ECKey.generate_key() if algorithm == "ES256" else jwk.OctKey.generate_key(256)
+    keys = base64.b64encode(json.dumps({"keys": [key.as_dict(private=algorithm == "HS256")]}).encode()).decode()
+    token = jwt.encode({"alg": algorithm}, {"iss": "staff", "exp": int(time.time()) + 600}, key)
     bearer, staff = {"Authorization": f"Bearer {token}"}, {"Providers": [{"Name": "staff"}]}
     mesh = start_mesh({"default_intention_policy": default})
     mesh.speak("api")

@@ -84,6 +84,8 @@ def test_sloppy_messages_pass_or_are_refused_alike(mesh):
     upgrade = b"GET /1 HTTP/1.1\r\nHost: api\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AA\r\n\r\n"
     answer = exchange(address, upgrade + b"GET /2 HTTP/1.1\r\n" + last)
     assert answer.count(b"HTTP/1.1 200") == 2 and b"GET /2" in answer and b"h2c" not in answer, answer
+    for request in b"GET / HTTP/1.1\r\nHost: a/b?c@d\r\n\r\n", b"GET /a?b#c HTTP/1.1\r\n" + last:
+        assert exchange(address, request).startswith(b"HTTP/1.1 400"), request
     if mesh.kind == "builtin":
         assert "Content-Length is repeated" in far.process.output()
         # Envoy answers such a target with 400.

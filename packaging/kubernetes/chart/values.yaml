@@ -1,5 +1,5 @@
 # The image of servers, controller and sidecars: packaging/docker/Dockerfile.
-image: proconsul:0.3.0
+image: proconsul:0.4.0
 imagePullPolicy: IfNotPresent
 # For the pods of this chart. Pods with a sidecar need their own.
 imagePullSecrets: []
@@ -14,7 +14,7 @@ logLevel: info
 acls: true
 tls: true
 gossipEncryption: true
-# Set to false to bring Secrets with a CA, a gossip key or tokens of your own: docs/guides/kubernetes.md.
+# Whether the servers may create their Secrets: docs/reference/kubernetes.md.
 createSecrets: true
 
 server:

@@ -146,17 +146,15 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
   }
 
   private mutating func resolveZone(_ zone: Zone, _ question: DNSQuestion) {
-    let owner = { (zone: Zone) in
-      question.name.isEqual(to: zone.domain) ? AnswerName.question : .name(zone.domain)
-    }
+    let owner = question.name.isEqual(to: zone.domain) ? AnswerName.question : .name(zone.domain)
     switch question.type {
     case .soa, .any:
-      var record = authorityRecord(configuration.primary)
-      record.owner = owner(configuration.primary)
+      var record = authorityRecord(zone)
+      record.owner = owner
       draft.append(record)
-      appendNameServers(of: zone, as: owner(zone)) { draft, record in draft.append(authority: record) }
+      appendNameServers(of: zone, as: owner) { draft, record in draft.append(authority: record) }
     case .ns:
-      appendNameServers(of: zone, as: owner(zone)) { draft, record in draft.append(record) }
+      appendNameServers(of: zone, as: owner) { draft, record in draft.append(record) }
     default:
       break
     }

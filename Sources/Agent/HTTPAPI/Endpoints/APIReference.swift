@@ -35,12 +35,13 @@ enum APIReference {
     | Topic | How it works |
     | --- | --- |
     | [Tokens](../guides/access-control.md#tokens) | Send `X-Consul-Token` or `Authorization: Bearer`; `?token=` also works. Without one, the agent's default token applies. A missing permission gives status 403. Lists leave out what the token may not read, and then have `X-Consul-Results-Filtered-By-ACLs` unless the request is anonymous. |
-    | Datacenter | `?dc=NAME` forwards a request about replicated state to another datacenter. Catalog writes name it in the body instead. |
+    | Datacenter | `?dc=NAME` forwards a request about replicated state to another datacenter. In catalog writes, the body takes precedence. Routes about the agent itself ignore it. |
     | [Blocking queries](../guides/watches.md#blocking-queries) | Pass a response's `X-Consul-Index` as `?index=` to wait for a change. `?wait=` limits the wait: by default 5 minutes, at most 10. |
     | [Consistency](../guides/keys.md#consistency-modes) | The leader serves reads. `?stale` lets any server respond, `?max_stale=` bounds its lag, and `?consistent` makes the leader confirm its leadership first. |
     | [Caching](../guides/watches.md#sparing-the-servers) | On routes that list `cached`, that parameter lets the agent respond from its cache, subject to `Cache-Control`. |
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
+    | Selecting data | \(Selectors.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. So does a namespace or partition in a parameter or header, and any but `default` in a body. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |
     """
 

@@ -70,7 +70,8 @@ extension Endpoints {
       Route(
         .get, .handler, Agent.members,
         doc: .init(
-          "Lists the members of the LAN or WAN gossip pool.", needs: "node:read", parameters: ["wan", "filter"]))),
+          "Lists the members of the LAN or WAN gossip pool.", needs: "node:read",
+          parameters: ["wan", "segment", "filter"]))),
     Endpoint(
       "/v1/agent/join/", [],
       Route(

@@ -11,7 +11,7 @@ extension Endpoints {
       "/v1/internal/ui/nodes", .metaOnFailure,
       Route(
         .get, .servers, InternalUI.nodes,
-        doc: .init("Lists nodes with their services and checks.", needs: "node:read", parameters: ["filter"]))),
+        doc: .init("Lists nodes with their services and checks.", needs: "node:read", parameters: ["peer", "filter"]))),
     Endpoint(
       "/v1/internal/ui/node/", .metaOnFailure,
       Route(
@@ -45,7 +45,7 @@ extension Endpoints {
         doc: .init("Lists the intentions for the services behind a gateway.", suffix: ":gateway", needs: "service:read")
       )),
     Endpoint(
-      "/v1/internal/ui/metrics-proxy/", [],
+      "/v1/internal/ui/metrics-proxy/", .passesQueryOn,
       Route(
         .get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward,
         doc: .init(
@@ -93,8 +93,9 @@ enum InternalUI {
   static func nodes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<Node>(request)
-    exchange.read(NodeDetailsList(), options) { answer in
-      filter.select(from: answer.value, as: { $0.node.value }, for: exchange) { found in
+    exchange.read(NodeDetailsList(), options) { [peer = request.peer] answer in
+      let nodes = peer.isEmpty ? answer.value : answer.value.filter { $0.node.value.peerName.isSameName(as: peer) }
+      filter.select(from: nodes, as: { $0.node.value }, for: exchange) { found in
         exchange.list(exchange.head(answer, options), found) { $1.encodeUI(&$0) }
       }
     }
@@ -104,7 +105,7 @@ enum InternalUI {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     var query = NodeDetailsQuery(node: request.suffix)
-    query.peer = request.query["peer"] ?? ""
+    query.peer = request.peer
     exchange.read(query, options) { answer in
       guard let found = answer.value else { return exchange.empty(ResponseHead(.notFound, .none)) }
       exchange.json(exchange.head(answer, options)) { found.encodeUI(&$0) }
@@ -115,7 +116,7 @@ enum InternalUI {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<HealthEntry>(request)
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
-    exchange.read(ServiceDump(peer: request.query["peer"] ?? ""), options) { answer in
+    exchange.read(ServiceDump(peer: request.peer), options) { answer in
       filter.select(from: answer.value.instances, as: { HealthEntry($0) }, for: exchange) { found in
         summarize(found.count, on: exchange.loop) {
           UIServiceListing.listings(of: found, answer.value.gateways, datacenter: datacenter)
@@ -147,7 +148,7 @@ enum InternalUI {
 
   static func exportedServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    let peer = request.query["peer"] ?? ""
+    let peer = request.peer
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
     let respond: @Sendable ([String], ResponseHead) -> Void = { names, head in
       exchange.list(head, names) { writer, name in

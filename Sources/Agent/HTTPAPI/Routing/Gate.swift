@@ -128,11 +128,12 @@ final class Gate: Sendable {
     if !head.method.isSafe, !api.settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
       return .respond(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
     }
-    if !endpoint.traits.contains(.ignoresNamespace), let refusal = Namespaces.refusal(query, head, memory) {
-      return .respond(DirectResponse(refusal))
-    }
     var options = QueryOptions()
     if !endpoint.traits.contains(.outsideAPI) {
+      if let refusal = Namespaces.refusal(query, head, memory) { return .respond(DirectResponse(refusal)) }
+      if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn), let refusal = Selectors.refusal(query, on: route) {
+        return .respond(DirectResponse(refusal))
+      }
       do throws(HTTPError) {
         options = try QueryOptions(
           query, cacheControl: head.header("cache-control", in: memory)?.text(in: memory),

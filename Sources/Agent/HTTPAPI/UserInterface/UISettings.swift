@@ -45,7 +45,7 @@ extension Endpoints {
     }
     return [
       Endpoint(
-        settings.uiPath, [.outsideAPI, .ignoresNamespace],
+        settings.uiPath, .outsideAPI,
         Route(.get, .open, serve, doc: .init("Serves the web interface.")),
         Route(.head, .open, serve, doc: .init("Serves the web interface.")))
     ]

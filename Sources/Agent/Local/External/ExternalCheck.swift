@@ -11,6 +11,7 @@ struct ExternalCheck: Sendable, Equatable {
   enum Work: Sendable, Equatable {
     case probe(CheckType)
     case ping(host: String)
+    case unsupported(CheckKind)
   }
 
   static let nodeMark = "external-node"
@@ -21,7 +22,8 @@ struct ExternalCheck: Sendable, Equatable {
   private static let outputInterval = GoDuration.minutes(1)
   /// As for the checks of an agent's own services.
   private static let shortestDeregistration = GoDuration.minutes(1)
-  /// Whoever may write to the catalog must not be able to run programs on an agent.
+  /// Whoever may write to the catalog must not be able to run programs on an agent. A TTL cannot be watched, since a write that
+  /// changes nothing leaves no trace in the catalog.
   private static let kinds: Set<CheckKind> = [.http, .tcp, .udp, .grpc, .h2ping]
 
   /// As in the catalog; without indexes if it is not there yet.
@@ -87,15 +89,16 @@ struct ExternalCheck: Sendable, Equatable {
 }
 
 extension ExternalCheck {
-  /// Nil for a check that something else updates.
+  /// Nil for a check without a definition, which something else updates.
   private init?(_ check: HealthCheck) {
     let given = check.definition.value
+    guard CheckKind(given.options) != nil else { return nil }
     var definition = CheckType()
     definition.options = given.options
     definition.h2pingUseTLS = given.h2pingUseTLS
     definition.outputMaxSize = Int(clamping: given.outputMaxSize)
     if definition.interval <= .zero { definition.interval = Self.usualInterval }
-    guard Self.kinds.contains(definition.kind) else { return nil }
-    self.init(stored: check, work: .probe(definition))
+    self.init(
+      stored: check, work: Self.kinds.contains(definition.kind) ? .probe(definition) : .unsupported(definition.kind))
   }
 }

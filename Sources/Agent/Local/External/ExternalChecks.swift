@@ -26,10 +26,14 @@ package final class ExternalChecks: Sendable {
 
   private struct Running {
     var check: ExternalCheck
-    /// Nil for a check that cannot run.
     var runner: (any RunningCheck)?
+    /// Why there is no runner.
+    var problem: String?
     var writtenAt: NIODeadline?
     var criticalSince: NIODeadline?
+
+    /// A check that cannot run must not look as if it passed. Nil if the catalog says so already.
+    var failure: HealthCheck? { problem.flatMap { check.update(.critical, output: $0, sinceLastWrite: nil) } }
   }
 
   private struct State {
@@ -67,6 +71,7 @@ package final class ExternalChecks: Sendable {
     ]
     let timer = loop.scheduleRepeatedTask(initialDelay: Self.pace, delay: Self.pace) { [self] _ in
       if settings.agents() != state.withLock({ $0.agents }) { reconcile() }
+      for check in state.withLock({ $0.running.values.compactMap(\.failure) }) { write(.cas, check) }
     }
     state.withLock {
       $0.queries = queries
@@ -105,7 +110,7 @@ package final class ExternalChecks: Sendable {
       var before = exchange(&state.running, with: [:])
       for check in assigned.checks {
         let known = before[check.id]?.check.work == check.work ? before.removeValue(forKey: check.id) : nil
-        state.running[check.id] = known ?? Running(check: check, runner: run(check))
+        state.running[check.id] = known ?? run(check)
         state.running[check.id]?.check = check
       }
       for ended in before.values { ended.runner?.stop() }
@@ -114,27 +119,34 @@ package final class ExternalChecks: Sendable {
     for check in obsolete { write(.deleteCAS, check) }
   }
 
-  private func run(_ check: ExternalCheck) -> (any RunningCheck)? {
+  private func run(_ check: ExternalCheck) -> Running {
     let name = "\(check.stored.node)/\(check.stored.checkID)"
     let observer = ResultObserver { [self] runner, status, output in take(status, output, of: check.id, from: runner) }
-    do throws(CheckError) {
-      let runner =
-        switch check.work {
-        case .probe(let definition):
-          try makeCheck(
-            id: name, serviceID: check.stored.serviceID, definition: definition, origin: .api,
-            initial: check.stored.health, observer: observer, environment: environment)
-        case .ping(let host):
-          try makePingCheck(
-            id: name, host: host, interval: settings.pingInterval, initial: check.stored.health, observer: observer,
-            environment: environment)
-        }
-      runner.start()
-      return runner
-    } catch {
-      environment.logger.warning("cannot run an external check", metadata: ["check": "\(name)", "error": "\(error)"])
-      return nil
+    func failed(_ reason: String) -> Running {
+      environment.logger.warning("cannot run an external check", metadata: ["check": "\(name)", "error": "\(reason)"])
+      return Running(check: check, problem: "This check cannot run: \(reason)")
     }
+    let runner: any RunningCheck
+    do throws(CheckError) {
+      switch check.work {
+      case .probe(let definition):
+        runner = try makeCheck(
+          id: name, serviceID: check.stored.serviceID, definition: definition, origin: .api,
+          initial: check.stored.health, observer: observer, environment: environment)
+      case .ping(let host):
+        runner = try makePingCheck(
+          id: name, host: host, interval: settings.pingInterval, initial: check.stored.health, observer: observer,
+          environment: environment)
+      case .unsupported(let kind):
+        return failed(
+          "external nodes have no \(kind.rawValue) checks. Use HTTP, TCP, UDP, GRPC or H2PING, or leave out the Definition "
+            + "and write the status yourself")
+      }
+    } catch {
+      return failed("\(error)")
+    }
+    runner.start()
+    return Running(check: check, runner: runner)
   }
 
   private func take(_ status: CheckStatus, _ output: String, of id: ExternalCheck.ID, from runner: any RunningCheck) {

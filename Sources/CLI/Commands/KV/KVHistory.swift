@@ -71,7 +71,7 @@ extension KVCommands {
   }
 
   private static func summary(_ change: KVChange) -> String {
-    if change.isPurged { return "(purged)" }
+    if change.isPurged { return change.purgedBy.map { "(purged by \($0))" } ?? "(purged)" }
     guard let value = change.pair?.value else { return "-" }
     guard let text = String(validating: value, as: UTF8.self) else { return "(\(value.count) bytes)" }
     return text.count <= 40 ? text : "\(text.prefix(40))… (\(value.count) bytes)"
@@ -128,6 +128,8 @@ extension KVCommands {
   private static let unchangedSince = Flag<UInt64?>.optionalUInt(
     "unchanged-since", "Change nothing if one of the keys has changed after this index.")
   private static let dryRun = Flag.bool("dry-run", "Only list what would change.")
+  private static let skipPurged = Flag.bool(
+    "skip-purged", "With -recurse, leave the keys whose value at that index was purged.")
 
   static var rollback: Command {
     Command(
@@ -140,7 +142,7 @@ extension KVCommands {
             $ consul kv rollback -recurse -to=844 -unchanged-since=910 redis/
         """,
       clientFlags: ClientFlags.query,
-      flags: [dryRun.any, recurse.any, target.any, unchangedSince.any]
+      flags: [dryRun.any, recurse.any, skipPurged.any, target.any, unchangedSince.any]
     ) { invocation in
       let key = try selectedKey(invocation)
       let index = try required(target, invocation)
@@ -148,7 +150,7 @@ extension KVCommands {
       let result = try await explaining("Error! Did not roll back \(key)") {
         try await kv.rollBack(
           key, recurse: invocation[recurse], to: index, unchangedSince: invocation[unchangedSince],
-          dryRun: invocation[dryRun])
+          dryRun: invocation[dryRun], skippingPurged: invocation[skipPurged])
       }
       for (verb, keys) in [("restore", result.restored), ("delete", result.deleted), ("skip", result.skipped)] {
         for key in keys { invocation.console.out("\(verb) \(key)") }
@@ -180,8 +182,15 @@ extension KVCommands {
     ) { invocation in
       let key = try selectedKey(invocation)
       let kv = try invocation.client().kv
-      try await explaining("Error! Did not purge \(key)") {
+      if key.hasSuffix("/"), !invocation[recurse] {
+        throw CommandFailure("Error! Did not purge \(key): add -recurse for the keys below it")
+      }
+      let matches = try await explaining("Error! Did not purge \(key)") {
         try await kv.purgeHistory(key, recurse: invocation[recurse])
+      }
+      guard matches else {
+        let advice = invocation[recurse] ? "check the prefix" : "check the name, or add -recurse for a prefix"
+        throw CommandFailure("Error! Nothing to purge: there is no key \(key), and no history of one; \(advice)")
       }
       invocation.console.out("Success! Purged the former values of: \(key)")
       return 0

@@ -9,6 +9,8 @@ enum ServerCompanionCommand {
   private static let domain = Flag.string("domain", default: "consul", "DNS domain of the cluster.")
   private static let node = Flag.string("node", "Node name of the server.")
   private static let folder = Flag.string("config-dir", "Folder for the server's secret configuration and certificate.")
+  private static let data = Flag.string(
+    "data-dir", "Data directory of the server. Secrets that its data depends on are not created again.")
   private static let tls = Flag.bool("tls", default: true, "Create a CA, and issue the server's certificate.")
   private static let acls = Flag.bool("acls", default: true, "Create tokens, policies and the auth method.")
   private static let gossip = Flag.bool("gossip-encryption", default: true, "Create the gossip key.")
@@ -19,12 +21,13 @@ enum ServerCompanionCommand {
     Command(
       usage: "Usage: consul kubernetes server-companion [options]",
       about: """
-        Runs in the pod of a server. Fills the Secrets that are still empty, writes them into the server's configuration,
+        Runs in the pod of a server. Creates the Secrets that are still missing, writes them into the server's configuration,
         renews its certificate, and sets up access control. On port 8080, /started succeeds once the server may start,
         and /ready once it is a healthy voter.
         """,
       flags: [
-        prefix.any, datacenter.any, domain.any, node.any, folder.any, tls.any, acls.any, gossip.any, lifetime.any,
+        prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,
+        lifetime.any,
         KubernetesCommands.namespaces.any, KubernetesCommands.level.any, KubernetesCommands.json.any,
       ]
     ) { invocation in
@@ -35,6 +38,7 @@ enum ServerCompanionCommand {
       settings.domain = try KubernetesCommands.required(domain, invocation)
       settings.nodeName = try KubernetesCommands.required(node, invocation)
       settings.folder = try KubernetesCommands.required(folder, invocation)
+      settings.dataFolder = invocation[data]
       settings.namespaces = invocation[KubernetesCommands.namespaces]
       settings.usesTLS = invocation[tls]
       settings.usesACLs = invocation[acls]

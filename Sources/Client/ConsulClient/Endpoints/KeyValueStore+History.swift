@@ -9,6 +9,8 @@ public struct KVChange: Sendable, Equatable {
   public var pair: KVPair?
   /// Whether the value of `pair` was removed from the history. A later change of the key follows.
   public var isPurged: Bool
+  /// The accessor of the token that purged it; nil without ACLs.
+  public var purgedBy: String?
   /// On the leader's clock; nil for a version that is older than the history.
   public var time: Timestamp?
   /// Of the writer's token; nil without ACLs, and for what the servers did by themselves.
@@ -24,6 +26,7 @@ public struct KVChange: Sendable, Equatable {
     key = entry.key
     pair = try json.text("Operation") == "delete" ? nil : entry
     isPurged = try json.flag("Purged")
+    purgedBy = json["PurgedBy"]?.string
     time = try json["Time"]?.read("Time")
     accessorID = json["AccessorID"]?.string
     cause = json["Cause"]?.string
@@ -44,13 +47,15 @@ public struct KVPage<Element: Sendable>: Sendable {
   /// The index up to which the changes are complete, or at which the keys were read.
   public var index: UInt64
   public var hasMore: Bool
+  /// The identity of the history that `index` belongs to. It changes with a restore. Nil from servers before 0.4.
+  public var history: String?
 }
 
 /// The keys that a rollback has changed.
 public struct KVRollbackResult: Sendable, Equatable {
   public var restored: [String]
   public var deleted: [String]
-  /// Keys of a folder that differ, but belong to a session or have a TTL.
+  /// Keys of a folder that differ, but belong to a session or have a TTL, or were purged.
   public var skipped: [String]
 }
 
@@ -58,13 +63,17 @@ public struct KVRollbackResult: Sendable, Equatable {
 /// is too old.
 extension KeyValueStore {
   /// The next changes under a prefix, oldest first. It blocks until there are some, or for the `waitTime` of the options.
+  ///
+  /// - Parameter history: that of the page that `index` is from.
   public func nextChanges(
-    prefix: String, after index: UInt64, limit: Int? = nil, _ options: QueryOptions = QueryOptions()
+    prefix: String, after index: UInt64, history: String? = nil, limit: Int? = nil,
+    _ options: QueryOptions = QueryOptions()
   ) async throws -> KVPage<KVChange> {
     var options = options
     options.waitIndex = index
     var request = request("GET", prefix, options, route: "kv-changes")
     if index == 0 { request.add("index", "0") }
+    if let history { request.add("history", history) }
     return try await page(request, limit: limit) { try KVChange($0) }
   }
 
@@ -115,7 +124,11 @@ extension KeyValueStore {
     var last = try await page(prefix: prefix, at: index, options)
     var pairs = last.elements
     while last.hasMore {
+      let history = last.history
       last = try await page(prefix: prefix, at: last.index, after: pairs.last?.key, options)
+      if let history, let new = last.history, new != history {
+        throw HistoryGone(oldestIndex: 0, description: "the cluster was restored between two pages")
+      }
       pairs += last.elements
     }
     return (pairs, last.index)
@@ -128,11 +141,13 @@ extension KeyValueStore {
   @discardableResult
   public func rollBack(
     _ key: String, recurse: Bool = false, to index: UInt64, unchangedSince: UInt64? = nil, dryRun: Bool = false,
+    skippingPurged: Bool = false,
     _ options: QueryOptions = QueryOptions()
   ) async throws -> KVRollbackResult {
     var request = request("PUT", key, options, unchangedSince.map { .index($0) } ?? .none, route: "kv-rollback")
     request.add("to", String(index))
     if recurse { request.add("recurse") }
+    if skippingPurged { request.add("skip-purged") }
     if dryRun { request.add("dry-run") }
     let json = try await performUnlessGone(request).json()
     return KVRollbackResult(
@@ -140,11 +155,15 @@ extension KeyValueStore {
   }
 
   /// Removes the former values of a key, or with `recurse` of all under a prefix, from the history of every server.
+  ///
+  /// - Returns: false if there is no such key, and no change of one is kept.
+  @discardableResult
   public func purgeHistory(_ key: String, recurse: Bool = false, _ options: QueryOptions = QueryOptions()) async throws
+    -> Bool
   {
     var request = request("DELETE", key, options, route: "kv-history")
     if recurse { request.add("recurse") }
-    try await client.perform(request)
+    return try await client.perform(request).json().bool != false
   }
 
   private func page<Element>(
@@ -155,7 +174,7 @@ extension KeyValueStore {
     let response = try await performUnlessGone(request)
     return KVPage(
       elements: try response.list().map(element), index: response.metadata.index,
-      hasMore: response.header("X-Consul-More") == "true")
+      hasMore: response.header("X-Consul-More") == "true", history: response.header("X-Consul-History"))
   }
 
   private func performUnlessGone(_ request: APIRequest, orStatus other: Int = 200) async throws -> APIResponse {

@@ -30,7 +30,7 @@ extension SignatureAlgorithm {
   static func list(_ names: [String]) throws(AuthenticationError) -> [SignatureAlgorithm] {
     var list: [SignatureAlgorithm] = []
     for name in names {
-      guard let algorithm = SignatureAlgorithm(rawValue: name) else {
+      guard let algorithm = SignatureAlgorithm(rawValue: name), !algorithm.usesSharedSecret else {
         throw .setting("Invalid supported algorithm: \(name)")
       }
       list.append(algorithm)

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOHPACK
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
@@ -9,6 +10,9 @@ import ProconsulServer
 /// section 10.1).
 package struct SubscribeService: Sendable {
   static let path = "/subscribe.StateChangeSubscription/Subscribe"
+  /// What subscribers send. Consul names its gRPC library here; agents of Proconsul 0.3 send nothing, and know named ports by
+  /// other field numbers (wire/protobuf.md).
+  static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
 
   private let server: ServerNode
   private let publisher: EventPublisher
@@ -28,9 +32,9 @@ package struct SubscribeService: Sendable {
   }
 
   package func register(in grpc: inout GRPCServer) {
-    grpc.serverStreaming(Self.path) { [self] _, message, call in
+    grpc.serverStreaming(Self.path) { [self] request, message, call in
       do throws(GRPCStatus) {
-        return try begin(message, call)
+        return try begin(message, call, formerNumbers: !request.metadata.contains(name: "user-agent"))
       } catch {
         call.finish(error)
         return nil
@@ -38,7 +42,9 @@ package struct SubscribeService: Sendable {
     }
   }
 
-  private func begin(_ message: ByteBuffer, _ call: GRPCServerCall) throws(GRPCStatus) -> any GRPCCallHandler {
+  private func begin(_ message: ByteBuffer, _ call: GRPCServerCall, formerNumbers: Bool) throws(GRPCStatus)
+    -> any GRPCCallHandler
+  {
     let request: SubscribeRequest
     do throws(ProtobufError) {
       request = try SubscribeRequest(message)
@@ -46,25 +52,21 @@ package struct SubscribeService: Sendable {
       throw GRPCStatus(.internal, "grpc: error unmarshalling request: \(error)")
     }
     if !request.datacenter.isEmpty, request.datacenter != server.datacenter {
-      return try forward(message, to: request.datacenter, call)
+      return try forward(message, to: request.datacenter, call, metadata: formerNumbers ? [:] : Self.metadata)
     }
     let subject = try Self.subject(request)
     // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
     guard server.hasHeardFromLeader else { throw GRPCStatus(.unavailable, ServerError.noLeader.description) }
-    guard let access = server.access, !access.knows(request.token) else { return try subscribe(request, subject, call) }
-    let awaited = PendingSubscription(call)
-    access.find(request.token) { [request] in
-      awaited.begin { () throws(GRPCStatus) in try subscribe(request, subject, call) }
+    let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
+      let subscription = Subscription(
+        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers)
+      subscription.start(subject, seen: request.index)
+      return subscription
     }
+    guard let access = server.access, !access.knows(request.token) else { return try subscribe() }
+    let awaited = PendingSubscription(call)
+    access.find(request.token) { awaited.begin(subscribe) }
     return awaited
-  }
-
-  private func subscribe(
-    _ request: SubscribeRequest, _ subject: TopicSubject, _ call: GRPCServerCall
-  ) throws(GRPCStatus) -> Subscription {
-    let subscription = Subscription(call, publisher, server.store, try permissions(request.token))
-    subscription.start(subject, seen: request.index)
-    return subscription
   }
 
   private func permissions(_ token: String) throws(GRPCStatus) -> Subscription.Permissions? {
@@ -104,7 +106,7 @@ package struct SubscribeService: Sendable {
   // MARK: Other datacenters
 
   private func forward(
-    _ message: ByteBuffer, to datacenter: String, _ call: GRPCServerCall
+    _ message: ByteBuffer, to datacenter: String, _ call: GRPCServerCall, metadata: HPACKHeaders
   ) throws(GRPCStatus) -> any GRPCCallHandler {
     guard server.members.datacenters.contains(datacenter) else {
       throw GRPCStatus(.unavailable, ServerError.noPathToDatacenter(datacenter).description)
@@ -115,7 +117,7 @@ package struct SubscribeService: Sendable {
     guard !servers.isEmpty else {
       throw GRPCStatus(.unavailable, ServerError.datacenterUnreachable(datacenter).description)
     }
-    let forwarded = ForwardedSubscription(call, in: datacenter, remoteServers.users)
+    let forwarded = ForwardedSubscription(call, in: datacenter, remoteServers.users, metadata: metadata)
     connect(forwarded, Array(message.readableBytesView), to: servers[...])
     return forwarded
   }
@@ -148,12 +150,14 @@ private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, Serve
   // Sendable: mutable state is used on the loop of `call` only.
 
   private let call: GRPCServerCall
+  private let metadata: HPACKHeaders
   private var remoteCall: GRPCClientCall?
 
   private let users: ServerUsers
   private var server: ServerUsers.Server
 
-  init(_ call: GRPCServerCall, in datacenter: String, _ users: ServerUsers) {
+  init(_ call: GRPCServerCall, in datacenter: String, _ users: ServerUsers, metadata: HPACKHeaders) {
+    self.metadata = metadata
     self.call = call
     self.users = users
     server = ServerUsers.Server(address: "", datacenter: datacenter)
@@ -179,7 +183,7 @@ private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, Serve
       switch connection {
       case .success(let connection):
         call.sendHead()
-        remoteCall = connection.call(SubscribeService.path, request, self)
+        remoteCall = connection.call(SubscribeService.path, request, metadata: metadata, self)
       case .failure(let status): call.finish(status)
       }
     }

@@ -37,6 +37,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   private let publisher: EventPublisher
   private let store: StateStore
   private let permissions: Permissions?
+  private let usesFormerNumbers: Bool
   private var topic: Topic?
   private var hasBegun = false
   private var waiting = CircularBuffer<ByteBuffer>()
@@ -45,8 +46,14 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   private var watch: Watch?
   private var expiry: Scheduled<Void>?
 
-  /// - Parameter permissions: nil without ACLs.
-  init(_ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?) {
+  /// - Parameters:
+  ///   - permissions: nil without ACLs.
+  ///   - formerNumbers: whether the subscriber is an agent of Proconsul 0.3 or earlier.
+  init(
+    _ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?,
+    formerNumbers: Bool
+  ) {
+    usesFormerNumbers = formerNumbers
     self.call = call
     self.publisher = publisher
     self.store = store
@@ -80,10 +87,18 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   }
 
   private func frame(_ event: PublishedEvent) -> ByteBuffer? {
-    guard let permissions, !permissions.authorizer.isUnlimited else { return event.frame }
-    let visible = visible(event.updates)
-    if visible.count == event.updates.count { return event.frame }
-    return StreamFrames.live(event.index, visible, isFiltered: !permissions.isAnonymous)
+    guard let own = ownVersion(of: event.updates) else { return event.frame }
+    return StreamFrames.live(event.index, own.updates, isFiltered: own.isFiltered)
+  }
+
+  /// Nil if this subscriber can take the frames that all others share.
+  private func ownVersion(of updates: [TopicUpdate]) -> (updates: [TopicUpdate], isFiltered: Bool)? {
+    let visible = visible(updates)
+    let isFiltered = visible.count < updates.count && permissions?.isAnonymous == false
+    if usesFormerNumbers, visible.contains(where: { $0.formerPayload != nil }) {
+      return (visible.map(\.withFormerNumbers), isFiltered)
+    }
+    return visible.count == updates.count ? nil : (visible, isFiltered)
   }
 
   private func visible(_ updates: [TopicUpdate]) -> [TopicUpdate] {
@@ -104,11 +119,8 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     case .resumed(let events): for event in events { if let frame = frame(event) { send(frame) } }
     case .snapshot(let index, let updates, let frames, let isUnexpected):
       if isUnexpected { send(StreamFrames.newSnapshot) }
-      let visible = visible(updates)
-      let isFiltered = permissions.map { !$0.isAnonymous } ?? false
-      let own =
-        visible.count == updates.count ? frames : StreamFrames.snapshot(index, visible, isFiltered: isFiltered)
-      for frame in own { send(frame) }
+      let own = ownVersion(of: updates).map { StreamFrames.snapshot(index, $0.updates, isFiltered: $0.isFiltered) }
+      for frame in own ?? frames { send(frame) }
     }
   }
 

@@ -28,7 +28,9 @@ struct TopicUpdate: Sendable {
   /// The peer that the instance is imported from; "" for a local one.
   private(set) var peer = ""
   /// The payload of an `Event`, without its index.
-  let payload: [UInt8]
+  private(set) var payload: [UInt8]
+  /// The payload for agents of Proconsul 0.3, if it differs.
+  private(set) var formerPayload: [UInt8]?
 
   init(_ op: Int, _ instance: ServiceInstance) {
     permissions = [.nodeRead(instance.node.value.node), .serviceRead(instance.service.value.service)]
@@ -36,6 +38,13 @@ struct TopicUpdate: Sendable {
     var event = StreamEvent()
     event.serviceHealth = ServiceHealthUpdate(op: op, instance: Self.message(op, instance))
     payload = event.protobuf()
+    if instance.service.value.hasPortNames { formerPayload = event.protobuf(formerNumbers: true) }
+  }
+
+  var withFormerNumbers: TopicUpdate {
+    var update = self
+    update.payload = formerPayload ?? payload
+    return update
   }
 
   init(_ op: Int, name: String) {

@@ -9,7 +9,10 @@ extension Request {
   package func decode<Value: Record>(
     _ type: Value.Type, _ context: DecodingContext = DecodingContext(.api, refusesUnknown: true)
   ) throws(HTTPError) -> Value {
-    try decode(try json(), context)
+    let value = try json()
+    let record: Value = try decode(value, context)
+    try Namespaces.check(body: value)
+    return record
   }
 
   package func decode<Value: Record>(_ value: Dynamic, _ context: DecodingContext) throws(HTTPError) -> Value {

@@ -1,3 +1,4 @@
+import Model
 import ProconsulHTTPServer
 
 /// Namespaces and partitions are not supported. Requests that name one are rejected rather than misinterpreted.
@@ -20,5 +21,22 @@ package enum Namespaces {
       }
     }
     return nil
+  }
+
+  /// The members of bodies that hold records. Others, such as `Meta`, may have any keys.
+  private static let parts = [
+    "KV", "Node", "Service", "Check", "Checks", "ServiceChecks", "Connect", "SidecarService", "Failover", "Targets",
+  ]
+
+  /// Refuses a body that names another namespace or partition than the default, which its record might not notice.
+  package static func check(body: Dynamic) throws(HTTPError) {
+    for element in body.array ?? [] { try check(body: element) }
+    for (name, value) in body.object ?? DynamicObject() {
+      if parts.contains(where: { name.isSameName(as: $0) }) { try check(body: value) }
+      guard let text = value.string, !text.isEmpty, text != "default",
+        let kind = ["Namespace", "Partition"].first(where: { name.isSameName(as: $0) })
+      else { continue }
+      throw .badRequest("\(kind)s are not supported; remove \(name) from the body")
+    }
   }
 }

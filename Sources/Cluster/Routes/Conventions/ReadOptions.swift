@@ -77,6 +77,9 @@ extension Request {
   /// The datacenter that a request is about; "" means the agent's own.
   package var datacenter: String { options.datacenter }
 
+  /// The peer whose exports a request is about; "" for the local catalog.
+  package var peer: String { query["peer"] ?? "" }
+
   /// Whether to merge config entries into proxies and gateways.
   package var mergesConfiguration: Bool { query.has("merge-central-config") }
 

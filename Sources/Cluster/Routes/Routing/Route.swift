@@ -30,7 +30,8 @@ package final class Route: Sendable {
     package let suffix: String
     /// The permissions that the route needs, such as `key:read`; empty for none.
     package let needs: String
-    /// The query parameters that the route reads, apart from those that all routes share.
+    /// The query parameters that the route reads, apart from those that all routes share. The gate refuses the `Selectors` that
+    /// are not among them.
     package let parameters: [String]
     /// Whether Consul's community edition lacks the route.
     package let isAddition: Bool
@@ -102,9 +103,9 @@ package final class Endpoint: Sendable {
     package static let metaOnFailure = Traits(rawValue: 1 << 0)
     /// Responses report the consistency mode.
     package static let consistency = Traits(rawValue: 1 << 1)
-    /// Namespace and partition parameters are ignored.
-    package static let ignoresNamespace = Traits(rawValue: 1 << 2)
-    /// Not part of the API, so `http_config.block_endpoints` does not apply.
+    /// Its parameters are for another server, which judges them.
+    package static let passesQueryOn = Traits(rawValue: 1 << 2)
+    /// Not part of the API, so its conventions and `http_config.block_endpoints` do not apply.
     package static let outsideAPI = Traits(rawValue: 1 << 3)
     /// Deletes what the path names, although the method is not DELETE.
     package static let removes = Traits(rawValue: 1 << 4)

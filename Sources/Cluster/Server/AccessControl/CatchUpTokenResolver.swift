@@ -45,7 +45,7 @@ final class CatchUpTokenResolver: AuthorizerResolver {
       if resolver.knows(token) { done() } else { resolver.find(token, done) }
     }
     guard mayExistOnLeader(token) else { return resume() }
-    catchUp.run { [self] in
+    catchUp.run { [self] _ in
       recentMisses.withLock { recentMisses in
         if recentMisses.count >= Self.limit { recentMisses.removeAll() }
         recentMisses[Secret(token)] = clock()

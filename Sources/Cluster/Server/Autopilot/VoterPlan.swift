@@ -18,16 +18,14 @@ struct VoterPlan: Sendable {
   private(set) var state: AutopilotState
   private var wanted: [Server] = []
   private let usable: Set<ServerID>
-  private let minimumVoters: Int
 
   /// - Parameter usable: the servers that are fit to get a vote, or to keep theirs.
   init(_ state: AutopilotState, usable: Set<ServerID>, configuration: AutopilotConfiguration, expectedServers: Int) {
     self.state = state
     self.usable = usable
-    minimumVoters = Int(clamping: configuration.minQuorum)
     let candidates = state.servers.filter { !$0.observation.isReadReplica }
     let upgrade = Upgrade(
-      candidates, usable: usable, configuration: configuration, leastServers: max(expectedServers, minimumVoters))
+      candidates, usable: usable, configuration: configuration, leastServers: expectedServers)
     guard let upgrade, upgrade.isUnderWay else {
       choose(from: candidates, reserve: [], seats: candidates.seats)
       self.state.upgrade = upgrade?.progress(steps, among: state.servers)
@@ -58,7 +56,7 @@ struct VoterPlan: Sendable {
     let first = wanted
     var seats = max(seats, wanted.count)
     // Fewer than three voters tolerate no failure, and an even number no more than one voter less.
-    if ranked.contains(where: { !$0.zone.isEmpty }) { seats = max(seats, minimumVoters, 3) | 1 }
+    if ranked.contains(where: { !$0.zone.isEmpty }) { seats = max(seats, 3) | 1 }
     while wanted.count < seats, let extra = ranked.filter({ !isWanted($0) }).min(by: isBetterExtra) {
       wanted.append(extra)
     }
@@ -107,7 +105,7 @@ struct VoterPlan: Sendable {
   /// A healthy voter is needed while one of those that should stay is not healthy.
   private func canSpare(_ server: Server) -> Bool {
     let rest = state.servers.filter { $0.observation.isVoter && $0.id != server.id }
-    guard rest.count >= minimumVoters, rest.count(where: \.isHealthy) > rest.count / 2 else { return false }
+    guard rest.count(where: \.isHealthy) > rest.count / 2 else { return false }
     return !server.isHealthy || wanted.allSatisfy(\.isHealthy)
   }
 }

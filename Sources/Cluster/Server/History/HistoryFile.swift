@@ -80,5 +80,7 @@ package final class HistoryFile: Sendable {
   /// For sending it to another server; nil if there is none. It does not wait for a replacement in progress.
   func open() -> (any DiskFile)? { try? disk.open(path, .read) }
 
+  var exists: Bool { (try? disk.exists(path)) ?? false }
+
   func remove() { access.withLock { _ in _ = try? disk.remove(path) } }
 }

@@ -59,6 +59,7 @@ struct HistoryFrame: Record {
     let size = try file.size()
     var offset: UInt64 = 0
     var logs: [ChangeLog] = []
+    var newest = (log: 0, index: UInt64(0))
     while true {
       let frame = try HistoryFrame(file, at: &offset, size: size)
       guard frame.through >= index else { return [] }
@@ -66,10 +67,17 @@ struct HistoryFrame: Record {
         let rule = RetentionRule(prefix: frame.prefix, sizeLimit: .max)
         logs.append(ChangeLog(rule, oldestIndex: min(frame.oldestIndex, index)))
       }
-      guard logs.indices.contains(frame.log) else {
+      guard frame.log == logs.indices.last else {
         throw StateMachineError("a frame is missing before byte \(offset)")
       }
-      for row in frame.changes where row.value.change.index <= index { logs[frame.log].append(row) }
+      if frame.log != newest.log { newest = (frame.log, 0) }
+      for row in frame.changes where row.value.change.index <= index {
+        guard row.value.change.index >= newest.index else {
+          throw StateMachineError("changes are out of order before byte \(offset)")
+        }
+        newest.index = row.value.change.index
+        logs[frame.log].append(row)
+      }
       if frame.isLast { return logs }
     }
   }

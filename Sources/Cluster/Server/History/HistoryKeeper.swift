@@ -19,6 +19,8 @@ final class HistoryKeeper: Sendable {
   private let seenPurges = Atomic(0)
   /// Held while the history is replaced, so that new rules are not lost.
   private let rules: Mutex<[RetentionRule]>
+  /// Nil until the file has been read or found useless.
+  private let stored = Mutex<StoredChanges?>(nil)
   private let timer = Mutex<RepeatedTask?>(nil)
 
   /// - Parameter file: nil keeps the history in memory only.
@@ -52,11 +54,16 @@ final class HistoryKeeper: Sendable {
 
   func expire(now: Timestamp) {
     if store.current.tables.keyHistory.hasExpiring(now: now) { store.write { $0.expireKeyHistory(now: now) } }
+    if stored.withLock({ $0 })?.isDueForRewrite(store.current.tables.keyHistory, now: now) == true, file?.exists == true
+    {
+      save()
+    }
   }
 
   /// Called after each batch, on the thread that applies it.
   func applied(through index: UInt64) {
     appliedIndex.store(index, ordering: .releasing)
+    stored.withLock { if $0 == nil { $0 = .unknown } }
     let purges = store.current.tables.keyHistory.purges
     if seenPurges.exchange(purges, ordering: .relaxed) != purges { queue.async { self.save() } }
   }
@@ -65,17 +72,49 @@ final class HistoryKeeper: Sendable {
   func save() {
     file?.save {
       let index = appliedIndex.load(ordering: .acquiring)
-      return (store.current.tables.keyHistory, index)
+      let history = store.current.tables.keyHistory
+      stored.withLock { $0 = StoredChanges(history, at: WallClock.now()) }
+      return (history, index)
     }
   }
 
   /// Replaces the state by that of a snapshot, with as much of its history as the file has.
   func replaceState(with state: RestoredState, snapshotIndex index: UInt64) {
     let logs = file?.load(upTo: index) ?? []
+    // After a restore, it has the values of a past that is gone.
+    if logs.isEmpty { file?.remove() }
     rules.withLock { rules in
       store.replace(with: state.adding { $0.keyHistory = KeyHistory(logs, snapshotIndex: index, rules: rules) })
     }
     seenPurges.store(0, ordering: .relaxed)
     appliedIndex.store(index, ordering: .releasing)
+    stored.withLock { $0 = .unknown }
+  }
+}
+
+/// What the file holds, so that values do not stay there beyond their retention when no snapshot is taken.
+private struct StoredChanges {
+  /// From before this process.
+  static let unknown = StoredChanges()
+  private static let longestDelay = GoDuration.minutes(5)
+
+  /// Of each log.
+  private var oldestIndexes: [UInt64] = []
+  private var isEmpty = false
+  private var time: Timestamp?
+
+  private init() {}
+
+  init(_ history: KeyHistory, at time: Timestamp) {
+    oldestIndexes = history.logs.map(\.oldestIndex)
+    isEmpty = history.size == 0
+    self.time = time
+  }
+
+  /// A busy cluster drops changes all the time, so rewrites are spaced.
+  func isDueForRewrite(_ history: KeyHistory, now: Timestamp) -> Bool {
+    guard !isEmpty, oldestIndexes != history.logs.map(\.oldestIndex) else { return false }
+    let delay = history.rules.map(\.duration).filter { $0 > .zero }.reduce(Self.longestDelay, min)
+    return time.map { now.since($0) >= delay || now < $0 } ?? true
   }
 }

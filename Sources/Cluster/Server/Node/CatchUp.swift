@@ -31,7 +31,7 @@ package final class CatchUp: Sendable {
 
   private struct State {
     var indexes: Indexes?
-    var waiting: [@Sendable () -> Void] = []
+    var waiting: [@Sendable (UInt64?) -> Void] = []
     var isAsking = false
   }
 
@@ -43,8 +43,8 @@ package final class CatchUp: Sendable {
   /// Before this call, waits end immediately.
   package func connect(_ indexes: Indexes) { state.withLock { $0.indexes = indexes } }
 
-  /// - Parameter done: runs on any thread.
-  func run(_ done: @escaping @Sendable () -> Void) {
+  /// - Parameter done: runs on any thread, with the leader's last index if it has answered.
+  func run(_ done: @escaping @Sendable (UInt64?) -> Void) {
     let begins = state.withLock { state in
       state.waiting.append(done)
       defer { state.isAsking = true }
@@ -60,12 +60,12 @@ package final class CatchUp: Sendable {
     }
     guard let indexes else {
       askNext()
-      for done in waiting { done() }
+      for done in waiting { done(nil) }
       return
     }
     let deadline = loop.now + Self.timeout
     indexes.leader { [self] index in
-      waitUntilApplied(index ?? 0, indexes, until: deadline) { for done in waiting { done() } }
+      waitUntilApplied(index ?? 0, indexes, until: deadline) { for done in waiting { done(index) } }
       loop.scheduleTask(in: Self.pause) { self.askNext() }
     }
   }

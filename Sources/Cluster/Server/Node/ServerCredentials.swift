@@ -83,7 +83,7 @@ package final class ServerCredentials: Sendable {
       let issued = try result.get()
       try security.setMeshCertificate(
         AutomaticCertificate(chain: issued.certPEM, key: issued.privateKeyPEM.revealed, authorities: []))
-      renew(in: issued.untilRenewal)
+      renew(in: issued.untilRenewal())
     } catch {
       logger.error("failed to issue this server's gRPC certificate", metadata: ["error": "\(error)"])
       renew(in: Self.retryDelay)

@@ -67,7 +67,11 @@ extension ServerNode: Backend {
     }
     let query = query.with(facts)
     switch options.consistency {
-    case .stale: return read(query, options, on: loop, completion)
+    case .stale:
+      if let claimed = query.claimedIndex, claimed > raft.lastIndex, !isLeader {
+        return readAfterCatchingUp(query, options, on: loop, completion)
+      }
+      return read(query, options, on: loop, completion)
     case .leaseBased, .consistent:
       // A new leader knows the committed state only after an entry of its own term is applied (Raft paper, section 8).
       guard isLeader else {
@@ -77,6 +81,23 @@ extension ServerNode: Backend {
       if options.consistency == .consistent { return readVerified(query, options, on: loop, completion) }
       return read(query, options, on: loop, completion)
     }
+  }
+
+  /// Only the leader can tell whether this server is behind the caller, or the caller's index is from another cluster.
+  @inline(never)
+  private func readAfterCatchingUp<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery {
+    let handle = DeferredQuery()
+    catchUp.run { [self] leadersLastIndex in
+      loop.execute {
+        var facts = self.facts
+        facts.isBeyondLog = { $0 > leadersLastIndex ?? .max }
+        handle.begin { [facts] in self.read(query.with(facts), options, on: loop, completion) }
+      }
+    }
+    return handle
   }
 
   private var facts: ServerContext {
@@ -270,6 +291,9 @@ extension ServerNode: Backend {
       context.allowsLocalTokens = secondary.allowsLocalTokens
     }
     context.current = { [store] in store.current }
+    context.allServersKnow = { [members] feature in
+      members.outdatedPeers.allSatisfy { feature.isKnown(to: $0.software) }
+    }
     context.now = WallClock.now()
     context.hasMesh = hasMesh
     return context

@@ -4,6 +4,7 @@ import ProconsulKernel
 import ProconsulRaft
 import ProconsulSnapshotArchive
 import ProconsulStore
+import ProconsulSubjects
 
 #if canImport(Glibc)
   import Glibc
@@ -66,7 +67,8 @@ extension ServerNode: SnapshotBackend {
         return loop.execute { completion(.failure(.rejected("\(error)"))) }
       }
       raft.restore(
-        content.file, size: content.size, lastIndex: content.lastIndex, ending: RestoredState.ending(restoredAt:),
+        content.file, size: content.size, lastIndex: highestIndexInUse(content),
+        ending: RestoredState.ending(restoredAt:),
         prepared: content.streaming
       ) { [leaderTasks] result in
         let answer = result.map { _ in }.mapError { ServerError($0) }
@@ -75,6 +77,17 @@ extension ServerNode: SnapshotBackend {
       }
     }
   }
+
+  /// The cluster that an archive is from may have gone on after it. Its clients hold those later indexes, which must not come to
+  /// mean something else here, so a restore into another cluster leaves out a range.
+  private func highestIndexInUse(_ content: ArchiveWork.Content) -> UInt64 {
+    let own = store.current.historyID
+    let isOwn =
+      !own.isEmpty && content.lastIndex <= raft.lastIndex && (try? content.streaming.state())?.snapshot.historyID == own
+    return isOwn ? content.lastIndex : content.lastIndex + min(Self.indexesLeftOut, .max - content.lastIndex)
+  }
+
+  private static let indexesLeftOut: UInt64 = 1_000_000_000
 
   private func refusal(datacenter: String, needsLeader: Bool) -> ServerError? {
     if !datacenter.isEmpty, datacenter != settings.datacenter { return .noPathToDatacenter(datacenter) }

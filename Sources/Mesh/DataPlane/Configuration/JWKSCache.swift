@@ -80,12 +80,12 @@ final class JWKSCache: Sendable {
     guard let remote = source.remote else { return try Self.load(source.local ?? LocalJWKS()) }
     let response = try await fetch(KeySetRequest(remote))
     guard response.status == 200 else { throw ProxyError("\(remote.uri) returned status \(response.status)") }
-    return try KeySet(json: response.body)
+    return try KeySet(json: response.body, allowsSecrets: true)
   }
 
   private static func load(_ local: LocalJWKS) throws -> KeySet {
-    if local.filename.isEmpty { return try KeySet(json: Base64.decode(local.jwks).get()) }
-    return try KeySet(json: Array(contents(of: local.filename).utf8))
+    if local.filename.isEmpty { return try KeySet(json: Base64.decode(local.jwks).get(), allowsSecrets: true) }
+    return try KeySet(json: Array(contents(of: local.filename).utf8), allowsSecrets: true)
   }
 }
 

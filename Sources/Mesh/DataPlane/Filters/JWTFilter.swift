@@ -29,7 +29,10 @@ struct JWTFilter: HTTPFilter {
   func verify(_ request: Head) -> VerifiedClaims {
     var claims = VerifiedClaims()
     // The service trusts these headers, so clients must not be able to set them.
-    for name in providers.compactMap(\.payloadHeader) { request.headers[name] = nil }
+    for name in providers.compactMap(\.payloadHeader) {
+      request.headers[name] = nil
+      request.reservedNames.append(name)
+    }
     let now = Double(worker.environment.unixSeconds)
     var consumedHeaders: [String] = []
     for provider in providers {

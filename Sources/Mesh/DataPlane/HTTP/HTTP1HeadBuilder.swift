@@ -13,12 +13,6 @@ struct HTTP1HeadBuilder {
   private typealias Bytes = Slice<UnsafeRawBufferPointer>
 
   private static let maxFieldCount = 256
-  /// A service might take an unknown method, such as `delete`, for one that an intention denies.
-  private static let rareMethods = Set(
-    """
-    ACL BIND CHECKOUT COPY DELETE HEAD LINK LOCK M-SEARCH MERGE MKACTIVITY MKCALENDAR MKCOL MOVE NOTIFY OPTIONS PATCH \
-    PROPFIND PROPPATCH PURGE PUT QUERY REBIND REPORT SEARCH SOURCE SUBSCRIBE TRACE UNBIND UNLINK UNLOCK UNSUBSCRIBE
-    """.elements(separatedBy: " "))
 
   private let isRequest: Bool
   private var method = ""
@@ -47,8 +41,8 @@ struct HTTP1HeadBuilder {
     if isRequest {
       method = Self.text(word())
       target = Self.text(word())
-      let isKnown = method == "GET" || method == "POST" || Self.rareMethods.contains(method)
-      guard isKnown, let version = Self.version(word()), version == 10 || version == 11, rest.isEmpty, line.last != 32
+      guard Head.isKnown(method: method), let version = Self.version(word()), version == 10 || version == 11,
+        rest.isEmpty, line.last != 32
       else {
         throw HTTP1Error("the request line is invalid")
       }
@@ -188,10 +182,11 @@ struct HTTP1HeadBuilder {
   }
 
   private func setRequestLine(of head: Head) throws {
+    guard head.authority.isAuthority else { throw HTTP1Error("the target or the host is invalid") }
     head.method = method
     head.target = target
     // A target in absolute form overrides the Host header (RFC 9112 section 3.2.2).
-    if head.path.utf8.first != UInt8(ascii: "/"), target.isVisible,
+    if head.path.utf8.first != UInt8(ascii: "/"), target.isVisible, target.allBytes({ $0 != UInt8(ascii: "#") }),
       target.cut(at: ":").before.allBytes(\.isASCIILetter), let url = WebAddress(target)
     {
       head.authority = url.authority

@@ -181,12 +181,18 @@ struct HTTP1Parser {
     state = length == 0 ? .trailers : .chunk(remaining: length)
   }
 
-  /// RFC 9112 section 7.1.1, without its optional white space.
+  /// RFC 9112 section 7.1.1.
   private static func areChunkExtensions(_ bytes: Slice<UnsafeRawBufferPointer>) -> Bool {
     var rest = bytes
     func skip(_ character: Unicode.Scalar) -> Bool {
       guard rest.first == UInt8(ascii: character) else { return false }
       rest.removeFirst()
+      return true
+    }
+    func skipWithSpaces(_ character: Unicode.Scalar) -> Bool {
+      let trimmed = rest.drop(while: \.isSpaceOrTab)
+      guard trimmed.first == UInt8(ascii: character) else { return false }
+      rest = trimmed.dropFirst().drop(while: \.isSpaceOrTab)
       return true
     }
     func skipToken() -> Bool {
@@ -195,8 +201,8 @@ struct HTTP1Parser {
       return rest.count < count
     }
     while !rest.isEmpty {
-      guard skip(";"), skipToken() else { return false }
-      guard skip("="), !skipToken() else { continue }
+      guard skipWithSpaces(";"), skipToken() else { return false }
+      guard skipWithSpaces("="), !skipToken() else { continue }
       guard skip("\"") else { return false }
       while !skip("\"") {
         _ = skip("\\")

@@ -5,6 +5,12 @@ final class Head {
   /// The default limit for all header fields together, in bytes.
   static let maxSize = 60 << 10
   static let maxResponseSize = 96 << 10
+  /// A service might take an unknown method, such as `delete`, for one that an intention denies.
+  private static let rareMethods = Set(
+    """
+    ACL BIND CHECKOUT COPY DELETE HEAD LINK LOCK M-SEARCH MERGE MKACTIVITY MKCALENDAR MKCOL MOVE NOTIFY OPTIONS PATCH \
+    PROPFIND PROPPATCH PURGE PUT QUERY REBIND REPORT SEARCH SOURCE SUBSCRIBE TRACE UNBIND UNLINK UNLOCK UNSUBSCRIBE
+    """.elements(separatedBy: " "))
 
   var method = ""
   var authority = ""
@@ -18,6 +24,8 @@ final class Head {
   var acceptsTrailers = false
   /// Whether it asks for, or confirms, an upgrade to WebSocket. Other upgrades could smuggle requests past the intentions.
   var isUpgrade = false
+  /// Fields that only the proxy may set in this request.
+  var reservedNames: [String] = []
 
   init(status: Int = 0) {
     self.status = status
@@ -51,10 +59,23 @@ final class Head {
     }
   }
 
+  static func isKnown(method: String) -> Bool { method == "GET" || method == "POST" || rareMethods.contains(method) }
+
   /// Whether it can be forwarded as a request without changing its meaning.
   var isWellFormedRequest: Bool {
-    guard method.isToken, method != "CONNECT", authority.isVisible, query?.isVisible != false else { return false }
-    return path.utf8.first == UInt8(ascii: "/") && path.isVisible && path.allBytes { $0 != UInt8(ascii: "#") }
+    func fitsTarget(_ part: String) -> Bool { part.allBytes { $0 > 32 && $0 != 127 && $0 != UInt8(ascii: "#") } }
+    return Self.isKnown(method: method) && authority.isAuthority && path.utf8.first == UInt8(ascii: "/")
+      && fitsTarget(path)
+      && query.map(fitsTarget) != false
+  }
+
+  /// Removes the trailers that a service could take for header fields which the filters have checked (RFC 9110 section 6.5.1).
+  func removeImitations(from trailers: inout Headers) {
+    trailers.fields.removeAll { name, _ in
+      name.begins(with: "x-forwarded-") || ["forwarded", "authorization", "cookie"].contains(name)
+        || reservedNames.contains(name)
+        || headers[name] != nil
+    }
   }
 
   /// gRPC-Web does not count: it has its status in the body.

@@ -74,6 +74,11 @@ final class Exchange: StreamDelegate {
       info.request = request
       carryOut(source.decide(request, info: info), on: request, hasBody: !ends)
     }
+    var part = part
+    if case .trailers(var trailers) = part {
+      info.request?.removeImitations(from: &trailers)
+      part = .trailers(trailers)
+    }
     if case .held(let downstream, let held) = state {
       held.append(part)
       held.startIfReady()

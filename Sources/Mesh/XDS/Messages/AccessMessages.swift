@@ -223,28 +223,36 @@ extension IntentionHTTPHeaderPermission {
     // A missing header has neither a forbidden nor a required value.
     if isDenial, invert, value != nil { matcher = matcher.with(["treatMissingHeaderAsEmpty": true]) }
     let plain: Dynamic = ["header": matcher]
-    let amongOthers: [Dynamic] = self.amongOthers.map { ["header": .header(name, $0)] }
-    if amongOthers.isEmpty || isDenial == invert { return [plain] }
+    guard isDenial != invert, let elementPattern else { return [plain] }
+    let amongOthers: Dynamic = ["header": .header(name, .textMatch(regex: elementPattern))]
     return isDenial
-      ? [Conditions.onRequests.any([plain] + amongOthers)]
-      : [plain, Conditions.onRequests.not(Conditions.onRequests.any(amongOthers))]
+      ? [Conditions.onRequests.any([plain, amongOthers])] : [plain, Conditions.onRequests.not(amongOthers)]
   }
 
-  /// Matchers for the value as one of several in a repeated header.
-  private var amongOthers: [Dynamic] {
-    func match(prefix: String = "", suffix: String = "", contains: String = "") -> Dynamic? {
-      .textMatch(prefix: prefix, suffix: suffix, contains: contains, ignoresCase: ignoreCase)
+  /// Matches the value as an element of a list, with any white space around it (RFC 9110, section 5.6.1).
+  ///
+  /// `\C` is any byte; a dot would stop at one that is not UTF-8.
+  private var elementPattern: String? {
+    func literal(_ text: String) -> String {
+      let escaped = text.unicodeScalars.map { #"\.+*?()|[]{}^$"#.unicodeScalars.contains($0) ? "\\\($0)" : "\($0)" }
+      return (ignoreCase ? "(?i:" : "(?:") + escaped.joined() + ")"
     }
-    let matches =
-      if !exact.isEmpty {
-        [match(prefix: exact + ","), match(suffix: "," + exact), match(contains: ",\(exact),")]
+    // Anchors at its ends would refer to the whole list.
+    var unanchored = regex.hasPrefix("^") ? regex.dropFirst() : regex[...]
+    if unanchored.hasSuffix("$"), !unanchored.hasSuffix("\\$") { unanchored.removeLast() }
+    let element: String? =
+      if !regex.isEmpty {
+        // Quoted text that is left open would take in the rest of the pattern.
+        regex.contains("\\Q") ? nil : "(?:\(unanchored))"
+      } else if !exact.isEmpty {
+        literal(exact)
       } else if !prefix.isEmpty {
-        [match(contains: "," + prefix)]
+        literal(prefix) + #"\C*"#
       } else if !suffix.isEmpty {
-        [match(contains: suffix + ",")]
+        #"\C*"# + literal(suffix)
       } else {
-        [Dynamic?]()
+        nil
       }
-    return matches.compactMap(\.self)
+    return element.map { #"(?:\C*,)?[ \t]*"# + $0 + #"[ \t]*(?:,\C*)?"# }
   }
 }

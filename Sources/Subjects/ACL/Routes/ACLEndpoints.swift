@@ -44,7 +44,7 @@ extension Endpoints {
         .get, read, ACLTokens.list,
         doc: .init(
           "Lists tokens, narrowed by at most one parameter.", needs: "acl:read",
-          parameters: ["policy", "role", "servicename", "authmethod"]))),
+          parameters: ["policy", "role", "servicename", "authmethod", "filter"]))),
     Endpoint(
       "/v1/acl/token", [], Route(.put, write, ACLTokens.create, doc: .init("Creates a token.", needs: "acl:write"))),
     Endpoint(

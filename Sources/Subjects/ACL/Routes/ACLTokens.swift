@@ -15,8 +15,11 @@ enum ACLTokens {
     try ACL.requireEnabled(api)
     let options = request.readOptions(exchange)
     let selection = try selection(request)
+    let filter = try FilterParameter<TokenList.Reply.Element>(request)
     exchange.read(TokenList(selection), options) { answer in
-      exchange.list(exchange.head(answer, options), answer.value) { $1.encodeJSON(&$0) }
+      filter.select(from: answer.value, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      }
     }
   }
 

@@ -195,17 +195,11 @@ package final class AutoEncryption: @unchecked Sendable {
     }
     state = .active(active)
     settings.observe(active.certificate, active.key)
-    scheduleRenewal(active.certificate.issued)
+    renew(in: active.certificate.issued.untilRenewal(at: 0.6...0.9))
     return true
   }
 
   // MARK: Renewals
-
-  private func scheduleRenewal(_ issued: IssuedCertificate) {
-    let lifetime = Double(issued.validBefore.since(issued.validAfter).nanoseconds)
-    let age = Double(WallClock.now().since(issued.validAfter).nanoseconds)
-    renew(in: .nanoseconds(Int64(max(lifetime * .random(in: 0.6...0.9) - age, 1_000_000_000))))
-  }
 
   private func renew(in delay: TimeAmount) {
     timer?.cancel()

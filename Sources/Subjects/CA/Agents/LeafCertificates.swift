@@ -131,6 +131,12 @@ package final class LeafCertificates: Sendable {
 
   fileprivate func forget(_ entry: LeafEntry) { table.remove(entry, for: entry.key) }
 
+  fileprivate func warn(ofPremature certificate: IssuedCertificate) {
+    logger.warning(
+      "a new certificate is not valid yet; compare this clock with that of the leader",
+      metadata: ["service": "\(certificate.service)", "valid_after": "\(certificate.validAfter)"])
+  }
+
   /// The root that signs; nil before the first certificate.
   fileprivate var activeRootID: String? { state.withLock { $0.roots?.activeID } }
 
@@ -218,16 +224,6 @@ package final class LeafCertificates: Sendable {
   }
 }
 
-extension IssuedCertificate {
-  /// A random time after half of the lifetime, so that agents do not all renew at once. The rest is for failed attempts.
-  package var untilRenewal: TimeAmount {
-    let lifetime = validBefore.since(validAfter).nanoseconds
-    let age = WallClock.now().since(validAfter).nanoseconds
-    let share = Double(lifetime) * Double.random(in: 0.5...0.66)
-    return .nanoseconds(max(Int64(share) &- age, 1_000_000_000))
-  }
-}
-
 /// One certificate and the requests that wait for it. Runs on the owner's loop.
 private final class LeafEntry: SweptEntry, @unchecked Sendable {
   // Sendable: mutable state is used on the owner's loop only, except `waiters` and `condition`.
@@ -254,7 +250,7 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
     guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
-    let needsAnother = !isValid || (waiter.minIndex == 0 && isOutdated)
+    let needsAnother = !isValid || (waiter.minIndex == 0 && (isOutdated || issued?.isPremature() == true))
     if let issued, !needsAnother, issued.modifyIndex > waiter.minIndex { return waiter.finish(issued) }
     waiters.withLock { waiters in
       waiters.removeAll(where: \.isOver)
@@ -285,10 +281,11 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
     case .success((let certificate, let root)):
       if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_success").increment() }
       condition.withLock { $0 = LeafCertificates.Condition(expiry: certificate.validBefore.unixSeconds) }
+      if certificate.isPremature() { owner.warn(ofPremature: certificate) }
       issued = certificate
       rootID = root
       // The root may have changed in the meantime.
-      schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal)
+      schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal())
       for waiter in takeWaiters() { waiter.finish(certificate) }
     case .failure(let error):
       if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }

@@ -24,17 +24,37 @@ package struct NodeSpecificRequest: RPCReadRequest {
 package protocol NodeQuery: ReadQuery where Request == NodeSpecificRequest {
   /// The node's name, or its id if the query supports that.
   var node: String { get }
+  /// The peer that the node is imported from; "" for a local node.
+  var peer: String { get set }
   init(node: String)
+}
+
+/// A query about what only local nodes have.
+package protocol LocalNodeQuery: NodeQuery {}
+
+extension LocalNodeQuery {
+  package var peer: String {
+    get { "" }
+    set {}
+  }
 }
 
 extension NodeQuery {
   package var request: NodeSpecificRequest {
     var request = NodeSpecificRequest()
     request.node = node
+    request.peerName = peer
     return request
   }
 
-  package init(request: NodeSpecificRequest) throws(ServerError) { self.init(node: request.node) }
+  package init(request: NodeSpecificRequest) throws(ServerError) {
+    self.init(node: request.node, peer: request.peerName)
+  }
+
+  package init(node: String, peer: String) {
+    self.init(node: node)
+    self.peer = peer
+  }
 }
 
 /// The arguments of a query about a service.
@@ -45,6 +65,8 @@ package struct ServiceSpecificRequest: SelectiveRequest {
   package var nodeMetaFilters = StringMap()
   package var serviceName = ""
   package var serviceKind = ""
+  /// Only instances that have a port of this name. Sent by Consul 1.22 and later.
+  package var portName = ""
   /// Sent by releases before 1.3; `serviceTags` takes precedence.
   package var serviceTag = ""
   package var serviceTags: [String] = []
@@ -69,6 +91,7 @@ package struct ServiceSpecificRequest: SelectiveRequest {
     $0.field("NodeMetaFilters", \.nodeMetaFilters)
     $0.field("ServiceName", \.serviceName)
     $0.field("ServiceKind", \.serviceKind)
+    $0.field("PortName", \.portName, [.omitEmpty, .omitEmptyOnWire])
     $0.field("ServiceTag", \.serviceTag)
     $0.field("ServiceTags", \.serviceTags)
     $0.field("ServiceAddress", \.serviceAddress)

@@ -19,8 +19,7 @@ extension [ServiceInstance] {
 
 extension ServiceInstance {
   fileprivate var isInMaintenance: Bool {
-    // Peers report maintenance as a status.
     CheckStatus.aggregate(checks.map(\.value)) == .maintenance
-      || checks.contains { $0.value.status == CheckStatus.maintenance.rawValue }
+      || checks.contains(where: \.value.isMaintenanceAtPeer)
   }
 }

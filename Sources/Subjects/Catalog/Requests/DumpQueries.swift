@@ -47,18 +47,6 @@ package struct NodeDetailsQuery: NodeQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<NodeDetails?> { state.nodeDetails(node, peer: peer) }
 
-  package var request: NodeSpecificRequest {
-    var request = NodeSpecificRequest()
-    request.node = node
-    request.peerName = peer
-    return request
-  }
-
-  package init(request: NodeSpecificRequest) {
-    node = request.node
-    peer = request.peerName
-  }
-
   package func limit(_ reply: inout NodeDetails?, to reader: Reader) -> Bool {
     guard let node = reply?.node else { return false }
     if node.isVisible(to: reader) { return reply?.limit(to: reader) ?? false }

@@ -16,6 +16,8 @@ package struct HealthServiceNodes: CacheableQuery {
   package var apiGateway = false
   /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
+  /// Instances must have a port of this name, unless it is empty.
+  package var portName = ""
   /// Filters instances by health.
   package var health = HealthFilter.all
   /// Whether to merge config entries into proxies and gateways.
@@ -39,7 +41,8 @@ package struct HealthServiceNodes: CacheableQuery {
       } else {
         state.healthServiceNodes(service, peer: peer, tags: tags, connect: connect)
       }
-    let selected = found.map { selection.apply(to: health.apply(to: $0), in: state) { $0.node } }
+    let named = portName.isEmpty ? found : found.map { $0.filter { $0.service.value.port(named: portName) != nil } }
+    let selected = named.map { selection.apply(to: health.apply(to: $0), in: state) { $0.node } }
     return mergesConfiguration ? selected.merged(in: state) : selected
   }
 
@@ -61,6 +64,7 @@ package struct HealthServiceNodes: CacheableQuery {
     request.apiGateway = apiGateway
     request.mergeCentralConfig = mergesConfiguration
     request.peerName = peer
+    request.portName = portName
     return request
   }
 
@@ -71,6 +75,7 @@ package struct HealthServiceNodes: CacheableQuery {
     apiGateway = request.apiGateway
     mergesConfiguration = request.mergeCentralConfig
     peer = request.peerName
+    portName = request.portName
     health = HealthFilter(rawValue: request.healthFilterType) ?? .all
   }
 
@@ -129,20 +134,28 @@ package struct HealthServiceChecks: ReadQuery {
   package static let method = "Health.ServiceChecks"
   package var service: String
   package var selection: NodeSelection
+  package var peer: String
 
-  package init(service: String, selection: NodeSelection = NodeSelection()) {
+  package init(service: String, selection: NodeSelection = NodeSelection(), peer: String = "") {
+    self.peer = peer
     self.service = service
     self.selection = selection
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> {
-    state.checks(service: service).map { selection.apply(to: $0, in: state) { state.node(named: $0.value.node) } }
+    state.checks(service: service, peer: peer).map {
+      selection.apply(to: $0, in: state) { state.node(named: $0.value.node, peer: peer) }
+    }
   }
 
-  package var request: ServiceSpecificRequest { ServiceSpecificRequest(service, selection: selection) }
+  package var request: ServiceSpecificRequest {
+    var request = ServiceSpecificRequest(service, selection: selection)
+    request.peerName = peer
+    return request
+  }
 
   package init(request: ServiceSpecificRequest) throws(ServerError) {
-    try self.init(service: request.requiredName(), selection: request.selection)
+    try self.init(service: request.requiredName(), selection: request.selection, peer: request.peerName)
   }
 
   package typealias Response = IndexedHealthChecks
@@ -152,10 +165,13 @@ package struct HealthServiceChecks: ReadQuery {
 package struct HealthNodeChecks: NodeQuery {
   package static let method = "Health.NodeChecks"
   package var node: String
+  package var peer = ""
 
   package init(node: String) { self.node = node }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> { state.checks(node: node) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> {
+    state.checks(node: node, peer: peer)
+  }
 
   package typealias Response = IndexedHealthChecks
 }
@@ -165,23 +181,30 @@ package struct HealthChecksInState: ReadQuery {
   package static let method = "Health.ChecksInState"
   package var status: String
   package var selection: NodeSelection
+  package var peer: String
 
-  package init(status: String, selection: NodeSelection = NodeSelection()) {
+  package init(status: String, selection: NodeSelection = NodeSelection(), peer: String = "") {
+    self.peer = peer
     self.status = status
     self.selection = selection
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> {
-    state.checks(state: status).map { selection.apply(to: $0, in: state) { state.node(named: $0.value.node) } }
+    state.checks(state: status, peer: peer).map {
+      selection.apply(to: $0, in: state) { state.node(named: $0.value.node, peer: peer) }
+    }
   }
 
   package var request: ChecksInStateRequest {
     var request = ChecksInStateRequest(selection)
     request.state = status
+    request.peerName = peer
     return request
   }
 
-  package init(request: ChecksInStateRequest) { self.init(status: request.state, selection: request.selection) }
+  package init(request: ChecksInStateRequest) {
+    self.init(status: request.state, selection: request.selection, peer: request.peerName)
+  }
   package typealias Response = IndexedHealthChecks
 }
 

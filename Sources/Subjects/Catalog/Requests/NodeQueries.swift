@@ -6,15 +6,24 @@ import ProconsulStore
 package struct CatalogNodes: ReadQuery {
   package static let method = "Catalog.ListNodes"
   package var selection: NodeSelection
+  package var peer: String
 
-  package init(selection: NodeSelection = NodeSelection()) { self.selection = selection }
-
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<Node>]> {
-    state.nodes().map { selection.apply(to: $0, in: state) { $0 } }
+  package init(selection: NodeSelection = NodeSelection(), peer: String = "") {
+    self.selection = selection
+    self.peer = peer
   }
 
-  package var request: DCSpecificRequest { DCSpecificRequest(selection) }
-  package init(request: DCSpecificRequest) { self.init(selection: request.selection) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<Node>]> {
+    state.nodes(peer: peer).map { selection.apply(to: $0, in: state) { $0 } }
+  }
+
+  package var request: DCSpecificRequest {
+    var request = DCSpecificRequest(selection)
+    request.peerName = peer
+    return request
+  }
+
+  package init(request: DCSpecificRequest) { self.init(selection: request.selection, peer: request.peerName) }
   package typealias Response = IndexedNodes
 }
 
@@ -29,8 +38,6 @@ package enum NodesContent: FilteredContent {
 package protocol NodeServicesQuery: NodeQuery where Reply == NodeServices? {
   /// Whether to merge config entries into proxies and gateways.
   var mergesConfiguration: Bool { get set }
-  /// The peer that the node is imported from; "" for a local node.
-  var peer: String { get set }
 }
 
 extension NodeServicesQuery {

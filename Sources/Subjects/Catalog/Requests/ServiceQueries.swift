@@ -9,32 +9,44 @@ package struct CatalogServices: CacheableQuery {
   package var nodeMeta: StringMap
   /// A filter expression for instances; "" for all.
   package let filter: String
+  /// Lists the services that are imported from this peer instead.
+  package let peer: String
   private let matcher: Filter<ServiceNode>?
 
   package init(nodeMeta: StringMap = StringMap()) {
     self.nodeMeta = nodeMeta
     filter = ""
+    peer = ""
     matcher = nil
   }
 
   /// - Throws: `FilterError` for an invalid filter.
-  package init(nodeMeta: StringMap, filter: String) throws(FilterError) {
+  package init(nodeMeta: StringMap, filter: String, peer: String = "") throws(FilterError) {
     self.nodeMeta = nodeMeta
     self.filter = filter
+    self.peer = peer
     matcher = filter.isEmpty ? nil : try Filter(filter)
   }
 
   package static func == (a: CatalogServices, b: CatalogServices) -> Bool {
-    a.nodeMeta == b.nodeMeta && a.filter == b.filter
+    a.nodeMeta == b.nodeMeta && a.filter == b.filter && a.peer == b.peer
   }
 
   package func hash(into hasher: inout Hasher) {
     hasher.combine(nodeMeta)
     hasher.combine(filter)
+    hasher.combine(peer)
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceSummary]> {
-    nodeMeta.isEmpty || needsRefining ? state.services() : state.services(nodeMeta: nodeMeta)
+    nodeMeta.isEmpty || needsRefining ? state.services(peer: peer) : state.services(nodeMeta: nodeMeta, peer: peer)
+  }
+
+  package func limit(_ reply: inout [ServiceSummary], to reader: Reader) -> Bool {
+    if peer.isEmpty { return reply.limit(to: reader) }
+    let count = reply.count
+    reply.removeAll { !reader.allows(.serviceRead($0.name), at: peer) }
+    return reply.count < count
   }
 
   package var needsRefining: Bool { matcher != nil }
@@ -42,7 +54,7 @@ package struct CatalogServices: CacheableQuery {
   package func refine(_ reply: [ServiceSummary], in state: StateSnapshot) throws(ServerError) -> [ServiceSummary] {
     guard let matcher else { return reply }
     let candidates = reply.flatMap { service in
-      state.serviceNodes(service.name, tags: []).value
+      state.serviceNodes(service.name, peer: peer).value
         .filter { nodeMeta.isEmpty || $0.node.value.meta.contains(all: nodeMeta) }
         .map { (name: service.name, instance: $0) }
     }
@@ -62,12 +74,13 @@ package struct CatalogServices: CacheableQuery {
   package var request: DCSpecificRequest {
     var request = DCSpecificRequest(NodeSelection(nodeMeta: nodeMeta))
     request.options.filter = filter
+    request.peerName = peer
     return request
   }
 
   package init(request: DCSpecificRequest) throws(ServerError) {
     do throws(FilterError) {
-      try self.init(nodeMeta: request.nodeMetaFilters, filter: request.options.filter)
+      try self.init(nodeMeta: request.nodeMetaFilters, filter: request.options.filter, peer: request.peerName)
     } catch {
       throw .invalid(error.description)
     }

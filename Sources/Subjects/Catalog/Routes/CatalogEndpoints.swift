@@ -26,13 +26,14 @@ extension Endpoints {
       "/v1/catalog/nodes", read,
       Route(
         .get, .servers, Catalog.nodes,
-        doc: .init("Lists nodes.", needs: "node:read", parameters: ["near", "node-meta", "filter"]))),
+        doc: .init("Lists nodes.", needs: "node:read", parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/catalog/services", read,
       Route(
         .get, .servers, Catalog.services,
         doc: .init(
-          "Lists service names with their tags.", needs: "service:read", parameters: ["node-meta", "filter", "cached"]))
+          "Lists service names with their tags.", needs: "service:read",
+          parameters: ["node-meta", "peer", "filter", "cached"]))
     ),
     Endpoint(
       "/v1/catalog/service/", read,
@@ -40,7 +41,7 @@ extension Endpoints {
         .get, .servers, Catalog.service,
         doc: .init(
           "Lists the instances of a service.", suffix: ":service", needs: "service:read and node:read",
-          parameters: ["tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
     Endpoint(
       "/v1/catalog/connect/", read,
       Route(
@@ -48,21 +49,21 @@ extension Endpoints {
         doc: .init(
           "Lists the proxies and mesh-native instances of a service.", suffix: ":service",
           needs: "service:read and node:read",
-          parameters: ["tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
     Endpoint(
       "/v1/catalog/node/", read,
       Route(
         .get, .servers, Catalog.node,
         doc: .init(
           "Shows a node with its services, keyed by ID.", suffix: ":node", needs: "node:read and service:read",
-          parameters: ["merge-central-config", "filter"]))),
+          parameters: ["peer", "merge-central-config", "filter"]))),
     Endpoint(
       "/v1/catalog/node-services/", read,
       Route(
         .get, .servers, Catalog.nodeServices,
         doc: .init(
           "Shows a node with its services as a list.", suffix: ":node", needs: "node:read and service:read",
-          parameters: ["merge-central-config", "filter"]))),
+          parameters: ["peer", "merge-central-config", "filter"]))),
     Endpoint(
       "/v1/catalog/gateway-services/", read,
       Route(
@@ -77,12 +78,16 @@ enum Catalog {
 
   static func register(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let registration = try request.decode(RegisterRequest.self)
-    exchange.write(CatalogRegister(registration), datacenter: registration.datacenter) { _ in exchange.bool(true) }
+    exchange.write(CatalogRegister(registration), datacenter: request.datacenter(unless: registration.datacenter)) {
+      _ in exchange.bool(true)
+    }
   }
 
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let removal = try request.decode(DeregisterRequest.self, DecodingContext(.api))
-    exchange.write(CatalogDeregister(removal), datacenter: removal.datacenter) { _ in exchange.bool(true) }
+    exchange.write(CatalogDeregister(removal), datacenter: request.datacenter(unless: removal.datacenter)) { _ in
+      exchange.bool(true)
+    }
   }
 
   // MARK: lists
@@ -107,7 +112,7 @@ enum Catalog {
   static func nodes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     let filter = try FilterParameter<Node>(request)
-    exchange.read(CatalogNodes(selection: request.selection(exchange.api)), options) { answer in
+    exchange.read(CatalogNodes(selection: request.selection(exchange.api), peer: request.peer), options) { answer in
       filter.select(from: answer.value, as: { $0.value }, for: exchange) { found in
         exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
       }
@@ -118,7 +123,8 @@ enum Catalog {
     let options = request.readOptions(exchange)
     let services: CatalogServices
     do throws(FilterError) {
-      services = try CatalogServices(nodeMeta: request.nodeMeta, filter: request.query["filter"] ?? "")
+      services = try CatalogServices(
+        nodeMeta: request.nodeMeta, filter: request.query["filter"] ?? "", peer: request.peer)
     } catch {
       throw HTTPError(error)
     }
@@ -148,14 +154,25 @@ enum Catalog {
     let filter = try FilterParameter<ServiceNode>(request)
     let service = request.suffix
     let tags = request.query.all("tag")
-    var query = CatalogServiceNodes(
-      service: service, tags: tags, connect: connect, selection: request.selection(exchange.api))
-    query.peer = request.query["peer"] ?? ""
-    query.mergesConfiguration = request.mergesConfiguration
-    exchange.readCached(query, options) { answer in
+    let selection = request.selection(exchange.api)
+    let send: @Sendable (Answer<[ServiceInstance]>) -> Void = { answer in
       filter.select(from: answer.value, as: { ServiceNode($0) }, for: exchange) { found in
         exchange.list(exchange.head(answer, options), .catalog, found) { ServiceNode($1).encodeJSON(&$0) }
       }
+    }
+    guard try Health.passingOnly(request) else {
+      var query = CatalogServiceNodes(service: service, tags: tags, connect: connect, selection: selection)
+      query.peer = request.peer
+      query.mergesConfiguration = request.mergesConfiguration
+      return exchange.readCached(query, options, send)
+    }
+    var query = HealthServiceNodes(service: service, tags: tags, connect: connect, selection: selection)
+    query.peer = request.peer
+    query.mergesConfiguration = request.mergesConfiguration
+    exchange.readCached(query, options) { answer in
+      var passing = answer
+      passing.value = HealthFilter.passing.apply(to: answer.value)
+      send(passing)
     }
   }
 
@@ -201,6 +218,7 @@ enum Catalog {
     if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
     let filter = try FilterParameter<NodeService>(request)
     var query = CatalogNodeServices(node: request.suffix)
+    query.peer = request.peer
     query.mergesConfiguration = request.mergesConfiguration
     exchange.read(query, options) { answer in
       filter.select(from: answer.value?.services ?? [], as: { $0.value }, for: exchange) { found in
@@ -229,4 +247,9 @@ enum Catalog {
       exchange.json(exchange.head(answer, options)) { $0.array(answer.value) { $1.encodeJSON(&$0) } }
     }
   }
+}
+
+extension Request {
+  /// The body of a catalog write takes precedence over `?dc`.
+  fileprivate func datacenter(unless inBody: String) -> String { inBody.isEmpty ? datacenter : inBody }
 }

@@ -14,21 +14,22 @@ extension Endpoints {
       Route(
         .get, .servers, Health.node,
         doc: .init(
-          "Lists the checks of a node.", suffix: ":node", needs: "node:read, service:read", parameters: ["filter"]))),
+          "Lists the checks of a node.", suffix: ":node", needs: "node:read, service:read",
+          parameters: ["peer", "filter"]))),
     Endpoint(
       "/v1/health/checks/", read,
       Route(
         .get, .servers, Health.checks,
         doc: .init(
           "Lists the checks of a service.", suffix: ":service", needs: "service:read and node:read",
-          parameters: ["near", "node-meta", "filter"]))),
+          parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/health/state/", read,
       Route(
         .get, .servers, Health.state,
         doc: .init(
           "Lists the checks in a state, or all for `any`.", suffix: ":state", needs: "node:read, service:read",
-          parameters: ["near", "node-meta", "filter"]))),
+          parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/health/service/", .consistency,
       Route(
@@ -62,20 +63,20 @@ enum Health {
   static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
-    try sendChecks(HealthNodeChecks(node: request.suffix), options, request, exchange)
+    try sendChecks(HealthNodeChecks(node: request.suffix, peer: request.peer), options, request, exchange)
   }
 
   static func checks(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
-    let query = HealthServiceChecks(service: request.suffix, selection: request.selection(api))
+    let query = HealthServiceChecks(service: request.suffix, selection: request.selection(api), peer: request.peer)
     try sendChecks(query, options, request, exchange)
   }
 
   static func state(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no state; append passing, warning, critical or any") }
-    let query = HealthChecksInState(status: request.suffix, selection: request.selection(api))
+    let query = HealthChecksInState(status: request.suffix, selection: request.selection(api), peer: request.peer)
     try sendChecks(query, options, request, exchange)
   }
 
@@ -116,10 +117,7 @@ enum Health {
       service: request.suffix, tags: request.query.all("tag"), connect: connect,
       selection: request.selection(exchange.api))
     query.ingress = ingress
-    query.peer = request.query["peer"] ?? ""
-    if !query.peer.isEmpty, request.query["sameness-group"]?.isEmpty == false {
-      throw .badRequest("?peer and ?sameness-group exclude each other; remove ?sameness-group")
-    }
+    query.peer = request.peer
     query.mergesConfiguration = request.mergesConfiguration
     // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
@@ -140,7 +138,7 @@ enum Health {
   }
 
   /// `passing` without a value means yes.
-  private static func passingOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
+  static func passingOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard !request.query.isEmpty, let text = request.query["passing"] else { return false }
     if text.isEmpty { return true }
     guard let value = GoBool(text) else { throw .badRequest("?passing is not a boolean; use true, false or no value") }

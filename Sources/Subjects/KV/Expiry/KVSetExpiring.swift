@@ -41,6 +41,8 @@ extension KVEntry {
 }
 
 extension StateSnapshot {
-  /// The keys with a TTL, the earliest to expire first.
+  /// The keys with a TTL.
   var expiringKeys: RadixTree<Row<KVEntry>> { tables.kv.index(Schemas.KVIndex.expiration) }
+  /// Those that no session holds, the earliest to expire first. Deleting the others would take their locks away.
+  var keysToExpire: some Sequence<Row<KVEntry>> { expiringKeys.values(prefix: [0]) }
 }

@@ -52,7 +52,10 @@ final class KeyReaper: LeaderTask {
   func applied(_ batch: AppliedBatch) { schedule() }
 
   private func schedule() {
-    guard let due = store.current.expiringKeys.first?.value.expirationTime else { return }
+    let current = store.current
+    guard !current.expiringKeys.isEmpty,
+      let due = current.keysToExpire.first(where: { _ in true })?.value.expirationTime
+    else { return }
     state.withLock { state in
       guard state.isLeading, state.pending == 0, state.timer.map({ due < $0.due }) ?? true else { return }
       let delay = min(max(due.since(now()), state.hasFailed ? Self.retryDelay : .zero), Self.longestWait)
@@ -64,7 +67,7 @@ final class KeyReaper: LeaderTask {
   private func reap() {
     let now = now()
     let rows = Array(
-      store.current.expiringKeys.values.prefix(Self.deletionsAtOnce).prefix { $0.value.expirationTime <= now })
+      store.current.keysToExpire.prefix(Self.deletionsAtOnce).prefix { $0.value.expirationTime <= now })
     state.withLock {
       $0.timer.take()?.task.cancel()
       $0.pending += rows.count

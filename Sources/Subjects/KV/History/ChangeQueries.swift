@@ -1,4 +1,5 @@
 import Model
+import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
@@ -6,10 +7,15 @@ import ProconsulStore
 package struct KVListChanges: KeyPageQuery {
   package static let method = "KVS.ListChanges"
 
+  /// A page ends after so many changes that the reader may not see, which bounds the work.
+  private static let hiddenMax = 1000
+
   package var prefix = ""
   /// Nil for all that are kept.
   package var after: UInt64?
   package var count = KeyPage.usualCount
+  /// That of the page that `after` is from; "" if the reader does not say.
+  package var historyID = ""
   private var isFromAnotherCluster = false
 
   package init() {}
@@ -21,6 +27,14 @@ package struct KVListChanges: KeyPageQuery {
   }
 
   package var keys: KeySelection { KeySelection(prefix, isPrefix: true) }
+
+  package var claimedIndex: UInt64? { after }
+
+  /// A reader that may see nothing would wait for ever.
+  package func permission(_ reader: Reader) -> Permission? {
+    keys.permission(listsByPolicy: reader.listsKeysByPolicy)
+      ?? (reader.allowsReadingKeys(under: prefix) == false ? .keyRead(prefix) : nil)
+  }
 
   package func with(_ server: ServerContext) -> Self {
     var query = self
@@ -38,28 +52,39 @@ package struct KVListChanges: KeyPageQuery {
       let text = "index \(after) is not from this cluster, whose newest is \(state.keysIndex)"
       return .immediate(.ready(KeyPage(HistoryRefusal(.gone, text, oldestIndex: log.oldestIndex))))
     }
-    var page = KeyPage()
-    page.oldestIndex = log.oldestIndex
+    var page = KeyPage(of: log, in: state)
+    // A server that is behind the reader may not have seen its history begin.
+    if after <= state.keysIndex, page.isOfAnotherHistory(than: historyID) {
+      return .immediate(.ready(KeyPage(.otherHistory(historyID, oldestIndex: log.oldestIndex))))
+    }
     var room = PageRoom(count: count)
+    var hidden = 0
     var last: UInt64 = 0
     log.forEachChange(of: keys, after: after) { row in
       let change = row.value.change
-      page.hasMore = room.isFull && change.index != last
+      let isVisible = page.admits(change, for: reader)
+      page.hasMore = change.index != last && (isVisible ? room.isFull : hidden >= Self.hiddenMax)
       if page.hasMore { return false }
       last = change.index
-      // Hidden changes count, too, so that they cannot make the work unbounded.
+      guard isVisible else {
+        hidden += 1
+        return true
+      }
       room.take(change.entry)
-      page.add(change, for: reader)
+      page.changes.append(change)
       return true
     }
     // This server may be behind the one that the reader asked before.
     page.index = page.hasMore ? last : max(state.keysIndex, after)
-    return QueryResult(index: max(last, history.bookmark), value: .ready(page), watch: [keys.watch, .keyBookmark])
+    // Hidden changes do not end the wait, which would tell of them.
+    let news = page.hasMore ? last : page.changes.last?.index ?? 0
+    return QueryResult(index: max(news, history.bookmark), value: .ready(page), watch: [keys.watch, .keyBookmark])
   }
 
   package static let arguments = describe("KeyChangesRequest") {
     $0.field("Prefix", \.query.prefix)
     $0.field("After", \.query.after)
+    $0.field("History", \.query.historyID)
     $0.field("Count", \.query.count)
   }
 }
@@ -94,15 +119,17 @@ package struct KVListVersions: KeyPageQuery {
   private func versions(in state: StateSnapshot, for reader: Reader?, _ index: UInt64) -> KeyPage {
     let keys = keys
     let log = state.tables.keyHistory.log(for: keys)
-    var page = KeyPage()
+    var page = KeyPage(of: log, in: state)
     page.index = max(index, state.restoredAt)
-    page.oldestIndex = log.oldestIndex
     var room = PageRoom(count: count)
     log.forEachChange(of: keys, before: before) { row in
       let change = row.value.change
+      guard page.admits(change, for: reader) else { return true }
       page.hasMore = room.isFull && change.index != page.changes.last?.index
-      if !page.hasMore, page.add(change, for: reader) { room.take(change.entry) }
-      return !page.hasMore
+      if page.hasMore { return false }
+      room.take(change.entry)
+      page.changes.append(change)
+      return true
     }
     guard !isPrefix, !page.hasMore, let first = state.version(of: keys, at: log.oldestIndex, log), first.index < before
     else { return page }
@@ -119,14 +146,10 @@ package struct KVListVersions: KeyPageQuery {
 }
 
 extension KeyPage {
-  /// - Returns: whether the reader may see the change.
-  @discardableResult
-  fileprivate mutating func add(_ change: KeyChange, for reader: Reader?) -> Bool {
-    if let reader, !reader.allows(.keyRead(change.key)) {
-      isFiltered = !reader.isAnonymous
-      return false
-    }
-    changes.append(change)
-    return true
+  /// Whether the reader may see the change.
+  fileprivate mutating func admits(_ change: KeyChange, for reader: Reader?) -> Bool {
+    guard let reader, !reader.allows(.keyRead(change.key)) else { return true }
+    isFiltered = !reader.isAnonymous
+    return false
   }
 }

@@ -13,14 +13,15 @@ extension Endpoints {
         .get, .servers(History.listPermission), History.changes,
         doc: .init(
           "Lists the changes under a prefix after `index`, oldest first.", suffix: ":prefix", needs: "key:read",
-          parameters: ["limit"], isAddition: true))),
+          parameters: ["history", "limit"], isAddition: true))),
     Endpoint(
       "/v1/kv-history/", [],
       Route(
         .get, .servers(History.readPermission), History.versions,
         doc: .init(
           "Lists the versions of a key, newest first, or reads the one `at` an index.", suffix: ":key",
-          needs: "key:read", parameters: ["at", "raw", "recurse", "before", "after", "limit"], isAddition: true)),
+          needs: "key:read",
+          parameters: ["at", "raw", "recurse", "before", "after", "limit", "history", "skip-purged"], isAddition: true)),
       Route(
         .delete, .servers(KV.deletePermission), History.purge,
         doc: .init(
@@ -32,14 +33,14 @@ extension Endpoints {
         .put, .servers { _, request in .keyWrite(request.suffix) }, History.rollBack,
         doc: .init(
           "Gives a key, or all under a prefix, the values of an earlier index.", suffix: ":key", needs: "key:write",
-          parameters: ["to", "recurse", "cas", "dry-run"], isAddition: true))),
+          parameters: ["to", "recurse", "cas", "dry-run", "skip-purged"], isAddition: true))),
     Endpoint(
       "/v1/kv-list/", [],
       Route(
         .get, .servers(History.listPermission), History.list,
         doc: .init(
           "Lists one page of the keys under a prefix.", suffix: ":prefix", needs: "key:read",
-          parameters: ["limit", "after", "at", "keys", "separator"], isAddition: true))),
+          parameters: ["limit", "after", "at", "keys", "separator", "history", "skip-purged"], isAddition: true))),
   ]
 }
 
@@ -53,8 +54,10 @@ private enum History {
   }
 
   static func changes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let query = KVListChanges(prefix: request.suffix, after: try request.index("index"), count: try request.pageCount())
-    read(query, request.readOptions(exchange), exchange) { head, page in
+    var query = KVListChanges(prefix: request.suffix, after: try request.index("index"), count: try request.pageCount())
+    query.historyID = request.historyID
+    // The server compares the history, since it knows whether it is behind the reader.
+    read(query, of: "", request.readOptions(exchange), exchange) { head, page in
       exchange.list(head, page.changes) { $1.encodeAnswer(&$0) }
     }
   }
@@ -65,7 +68,7 @@ private enum History {
       return keys.isPrefix ? try list(api, &request, exchange) : version(of: keys, at: index, request, exchange)
     }
     let query = KVListVersions(keys, before: try request.index("before") ?? .max, count: try request.pageCount())
-    read(query, request.readOptions(exchange), exchange) { head, page in
+    read(query, of: request.historyID, request.readOptions(exchange), exchange) { head, page in
       exchange.list(head, page.changes) { $1.encodeAnswer(&$0) }
     }
   }
@@ -75,7 +78,7 @@ private enum History {
     of key: KeySelection, at index: UInt64, _ request: borrowing Request, _ exchange: Exchange
   ) {
     let isRaw = request.query.has("raw")
-    read(KVListPage(key, at: index), request.readOptions(exchange), exchange) { head, page in
+    read(KVListPage(key, at: index), of: request.historyID, request.readOptions(exchange), exchange) { head, page in
       guard let entry = page.entries.first else {
         return exchange.empty(ResponseHead(.notFound, .none, meta: head.meta))
       }
@@ -87,11 +90,13 @@ private enum History {
     var query = KVListPage(KeySelection(request.suffix, isPrefix: true), at: try request.index("at"))
     query.after = request.query["after"]
     query.count = try request.pageCount()
+    query.skipsPurged = request.query.has("skip-purged")
     query.isNamesOnly = request.query.has("keys")
     query.separator = request.query["separator"] ?? ""
     if !query.isNamesOnly, !query.separator.isEmpty { throw .badRequest("?separator shortens names; add ?keys") }
     if request.query.has("index") { throw .badRequest("Pages do not block; follow /v1/kv-changes/ from their index") }
-    read(query, request.readOptions(exchange), exchange) { [isNamesOnly = query.isNamesOnly] head, page in
+    read(query, of: request.historyID, request.readOptions(exchange), exchange) {
+      [isNamesOnly = query.isNamesOnly] head, page in
       if isNamesOnly { return exchange.list(head, page.names) { $0.string($1) } }
       exchange.list(head, page.entries) { $1.encodeAnswer(&$0) }
     }
@@ -107,6 +112,7 @@ private enum History {
     }
     var rollback = KVRollback(try request.selectedKeys(), to: target)
     rollback.unchangedSince = try request.index("cas")
+    rollback.skipsPurged = request.query.has("skip-purged")
     rollback.isDryRun = request.query.has("dry-run")
     exchange.write(rollback, datacenter: request.datacenter) { outcome in
       if let refusal = outcome.refusal { return refuse(refusal, exchange) }
@@ -115,16 +121,20 @@ private enum History {
   }
 
   private static func read(
-    _ query: some KeyPageQuery, _ options: QueryOptions, _ exchange: Exchange,
+    _ query: some KeyPageQuery, of historyID: String, _ options: QueryOptions, _ exchange: Exchange,
     _ send: @escaping @Sendable (ResponseHead, KeyPage) -> Void
   ) {
     exchange.read(query, options) { answer in
       let page = answer.value.page
       if let refusal = page.refusal { return refuse(refusal, exchange) }
+      if page.isOfAnotherHistory(than: historyID) {
+        return refuse(.otherHistory(historyID, oldestIndex: page.oldestIndex), exchange)
+      }
       var head = exchange.head(answer, options)
       head.meta?.index = page.index
       head.isFiltered = page.isFiltered
       head.headers.append((oldestIndexHeader, String(page.oldestIndex)))
+      if !page.historyID.isEmpty { head.headers.append(("X-Consul-History", page.historyID)) }
       if page.hasMore { head.headers.append(("X-Consul-More", "true")) }
       send(head, page)
     }
@@ -150,6 +160,8 @@ extension Request {
   fileprivate func index(_ name: String) throws(HTTPError) -> UInt64? {
     do throws(HTTPError) { return try unsignedParameter(name) } catch { throw .badRequest(error.text) }
   }
+
+  fileprivate var historyID: String { query["history"] ?? "" }
 
   fileprivate func pageCount() throws(HTTPError) -> Int {
     guard let count = try index("limit") else { return KeyPage.usualCount }
@@ -184,8 +196,11 @@ extension KeyChange {
       writer.member(KVEntry.keyBytesMember)
       key.withWireBytes { writer.base64($0) }
     }
-    for (name, text) in [("Time", time.isUnset ? "" : time.description), ("AccessorID", accessorID), ("Cause", cause)]
-    where !text.isEmpty {
+    let circumstances = [
+      ("Time", time.isUnset ? "" : time.description), ("AccessorID", accessorID), ("Cause", cause),
+      ("PurgeTime", purgeTime.isUnset ? "" : purgeTime.description), ("PurgedBy", purgerID),
+    ]
+    for (name, text) in circumstances where !text.isEmpty {
       writer.member(name)
       writer.string(text)
     }

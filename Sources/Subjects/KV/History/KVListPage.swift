@@ -16,6 +16,7 @@ package struct KVListPage: KeyPageQuery {
   package var isNamesOnly = false
   /// Truncates names, as in `KVKeys`.
   package var separator = ""
+  package var skipsPurged = false
 
   package init() {}
 
@@ -37,10 +38,9 @@ package struct KVListPage: KeyPageQuery {
 
   private func read(_ state: StateSnapshot, for reader: Reader?) throws(HistoryRefusal) -> KeyPage {
     let keys = keys
-    var page = KeyPage()
+    let past = try PastKeys(keys, at: index ?? state.keysIndex, in: state)
+    var page = KeyPage(of: past.log, in: state)
     page.index = index ?? state.keysIndex
-    let past = try PastKeys(keys, at: page.index, in: state)
-    page.oldestIndex = past.log.oldestIndex
     if isPrefix, let reader, !reader.isAnonymous {
       page.isFiltered = VisibleKeyCursor.hidesSome(of: past.rows, prefix: keys.bytes, from: reader.keyVisibility)
     }
@@ -54,7 +54,13 @@ package struct KVListPage: KeyPageQuery {
     } else {
       var cursor = VisibleKeyCursor(past.rows, prefix: keys.bytes, visibility: reader?.keyVisibility)
       if let after { cursor.skip(through: .exact(after)) }
-      page.entries = fill(&page.hasMore, from: { cursor.next() }, entry: { $0 })
+      func next() -> Row<KVEntry>? {
+        while let row = cursor.next() {
+          if !skipsPurged || !past.isPurged(row.value.key) { return row }
+        }
+        return nil
+      }
+      page.entries = fill(&page.hasMore, from: next, entry: { $0 })
     }
     for entry in page.entries { try past.requireValue(of: entry.value.key) }
     return page
@@ -81,5 +87,6 @@ package struct KVListPage: KeyPageQuery {
     $0.field("Count", \.query.count)
     $0.field("NamesOnly", \.query.isNamesOnly)
     $0.field("Separator", \.query.separator)
+    $0.field("SkipPurged", \.query.skipsPurged)
   }
 }

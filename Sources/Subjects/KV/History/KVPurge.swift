@@ -1,3 +1,4 @@
+import Logging
 import Model
 import ProconsulKernel
 import ProconsulStore
@@ -20,15 +21,34 @@ package struct KVPurge: Record, WriteRequest, RPCWriteRequest {
 
   private var keys: KeySelection { KeySelection(key, isPrefix: isPrefix) }
 
-  package func prepare(_ context: WriteContext) -> PreparedWrite<Bool> {
-    .command(Command(KVPurge(keys))) { (result) throws(ServerError) in
-      try result.success(prefix: MatchedPhrase.applyFailed)
+  /// Other servers may keep more than the leader, so it is logged even if nothing matches here.
+  ///
+  /// - Returns: whether there is such a key, or a change of one.
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    let tables = context.state.tables
+    let exists = isPrefix ? tables.kv.rows.newest(prefix: keys.bytes) > 0 : tables.kv[keys.bytes] != nil
+    let matches = exists || tables.keyHistory.hasChange(of: keys)
+    var command = KVPurge(keys)
+    command.token = try context.author().logged
+    return .command(Command(command)) { (result) throws(ServerError) in
+      try result.success(prefix: MatchedPhrase.applyFailed) && matches
     }
   }
 
   package var request: KVPurge { self }
   package init(request: KVPurge) { self = request }
-  package typealias Response = RPCEmpty
+  package func response(_ reply: Bool) -> Response { Response(isUnmatched: !reply) }
+  package func reply(_ response: Response) -> Bool { !response.isUnmatched }
+
+  /// Release 0.3 sends it empty.
+  package struct Response: Record {
+    fileprivate var isUnmatched = false
+
+    package init() {}
+    fileprivate init(isUnmatched: Bool) { self.isUnmatched = isUnmatched }
+
+    package static let schema = Schema<Response>("KeyPurgeResponse") { $0.field("Unmatched", \.isUnmatched) }
+  }
 
   package static let schema = Schema<KVPurge>("KeyPurgeRequest") {
     $0.field("Datacenter", \.datacenter)
@@ -43,8 +63,16 @@ extension KVPurge: RecordCommand {
   package static let commandType = CommandType(63, feature: nil, isIgnorable: true)
 
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    transaction.attribute(to: token)
     transaction.purgeHistory(of: keys)
     return .done
+  }
+
+  package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {
+    let accessor = CommandAuthor(logged: token)?.accessorID ?? ""
+    logger.info(
+      "purged the former values of keys",
+      metadata: [isPrefix ? "prefix" : "key": "\(key)", "accessorID": "\(accessor)", "index": "\(index)"])
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {

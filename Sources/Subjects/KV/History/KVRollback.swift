@@ -3,8 +3,7 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Gives a key, or all keys below a prefix, the values and flags that they had at an index. The leader logs an ordinary
-/// transaction, so every release can apply it.
+/// Gives a key, or all keys below a prefix, the values and flags that they had at an index. The leader logs a transaction.
 package struct KVRollback: DescribedWrite {
   package static let method = "KVS.Rollback"
   package static let keysMax = 100_000
@@ -17,6 +16,8 @@ package struct KVRollback: DescribedWrite {
   /// Refuses the rollback if one of the keys has changed after this index; 0 if one exists.
   package var unchangedSince: UInt64?
   package var isDryRun = false
+  /// Whether the keys of a folder whose value at the index was purged stay as they are, instead of refusing the rollback.
+  package var skipsPurged = false
 
   package init() {}
 
@@ -38,7 +39,7 @@ package struct KVRollback: DescribedWrite {
     var plan = RollbackPlan(KeySelection(key, isPrefix: isPrefix), in: context.state)
     do throws(HistoryRefusal) {
       if let unchangedSince { try plan.requireUnchanged(since: unchangedSince) }
-      try plan.goBack(to: target)
+      try plan.goBack(to: target, skippingPurged: skipsPurged)
     } catch {
       try plan.requirePermissions(of: context.reader())
       return .immediate(RollbackOutcome(error))
@@ -50,6 +51,9 @@ package struct KVRollback: DescribedWrite {
     request.datacenter = context.datacenter
     request.token = try context.author(.rollback).logged
     request.ops = plan.operations
+    if unchangedSince != nil, context.allServersKnow(.unchangedKeys) {
+      request.ops.insert(UnchangedKeys.operation(KeySelection(key, isPrefix: isPrefix), in: context.state), at: 0)
+    }
     return .command(Command(request)) { (result) throws(ServerError) in
       _ = try result.success(prefix: MatchedPhrase.applyFailed)
       guard let error = result.as(TxnResponse.self)?.errors.first else { return outcome }
@@ -64,6 +68,7 @@ package struct KVRollback: DescribedWrite {
     $0.field("To", \.write.target)
     $0.field("CAS", \.write.unchangedSince)
     $0.field("DryRun", \.write.isDryRun)
+    $0.field("SkipPurged", \.write.skipsPurged)
   }
 }
 
@@ -71,7 +76,7 @@ package struct KVRollback: DescribedWrite {
 package struct RollbackOutcome: Record {
   package var restored: [String] = []
   package var deleted: [String] = []
-  /// Keys of a folder that differ, but belong to a session or have a TTL, now or at the index.
+  /// Keys of a folder that differ, but belong to a session or have a TTL, now or at the index; or whose value was purged.
   package var skipped: [String] = []
   package var refusal: HistoryRefusal?
 
@@ -105,7 +110,10 @@ private struct RollbackPlan {
     let rows = state.tables.kv.rows
     var newest = keys.isPrefix ? rows.newest(prefix: keys.bytes) : rows.value(keys.bytes)?.value.modifyIndex ?? 0
     if index > 0 {
-      state.tables.keyHistory.log(for: keys).forEachChange(of: keys, after: index) {
+      let log = state.tables.keyHistory.log(for: keys)
+      // Only the history tells of deletions.
+      if index < log.oldestIndex, keys.isPrefix || newest == 0, newest <= index { throw .tooOld(index, log) }
+      log.forEachChange(of: keys, after: index) {
         newest = max(newest, $0.value.change.index)
         return false
       }
@@ -113,20 +121,36 @@ private struct RollbackPlan {
     if newest > index { throw HistoryRefusal(.conflict, "there is a change at index \(newest), after index \(index)") }
   }
 
-  mutating func goBack(to index: UInt64) throws(HistoryRefusal) {
+  mutating func goBack(to index: UInt64, skippingPurged: Bool) throws(HistoryRefusal) {
     let past = try PastKeys(keys, at: index, in: state)
     for row in past.changed.values {
       let key = row.value.change.key
       let old = row.value.previous?.value
       let current = state.tables.kv[exact: key]?.value
       if !row.value.isPreviousPurged, old?.value == current?.value, old?.flags == current?.flags { continue }
-      if keys.isPrefix, old?.isTransient == true || current?.isTransient == true {
+      if keys.isPrefix, old?.isTransient == true || current?.isTransient == true || skippingPurged && past.isPurged(key)
+      {
         outcome.skipped.append(key)
         continue
       }
       touched.append(key)
       try past.requireValue(of: key)
+      try Self.requireLasting(key, from: current, to: old)
       try change(key, from: current, to: old)
+    }
+  }
+
+  private static func requireLasting(_ key: String, from current: KVEntry?, to old: KVEntry?) throws(HistoryRefusal) {
+    if old == nil, let session = current?.session, !session.isEmpty {
+      throw HistoryRefusal(
+        .conflict,
+        "\(key.goQuoted) did not exist then, and deleting it would take its lock from session \(session): release the lock first"
+      )
+    }
+    if current == nil, old?.isTransient == true {
+      throw HistoryRefusal(
+        .conflict,
+        "\(key.goQuoted) had a session or a TTL then, and would come back without one: write it again instead")
     }
   }
 

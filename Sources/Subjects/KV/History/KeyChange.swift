@@ -10,6 +10,9 @@ package struct KeyChange: Record {
   package var entry: Row<KVEntry>?
   /// Whether the value of `entry` was removed.
   package var isPurged = false
+  /// When that happened, and by which token. Unset for a version that is older than the history.
+  package var purgeTime = Timestamp()
+  package var purgerID = ""
   /// Unset for a version that is older than the history.
   package var time = Timestamp()
   package var accessorID = ""
@@ -31,6 +34,8 @@ package struct KeyChange: Record {
     $0.field("Key", \.key)
     $0.field("Entry", \.entry, .omitEmptyOnWire)
     $0.field("Purged", \.isPurged, .omitEmptyOnWire)
+    $0.field("PurgeTime", \.purgeTime, .omitEmptyOnWire)
+    $0.field("PurgedBy", \.purgerID, .omitEmptyOnWire)
     $0.field("Time", \.time)
     $0.field("AccessorID", \.accessorID, .omitEmptyOnWire)
     $0.field("Cause", \.cause, .omitEmptyOnWire)
@@ -57,7 +62,7 @@ package struct KeptChange: Record {
   /// The same without its values.
   ///
   /// - Parameter current: the key as it is now. That version is kept.
-  func purged(except current: Row<KVEntry>?) -> KeptChange {
+  func purged(except current: Row<KVEntry>?, at time: Timestamp, by accessorID: String) -> KeptChange {
     func emptied(_ row: Row<KVEntry>) -> Row<KVEntry> {
       var entry = row.value
       entry.value = Bytes()
@@ -66,9 +71,11 @@ package struct KeptChange: Record {
     var purged = self
     purged.previous = previous.map(emptied)
     purged.isPreviousPurged = previous != nil
-    if let entry = change.entry, entry != current {
+    if let entry = change.entry, entry != current, !change.isPurged {
       purged.change.entry = emptied(entry)
       purged.change.isPurged = true
+      purged.change.purgeTime = time
+      purged.change.purgerID = accessorID
     }
     return purged
   }

@@ -39,6 +39,17 @@ package struct KeyHistory: Sendable {
     return covering.min { $0.oldestIndex < $1.oldestIndex } ?? logs[0]
   }
 
+  func hasChange(of keys: KeySelection) -> Bool {
+    var found = false
+    for log in logs where !found {
+      log.forEachChange(of: keys, after: 0) { _ in
+        found = true
+        return false
+      }
+    }
+    return found
+  }
+
   /// A prefix with a new rule begins with what was kept of it so far.
   ///
   /// - Parameter rules: the first one is for all keys.
@@ -90,8 +101,8 @@ package struct KeyHistory: Sendable {
     }
   }
 
-  fileprivate mutating func purge(_ keys: KeySelection, current: (String) -> Row<KVEntry>?) {
-    for position in logs.indices { logs[position].replace(keys) { $0.purged(except: current($0.change.key)) } }
+  fileprivate mutating func purge(_ keys: KeySelection, _ emptied: (KeptChange) -> KeptChange) {
+    for position in logs.indices { logs[position].replace(keys, by: emptied) }
     purges += 1
   }
 }
@@ -149,6 +160,8 @@ extension StateTransaction {
   /// Removes all values of these keys from the history, except the current ones.
   mutating func purgeHistory(of keys: KeySelection) {
     let rows = tables.kv
-    tables.keyHistory.purge(keys) { rows[exact: $0] }
+    tables.keyHistory.purge(keys) { [time, author] in
+      $0.purged(except: rows[exact: $0.change.key], at: time, by: author.accessorID)
+    }
   }
 }

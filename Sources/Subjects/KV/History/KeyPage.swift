@@ -33,8 +33,15 @@ package struct HistoryRefusal: Record, Error {
     return Self(.gone, text, oldestIndex: log.oldestIndex)
   }
 
-  static func purged(_ key: String, at index: UInt64, _ log: ChangeLog) -> Self {
-    Self(.gone, "the value that \(key.goQuoted) had at index \(index) was purged", oldestIndex: log.oldestIndex)
+  static func purged(_ key: String, at index: UInt64, _ log: ChangeLog, isOneOfMany: Bool) -> Self {
+    let text = "the value that \(key.goQuoted) had at index \(index) was purged"
+    return Self(
+      .gone, text + (isOneOfMany ? "; add skip-purged to leave such keys out" : ""), oldestIndex: log.oldestIndex)
+  }
+
+  static func otherHistory(_ id: String, oldestIndex: UInt64) -> Self {
+    Self(
+      .gone, "the history \(id.goQuoted) has ended: this cluster was restored or built anew", oldestIndex: oldestIndex)
   }
 
   package static let schema = Schema<HistoryRefusal>("HistoryRefusal") {
@@ -57,6 +64,8 @@ package struct KeyPage: Record {
   /// The index up to which the changes are complete, or at which the keys were read.
   package var index: UInt64 = 0
   package var oldestIndex: UInt64 = 0
+  /// "" if the server knows of none.
+  package var historyID = ""
   package var hasMore = false
   /// Whether ACLs removed something.
   package var isFiltered = false
@@ -65,12 +74,20 @@ package struct KeyPage: Record {
   package init() {}
   init(_ refusal: HistoryRefusal) { self.refusal = refusal }
 
+  init(of log: ChangeLog, in state: StateSnapshot) {
+    oldestIndex = log.oldestIndex
+    historyID = state.historyID
+  }
+
+  func isOfAnotherHistory(than id: String) -> Bool { !id.isEmpty && !historyID.isEmpty && id != historyID }
+
   package static let schema = Schema<KeyPage>("KeyPage") {
     $0.field("Changes", \.changes)
     $0.field("Entries", \.entries)
     $0.field("Names", \.names)
     $0.field("Index", \.index)
     $0.field("OldestIndex", \.oldestIndex)
+    $0.field("History", \.historyID)
     $0.field("More", \.hasMore)
     $0.field("Filtered", \.isFiltered)
     $0.field("Refusal", \.refusal)

@@ -9,18 +9,22 @@ struct PastKeys {
   private(set) var changed = RadixTree<Row<KeptChange>>()
   let log: ChangeLog
   private let index: UInt64
+  private let isPrefix: Bool
 
   init(_ keys: KeySelection, at index: UInt64, in state: StateSnapshot) throws(HistoryRefusal) {
     log = state.tables.keyHistory.log(for: keys)
     rows = state.tables.kv.rows
     self.index = index
+    isPrefix = keys.isPrefix
     guard index <= state.keysIndex else {
       throw HistoryRefusal(
         .conflict, "index \(index) is newer than this server's keys, which are at \(state.keysIndex)")
     }
-    // A version of one key is known to have held since its own index, however long ago that was.
-    if index < log.oldestIndex, keys.isPrefix || (state.version(of: keys, at: index, log)?.index ?? .max) > index {
-      throw .tooOld(index, log)
+    if index < log.oldestIndex {
+      // A version of one key has held since its own index, however long ago that was, unless a restore has brought it back.
+      guard !keys.isPrefix, let since = state.version(of: keys, at: index, log)?.index,
+        since == index || (since < index && state.hasNoRestore(since: index))
+      else { throw .tooOld(index, log) }
     }
     // No node of the state has this owner, so the state stays as it is.
     let owner = TransactionID.next()
@@ -33,9 +37,11 @@ struct PastKeys {
     }
   }
 
+  func isPurged(_ key: String) -> Bool { changed.value(.exact(key))?.value.isPreviousPurged == true }
+
   /// - Throws: if the value that the key had is no longer known.
   func requireValue(of key: String) throws(HistoryRefusal) {
-    if changed.value(.exact(key))?.value.isPreviousPurged == true { throw .purged(key, at: index, log) }
+    if isPurged(key) { throw .purged(key, at: index, log, isOneOfMany: isPrefix) }
   }
 }
 

@@ -105,12 +105,6 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
     context.loop.execute { [context] in Establishment(peering, secret: secret, context, completion).begin() }
   }
 
-  func warnOfToken(forTerminated name: String) {
-    context.logger.warning(
-      "a token for a terminated peering does not work; delete the peering and generate another",
-      metadata: ["peer_name": "\(name)"])
-  }
-
   // MARK: Accepting streams
 
   /// Takes over a stream that a dialer has opened. May be called from any thread.

@@ -42,7 +42,11 @@ package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
       throw .invalid("cannot create peering with name: \(name.goQuoted); there is already an established peering")
     }
     if peering.state == .deleting { throw .invalid(PeeringError.beingDeleted(name: name).description) }
-    if peering.state == .terminated { manager.warnOfToken(forTerminated: name) }
+    if peering.state == .terminated {
+      throw .invalid(
+        "the peer \(name.goQuoted) has deleted this peering, so no token for it can work; run "
+          + "`consul peering delete -name=\(name)` here, and then generate the token")
+    }
     if peering.id.isEmpty {
       peering.id = Identifier.random()
       peering.name = name

@@ -32,6 +32,7 @@ struct Exporter {
   private var queue: ArraySlice<Resource> = []
   private var queued: Set<Resource> = []
   private var nonce: UInt32 = 0
+  private var usesFormerNumbers = false
 
   init(peer: String, datacenter: String) {
     self.peer = peer
@@ -52,6 +53,13 @@ struct Exporter {
 
   mutating func changed(_ resource: Resource) {
     if resources[resource] != nil, queued.insert(resource).inserted { queue.append(resource) }
+  }
+
+  /// A peer of Proconsul 0.3 knows named ports by other field numbers, and is recognised by how it refuses them.
+  mutating func refused(because reason: String) {
+    guard !usesFormerNumbers, reason.hasPrefix("it does not decode: mismatch(number: 1,") else { return }
+    usesFormerNumbers = true
+    for resource in Self.resources(of: names) { changed(resource) }
   }
 
   private mutating func add(_ resource: Resource) {
@@ -85,7 +93,9 @@ struct Exporter {
       let found = state.addressesForPeers(onlyAlive: true).map { $0.isEmpty ? nil : NameList(names: $0).protobuf() }
       return step(resource, .serverAddresses, found)
     case .service(let name):
-      let found = state.exportedInstances(of: name).map { Optional(InstanceList(instances: $0).protobuf()) }
+      let found = state.exportedInstances(of: name).map {
+        Optional(InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers))
+      }
       return step(resource, .service, found, id: name)
     case .proxies(let name):
       // A service that leaves the mesh is sent once without instances. So is every other one on a new stream, if the peer may
@@ -93,7 +103,7 @@ struct Exporter {
       let none: [UInt8]? = state.tables.peering(named: peer)?.peerRoots.isEmpty == false ? [] : nil
       let wasSent = resources[resource] != .some(nil)
       let found = state.exportedProxies(of: name, to: peer, datacenter: datacenter).map { proxies in
-        proxies.map { InstanceList(instances: $0).protobuf() } ?? (wasSent ? [] : none)
+        proxies.map { InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers) } ?? (wasSent ? [] : none)
       }
       return step(resource, .service, found, id: name + proxySuffix)
     }

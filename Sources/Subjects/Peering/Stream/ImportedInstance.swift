@@ -69,7 +69,8 @@ struct ImportedInstance: Equatable {
       check.node = node.node
       check.checkID = sent.checkID
       check.name = sent.name
-      check.status = (CheckStatus(rawValue: sent.status) ?? .critical).rawValue
+      check.status = sent.health.rawValue
+      if sent.isMaintenanceAtPeer { check.output = HealthCheck.maintenanceAtPeer }
       check.serviceID = service.id
       check.serviceName = service.service
       check.peerName = peer

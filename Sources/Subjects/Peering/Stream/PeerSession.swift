@@ -235,6 +235,7 @@ final class PeerSession: @unchecked Sendable {
     // The list is sent before it is subscribed to, so its acknowledgement may come first.
     if subscriptions.contains(type) || type == .serviceList && !request.nonce.isEmpty {
       guard let id = refusals.answered(request.nonce) else { return }
+      if let refusal = request.refusal { exporter.refused(because: refusal.message) }
       return note(id, .outgoing, refusal: request.refusal.map { "the peer says: \($0.message.excerpt)" })
     }
     guard request.nonce.isEmpty, request.refusal == nil else {

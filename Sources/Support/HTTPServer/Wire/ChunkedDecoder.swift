@@ -3,7 +3,7 @@ import Basics
 /// Decodes a chunked body (RFC 9112 section 7.1) incrementally. Extensions and trailers are skipped.
 struct ChunkedDecoder: Equatable {
   private enum Place: Equatable {
-    case size, extensions, sizeEnd, data(Int), dataEnd, dataLineFeed, trailerStart, trailer, trailerLineFeed,
+    case size, afterSize, extensions, sizeEnd, data(Int), dataEnd, dataLineFeed, trailerStart, trailer, trailerLineFeed,
       lastLineFeed
     case done
   }
@@ -44,8 +44,8 @@ struct ChunkedDecoder: Equatable {
   private mutating func step(_ byte: UInt8) throws(RequestError) {
     switch place {
     case .size: try sizeByte(byte)
-    case .extensions:
-      if byte == 0x0D { place = .sizeEnd } else if byte == 0x0A { throw .malformed("") }
+    case .afterSize: try byteAfterSize(byte)
+    case .extensions: if try endsLine(byte) { place = .sizeEnd }
     case .sizeEnd:
       try require(byte, 0x0A)
       place = size == 0 ? .trailerStart : .data(size)
@@ -57,8 +57,8 @@ struct ChunkedDecoder: Equatable {
       try require(byte, 0x0A)
       place = .size
       size = 0
-    case .trailerStart: place = byte == 0x0D ? .lastLineFeed : .trailer
-    case .trailer: if byte == 0x0D { place = .trailerLineFeed }
+    case .trailerStart: place = try endsLine(byte) ? .lastLineFeed : .trailer
+    case .trailer: if try endsLine(byte) { place = .trailerLineFeed }
     case .trailerLineFeed:
       try require(byte, 0x0A)
       place = .trailerStart
@@ -77,11 +77,22 @@ struct ChunkedDecoder: Equatable {
       return
     }
     guard digits > 0 else { throw .malformed("") }
+    try byteAfterSize(byte)
+  }
+
+  private mutating func byteAfterSize(_ byte: UInt8) throws(RequestError) {
     switch byte {
     case 0x0D: place = .sizeEnd
-    case UInt8(ascii: ";"), 0x20, 0x09: place = .extensions
+    case 0x20, 0x09: place = .afterSize
+    case UInt8(ascii: ";"): place = .extensions
     default: throw .malformed("")
     }
+  }
+
+  /// A bare line feed would end the line for some proxies, and not for us.
+  private func endsLine(_ byte: UInt8) throws(RequestError) -> Bool {
+    guard byte >= 0x20 || byte == 0x09 || byte == 0x0D else { throw .malformed("") }
+    return byte == 0x0D
   }
 
   private func require(_ byte: UInt8, _ wanted: UInt8) throws(RequestError) {

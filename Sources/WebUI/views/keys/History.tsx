@@ -24,6 +24,7 @@ interface Change extends Partial<StoredKey> {
   AccessorID?: string;
   Cause?: string;
   Purged?: boolean;
+  PurgedBy?: string;
 }
 
 const pageSize = 25;
@@ -34,11 +35,11 @@ const contentOf = (change?: Change) =>
 
 /** Shows what a rollback would change, and makes it only if the keys are still as they were at `seen`. */
 async function rollback({ name, isFolder }: Selection, index: number, seen: number): Promise<Plan> {
-  const recurse = isFolder ? "&recurse" : "";
+  const recurse = isFolder ? "&recurse&skip-purged" : "";
   const call: Call = {
     method: "PUT",
     path: `${keyPath(name, "kv-rollback")}?to=${index}${recurse}`,
-    cli: ["kv rollback", ...(isFolder ? ["-recurse"] : []), `-to=${index}`, ...names(name)],
+    cli: ["kv rollback", ...(isFolder ? ["-recurse", "-skip-purged"] : []), `-to=${index}`, ...names(name)],
   };
   const outcome = (await send<RollbackOutcome>({ ...call, path: `${call.path}&dry-run` })).value;
   const changed = new Set([...(outcome?.Restored ?? []), ...(outcome?.Deleted ?? [])]);
@@ -57,7 +58,7 @@ async function rollback({ name, isFolder }: Selection, index: number, seen: numb
   return {
     steps: changed.size ? [{ title: listed([...changed]), before, after, call: guarded }] : [],
     warnings: outcome?.Skipped.length
-      ? [`Keys with a session or a TTL stay as they are: ${listed(outcome.Skipped)}.`]
+      ? [`Keys with a session, a TTL or a purged value stay as they are: ${listed(outcome.Skipped)}.`]
       : [],
   };
 }
@@ -99,7 +100,12 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
                           )}
                         </strong>
                         <span className="muted">
-                          {dotted(author(change.AccessorID), causes[change.Cause ?? ""], `index ${change.Index}`)}
+                          {dotted(
+                            author(change.AccessorID),
+                            causes[change.Cause ?? ""],
+                            change.PurgedBy && `purged ${author(change.PurgedBy)}`,
+                            `index ${change.Index}`,
+                          )}
                         </span>
                       </div>
                       {isKnown ? (

@@ -172,7 +172,7 @@ struct NodeAnswersTests {
     #expect(
       try resolver.ask("alt.internal", .soa)
         == Answer(
-          [Answer.soa("example.test")], authority: ["alt.internal. 0 NS s1.node.dc1.alt.internal."],
+          [Answer.soa("alt.internal")], authority: ["alt.internal. 0 NS s1.node.dc1.alt.internal."],
           additional: ["s1.node.dc1.alt.internal. 0 A 127.0.0.1"]))
     #expect(
       try resolver.ask("1.2.0.192.in-addr.arpa", .ptr)?.answer

@@ -17,7 +17,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
   @Test func operationsAreReadWithoutRegardToCase() throws {
     let read = try body(
       """
-      [{"kv": {"verb": "cas", "KEY": "a", "Value": "eA==", "flags": 3, "Index": 7, "Session": "s", "Namespace": "n"}},
+      [{"kv": {"verb": "cas", "KEY": "a", "Value": "eA==", "flags": 3, "Index": 7, "Session": "s", "Namespace": "default"}},
        {"Node": {"Verb": "set", "Node": {"Node": "n", "Address": "192.0.2.1", "Partition": "default"}}},
        {"Service": {"Verb": "set", "Node": "n", "Service": {"ID": "w", "Service": "web", "ContentHash": "x",
          "Datacenter": "dc1", "Namespace": "default", "Weights": {"Passing": 0, "Warning": 0}}}},

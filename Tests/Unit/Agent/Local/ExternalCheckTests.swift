@@ -37,10 +37,12 @@ import Testing
   @Test func onlyNetworkChecksRunAndAPingThatIsNoLongerWantedGoes() {
     let checks = [
       check("tcp") { $0.tcp = "db:5432" }, check("script") { $0.scriptArgs = ["/bin/true"] }, check("by hand"),
-      check("service") { $0.osService = "sshd" }, check(ExternalCheck.pingID),
+      check("service") { $0.osService = "sshd" }, check("ttl") { $0.ttl = .seconds(5) }, check(ExternalCheck.pingID),
     ]
     let assigned = ExternalCheck.assigned(to: "a", among: ["a"], nodes: [node("DB", isPinged: false)], checks: checks)
-    #expect(assigned.checks.map(\.id.check) == ["tcp"])
+    #expect(assigned.checks.map(\.id.check) == ["tcp", "script", "service", "ttl"])
+    #expect(
+      assigned.checks.dropFirst().map(\.work) == [.unsupported(.script), .unsupported(.osService), .unsupported(.ttl)])
     #expect(assigned.obsolete.map(\.checkID) == [ExternalCheck.pingID])
   }
 

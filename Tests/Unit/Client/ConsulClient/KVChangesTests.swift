@@ -6,7 +6,8 @@ import Testing
 @Suite struct KVChangesTests {
   @Test func itResumesAtItsIndexAfterFailuresAndEmptyPagesAndEndsAtAGap() async throws {
     let responses = Mutex<[APIResponse]>([
-      .json("[]", index: 7), .json("No cluster leader", status: 500),
+      APIResponse(status: 200, headers: [("X-Consul-Index", "7"), ("X-Consul-History", "h")], body: Array("[]".utf8)),
+      .json("No cluster leader", status: 500),
       .json(
         #"[{"Index":9,"Operation":"set","Key":"a","Value":"eA=="},{"Index":9,"Operation":"delete","Key":"b"}]"#,
         index: 10),
@@ -20,6 +21,8 @@ import Testing
       for try await page in changes { received += page.elements }
     }
     #expect(received.map(\.key) == ["a", "b"] && received.map { $0.pair?.text } == ["x", nil])
-    #expect(transport.sent.map(\.path) == [0, 7, 7, 10].map { "/v1/kv-changes/?index=\($0)&wait=300000ms" })
+    #expect(
+      transport.sent.map(\.path)
+        == [0, 7, 7, 10].map { "/v1/kv-changes/?\($0 == 0 ? "" : "history=h&")index=\($0)&wait=300000ms" })
   }
 }

@@ -155,7 +155,7 @@ import Testing
     read([.keyRead("secret")]) { _ in KVKeys(prefix: "", separator: "") },
     write([.keyWrite("other")]) { _ in KVApply(.set, entry("other")) },
     write([.keyWritePrefix("oth")]) { _ in KVApply(.deleteTree, entry("oth")) },
-    read([.keyRead("secret")], .silent) { _ in KVListChanges(prefix: "", after: 0) },
+    read([.keyRead("secret")], .denied) { _ in KVListChanges(prefix: "secret", after: 0) },
     read([.keyRead("secret")], .denied) { _ in KVListVersions(KeySelection("secret", isPrefix: false)) },
     read([.keyRead("secret")], .denied) { _ in KVListPage(KeySelection("secret", isPrefix: false), at: nil) },
     write([.keyWrite("other")], failure: "a key with a TTL needs every server") { _ in

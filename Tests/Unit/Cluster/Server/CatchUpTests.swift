@@ -29,7 +29,7 @@ struct CatchUpTests {
   }
 
   private func run(_ catchUp: CatchUp, _ name: String) {
-    catchUp.run { [log] in log.done.withLock { $0.append(name) } }
+    catchUp.run { [log] _ in log.done.withLock { $0.append(name) } }
   }
 
   private func answer(_ question: Int, _ index: UInt64?) { log.questions.withLock { $0[question] }(index) }

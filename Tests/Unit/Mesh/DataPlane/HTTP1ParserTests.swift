@@ -40,7 +40,7 @@ import Testing
     ("\r\nGET /a HTTP/1.1\r\nHost: a\r\nX: \t1 \r\n\r\nGET http://a?b HTTP/1.1\r\nHost: a\r\n\r\n", "/a1 $/?b $"),
     ("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 02\r\n\r\nokGET /b HTTP/1.0\r\n\r\nGET /c", "/ ok$/b $"),
     (
-      "PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: Chunked\r\n\r\n1;a=b;c=\";\"\r\no\r\n01\r\nk\r\n0\r\nX: 1\r\n\r\n",
+      "PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: Chunked\r\n\r\n1 ; a = b;c=\";\"\r\no\r\n01\r\nk\r\n0\r\nX: 1\r\n\r\n",
       "/ ok1$"
     ),
     ("GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\nGET /b HTTP/1.0\r\n\r\n", "/ $/b $"),

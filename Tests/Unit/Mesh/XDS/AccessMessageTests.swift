@@ -250,14 +250,18 @@ import Testing
       try rule("deny", #""Exact": "a""#) == [
         "orRules": [
           "rules": [
-            header(["exact": "a"]), header(["prefix": "a,"]), header(["suffix": ",a"]), header(["contains": ",a,"]),
+            header(["exact": "a"]), header(["safeRegex": ["regex": #"(?:\C*,)?[ \t]*(?:a)[ \t]*(?:,\C*)?"#]]),
           ]
         ]
       ])
     let inverted: Dynamic = ["header": ["name": "x-role", "stringMatch": ["prefix": "a"], "invertMatch": true]]
     #expect(
       try rule("allow", #""Prefix": "a", "Invert": true"#) == [
-        "andRules": ["rules": [inverted, ["notRule": header(["contains": ",a"])]]]
+        "andRules": [
+          "rules": [
+            inverted, ["notRule": header(["safeRegex": ["regex": #"(?:\C*,)?[ \t]*(?:a)\C*[ \t]*(?:,\C*)?"#]])],
+          ]
+        ]
       ])
   }
 }

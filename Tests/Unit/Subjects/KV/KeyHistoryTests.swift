@@ -182,11 +182,71 @@ extension Row<KVEntry> {
     #expect(catalog.keys("a", at: 5).refusal?.kind == .conflict)
   }
 
+  @Test func aRestoredVersionIsNotTakenForThatOfALaterIndex() {
+    catalog.kv(.set, "k", "old")
+    catalog.kv(.set, "other")
+    let archive = RestoredState(tables: catalog.state.tables, lastIndex: 2, unknownField: nil)
+    catalog.kv(.set, "k", "new")
+    catalog.store.replace(
+      with: archive.restored(at: 5).adding {
+        $0.keyHistory = KeyHistory([], snapshotIndex: 5, rules: [RetentionRule()])
+      })
+    #expect(catalog.keys("k", isPrefix: false, at: 3).refusal?.kind == .gone)
+    #expect([1, 5].map { catalog.keys("k", isPrefix: false, at: $0).pairs } == [["k=old"], ["k=old"]])
+  }
+
+  @Test func aReaderOfAnotherHistoryIsToldOnceTheServerHasReachedItsIndex() throws {
+    catalog.apply(try #require(HistoryBeginning.missing(in: catalog.state).first))
+    catalog.kv(.set, "a")
+    func refusal(_ id: String, after index: UInt64) -> HistoryRefusal.Kind? {
+      var query = KVListChanges(prefix: "", after: index)
+      query.historyID = id
+      return query.evaluate(catalog.state).value.page.refusal?.kind
+    }
+    let own = catalog.changes(after: 0).historyID
+    #expect(own.count == 12 && HistoryBeginning.missing(in: catalog.state).isEmpty)
+    #expect(
+      [refusal(own, after: 1), refusal("", after: 1), refusal("other", after: 1), refusal("other", after: 9)] == [
+        nil, nil, .gone, nil,
+      ])
+    let restored = RestoredState(tables: catalog.state.tables, lastIndex: 2, unknownField: nil).restored(at: 3)
+    #expect(HistoryBeginning.missing(in: restored.snapshot).count == 1)
+  }
+
+  @Test func hiddenChangesNeitherFillAPageNorEndTheWait() throws {
+    for key in ["hidden", "shown", "hidden2", "hidden3"] { catalog.kv(.set, key) }
+    let reader = try RequestAuthorization("token", Allowing([.keyRead("shown")])).reader()
+    let first = KVListChanges(prefix: "", after: 0, count: 1).page(in: catalog.state, for: reader).value.page
+    #expect(first.lines == ["2 shown="] && !first.hasMore && first.index == 4)
+    #expect(KVListChanges(prefix: "hid", after: 0, count: 1).page(in: catalog.state, for: reader).index == 0)
+    #expect(
+      !KVListVersions(KeySelection("", isPrefix: true), count: 1).page(in: catalog.state, for: reader).value.page
+        .hasMore)
+  }
+
+  @Test func aKeyDoesNotExpireUnderItsHolder() {
+    catalog.register("n")
+    catalog.session("s")
+    catalog.kv(.lock, "lock", session: "s")
+    var request = KVSRequest(op: .set, entry: KVEntry())
+    request.dirEnt.key = "lock"
+    request.dirEnt.expirationTime = Timestamp(unixSeconds: 1)
+    catalog.apply(.kvs(request))
+    #expect(Array(catalog.state.keysToExpire).isEmpty)
+    catalog.deregister("n")
+    #expect(catalog.state.keysToExpire.map(\.value.key) == ["lock"])
+  }
+
   @Test func aPurgeRemovesEveryValueButTheCurrentOne() {
     catalog.keep(RetentionRule(), RetentionRule(prefix: "pass"))
     for value in ["secret", "new"] { catalog.kv(.set, "password", value) }
     for number in 0..<300 { catalog.kv(.set, "password-hint", String(number)) }
-    catalog.apply(Command(KVPurge(KeySelection("password", isPrefix: false))))
+    for token in ["write:first", "write:second"] {
+      var purge = KVPurge(KeySelection("password", isPrefix: false))
+      purge.token = token
+      catalog.apply(Command(purge))
+    }
+    #expect(catalog.changes(after: 0).changes.prefix(2).map(\.purgerID) == ["first", ""])
     #expect(catalog.changes(after: 0).lines.prefix(3) == ["1 password=?", "2 password=new", "3 password-hint=0"])
     #expect(catalog.keys("password", isPrefix: false, at: 1).refusal?.kind == .gone)
     let kept = catalog.state.tables.keyHistory.logs.flatMap(\.changes).flatMap(\.value.messagePack)
@@ -218,10 +278,11 @@ extension Row<KVEntry> {
   /// - Parameter meanwhile: runs between the preparation and the command.
   private func rollBack(
     _ name: String, to index: UInt64, unchangedSince: UInt64? = nil, allowing: Set<Permission>? = nil,
-    meanwhile: () -> Void = {}
+    skipsPurged: Bool = false, meanwhile: () -> Void = {}
   ) throws -> RollbackOutcome {
     var rollback = KVRollback(KeySelection(name, isPrefix: name.hasSuffix("/")), to: index)
     rollback.unchangedSince = unchangedSince
+    rollback.skipsPurged = skipsPurged
     var context = WriteContext(state: catalog.state, datacenter: "dc1", components: Components()) { _ in false }
     context.access = allowing.map { RequestAuthorization("token", Allowing($0)) }
     switch try rollback.transaction(context) {
@@ -275,6 +336,27 @@ extension Row<KVEntry> {
   @Test func aPurgedValueIsNotReplacedByAnEmptyOne() throws {
     catalog.apply(Command(KVPurge(KeySelection("f/deleted", isPrefix: false))))
     #expect(try rollBack("f/", to: 3).refusal?.kind == .gone)
+    let outcome = try rollBack("f/", to: 3, skipsPurged: true)
+    #expect(outcome.skipped == ["f/deleted"] && current == ["f/changed=1", "f/same=1"])
+  }
+
+  @Test(arguments: [
+    ("f/", KVOp.set, "f/same"), ("f/", .set, "f/other"), ("f/", .delete, "f/same"), ("f/", .deleteTree, "f"),
+    ("f/new", .delete, "f/new"),
+  ])
+  func theCallersIndexIsCheckedWhenTheRollbackIsApplied(_ name: String, _ operation: KVOp, _ key: String) throws {
+    let outcome = try rollBack(name, to: 3, unchangedSince: 6) { catalog.kv(operation, key, "3") }
+    #expect(outcome.refusal?.kind == .conflict)
+  }
+
+  @Test func oneKeyIsNeitherTakenFromItsSessionNorRevivedWithoutIt() throws {
+    catalog.register("n")
+    catalog.session("s", behavior: "delete")
+    catalog.kv(.lock, "leader", "me", session: "s")
+    let held = catalog.index
+    #expect(try rollBack("leader", to: 3).refusal?.text.contains("release the lock") == true)
+    catalog.deregister("n")
+    #expect(try rollBack("leader", to: held).refusal?.text.contains("write it again") == true)
   }
 
   @Test func everyChangedKeyNeedsPermissionAndHiddenOnesAreNotNamed() throws {

@@ -47,6 +47,36 @@ import Testing
     #expect(cluster.logged.isEmpty && link.status == nil && link.isReading)
   }
 
+  @Test func anInstanceInMaintenanceIsCriticalAndStoredOnce() throws {
+    defer { cluster.stop() }
+    let link = cluster.accept()
+    for _ in 1...2 { link.receive(.web { _, _, check in check.status = "maintenance" }) }
+    let instances = cluster.store.current.healthServiceNodes("web", peer: "west", connect: false).value
+    let check = try #require(instances.first?.checks.first?.value)
+    #expect(check.status == "critical" && check.isMaintenanceAtPeer && cluster.logged.count == 1)
+  }
+
+  @Test func aPeerOfRelease03GetsNamedPortsInItsOwnLayout() throws {
+    defer { cluster.stop() }
+    var request = RegisterRequest()
+    request.node = "n1"
+    request.address = "192.0.2.1"
+    request.service = try NodeService(
+      json: #"{"ID": "api", "Service": "api", "Ports": [{"Name": "a", "Port": 7}]}"#.utf8)
+    cluster.apply(Command(request))
+    cluster.export(["api"], to: "west")
+    let link = cluster.accept()
+    link.receive(PeerMessage(request: .init(typeURL: ResourceType.service.url)))
+    func sent() throws -> PeerMessage.Response {
+      try #require(link.sent.compactMap(\.response).last { $0.id == "api" })
+    }
+    #expect(try sent().resource?.content.bytes.contains([0x08, 7, 0x12, 1, 0x61]) == true)
+    let refusal = ResourceRefusal.unusable("it does not decode: mismatch(number: 1, offset: 40)")
+    link.receive(
+      PeerMessage(request: .init(nonce: try sent().nonce, typeURL: ResourceType.service.url, refusal: refusal)))
+    #expect(try sent().resource?.content.bytes.contains([0x10, 7, 0x0A, 1, 0x61]) == true)
+  }
+
   @Test func aRefusedServiceIsNoProblemOnceItIsNoLongerExported() {
     defer { cluster.stop() }
     let link = cluster.accept()

@@ -11,7 +11,7 @@ import Testing
     keys.verifies(try SignedToken(text))
   }
 
-  @Test(arguments: SignatureAlgorithm.allCases)
+  @Test(arguments: SignatureAlgorithm.allCases.filter { !$0.usesSharedSecret })
   func `A signature of every algorithm is recognised, and one of another key or content is not`(
     _ algorithm: SignatureAlgorithm
   ) throws {
@@ -35,6 +35,13 @@ import Testing
     let signed = try issuer.token(TestIssuer.claims())
     let unsigned = signed.split(separator: ".")[..<2].joined(separator: ".") + "."
     #expect(try !verifies(unsigned, keys))
+  }
+
+  @Test func `A shared secret in a key set counts only where that is allowed`() throws {
+    let json = Array(#"{"keys": [{"kty": "oct", "k": "\#(Base64URL.encode(Array(issuer.rsaPEM.utf8)))"}]}"#.utf8)
+    let token = try issuer.token(TestIssuer.claims(), algorithm: "HS256")
+    #expect(try verifies(token, KeySet(json: json, allowsSecrets: true)) && !verifies(token, KeySet(json: json)))
+    #expect(try !verifies(issuer.token(TestIssuer.claims()), KeySet(json: json, allowsSecrets: true)))
   }
 
   @Test func `A key is only used for its own algorithms`() throws {

@@ -13,7 +13,7 @@ rules:
   - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
   {{- end }}
-  - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch]}
+  - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*/status"], verbs: [patch]}
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]

@@ -1,15 +1,4 @@
-{{- /* The pods fill these. Those of the servers outlast the release, as their volumes do. */}}
-{{- if .Values.createSecrets }}
-{{- range list "ca-cert" "ca-key" "gossip-encryption-key" "bootstrap-acl-token" "server-acl-tokens" }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  {{- include "proconsul.metadata" (list $ .) | nindent 2 }}
-  annotations: {helm.sh/resource-policy: keep}
-{{- end }}
-{{- end }}
----
+{{- /* The controller fills it. The Secrets of the servers are not part of the release, so nothing that is done to it empties them. */}}
 apiVersion: v1
 kind: Secret
 metadata:

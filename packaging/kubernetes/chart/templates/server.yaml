@@ -46,7 +46,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [consul-ca-cert, consul-ca-key, consul-gossip-encryption-key, consul-bootstrap-acl-token, consul-server-acl-tokens]
-    verbs: [get, patch]
+    verbs: [get, patch{{ if .Values.createSecrets }}, create{{ end }}]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -134,6 +134,7 @@ spec:
             - server-companion
             - -node=$(POD_NAME)
             - -config-dir=/consul/secrets
+            - -data-dir=/consul/data
             - -datacenter={{ .Values.datacenter }}
             - -domain={{ .Values.domain }}
             - -acls={{ .Values.acls }}
@@ -149,6 +150,7 @@ spec:
           startupProbe: {httpGet: {path: /started, port: 8080}, periodSeconds: 1, failureThreshold: 3600}
           readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           volumeMounts:
+            - {name: data, mountPath: /consul/data}
             - {name: secrets, mountPath: /consul/secrets}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:

@@ -148,7 +148,9 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       return state.view.resumeIndex
     }
     guard let seen else { return }
-    let call = connection.call(SubscribeService.path, request(seen: seen), Responses(self, attempt: attempt))
+    let call = connection.call(
+      SubscribeService.path, request(seen: seen), metadata: SubscribeService.metadata, Responses(self, attempt: attempt)
+    )
     let isOver = state.withLock { state in
       guard state.attempt == attempt else { return true }
       switch state.phase {

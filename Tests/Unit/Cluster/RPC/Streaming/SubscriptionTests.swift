@@ -17,12 +17,14 @@ import Testing
 final class Told: GRPCResponses {
   private struct State {
     var events: [StreamEvent] = []
+    var bytes: [UInt8] = []
     var status: GRPCStatus?
     var waiting: [(condition: @Sendable ([StreamEvent]) -> Bool, continuation: CheckedContinuation<Void, Never>)] = []
   }
   private let state = Mutex(State())
 
   var events: [StreamEvent] { state.withLock { $0.events } }
+  var bytes: [UInt8] { state.withLock { $0.bytes } }
   var status: GRPCStatus? { state.withLock { $0.status } }
 
   /// In words: `+node/id@index`, `end@index`, `reset`.
@@ -41,7 +43,10 @@ final class Told: GRPCResponses {
 
   func received(_ message: ByteBuffer) {
     guard let event = try? StreamEvent(message) else { return }
-    change { $0.events.append(event) }
+    change {
+      $0.events.append(event)
+      $0.bytes += message.readableBytesView
+    }
   }
 
   func ended(_ status: GRPCStatus) { change { $0.status = status } }
@@ -86,7 +91,7 @@ extension TestServer {
 
   /// Subscribes to the health of a service.
   func subscribe(
-    _ service: String, _ change: (inout SubscribeRequest) -> Void = { _ in }
+    _ service: String, isFormer: Bool = false, _ change: (inout SubscribeRequest) -> Void = { _ in }
   ) async throws -> (Told, GRPCClientCall) {
     var request = SubscribeRequest()
     request.topic = StreamTopic.serviceHealth.rawValue
@@ -96,7 +101,9 @@ extension TestServer {
     change(&request)
     let (told, message) = (Told(), request.protobuf())
     let connection = try await connection()
-    let call = try await connection.loop.submit { connection.call(SubscribeService.path, message, told) }.get()
+    let call = try await connection.loop.submit {
+      connection.call(SubscribeService.path, message, metadata: isFormer ? [:] : SubscribeService.metadata, told)
+    }.get()
     return (told, call)
   }
 
@@ -135,6 +142,25 @@ extension TestServer {
     #expect(told.words.suffix(2) == ["+b/web crit", "-a/web "])
     let current = try await server.query(HealthServiceNodes(service: "web"))
     #expect(told.events.last?.index == current.index)
+    await server.stop()
+  }
+
+  @Test(arguments: [true, false]) func onlyASubscriberWithoutAUserAgentGetsThePortsOfRelease03(isFormer: Bool)
+    async throws
+  {
+    let server = try await TestServer(1, of: [isFormer ? "127.88.41.1" : "127.88.42.1"])
+    var request = RegisterRequest.instance("web", node: "a")
+    request.service?.port = 0
+    request.service?.ports = [ServicePort(name: "a", port: 7, isDefault: true)]
+    server.apply(Command(request))
+    let (told, _) = try await server.subscribe("web", isFormer: isFormer)
+    await told.wait(2)
+    #expect(told.bytes.contains(isFormer ? [0x10, 7, 0x0A, 1, 0x61] : [0x08, 7, 0x12, 1, 0x61]))
+    var query = HealthServiceNodes(service: "web")
+    for (name, count) in [("a", 1), ("b", 0)] {
+      query.portName = name
+      #expect(try await server.query(HealthServiceNodes(request: query.request)).value.count == count)
+    }
     await server.stop()
   }
 

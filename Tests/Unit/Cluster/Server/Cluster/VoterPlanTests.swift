@@ -84,9 +84,12 @@ import Testing
     ("a1:v a2 b1:v b2", "a1 a2 b1"), ("a1:v a2:r b1:v c1:v- c2:r", "a1 b1 c1"),
   ])
   func oneServerOfEachZoneVotesAndStandbysFillTheGaps(_ servers: String, voters: String) {
-    var datacenter = Datacenter(servers, zones: true)
-    datacenter.settle()
-    #expect(datacenter.voters == voters)
+    for minQuorum: UInt64 in [0, 6] {
+      var datacenter = Datacenter(servers, zones: true)
+      datacenter.configuration.minQuorum = minQuorum
+      datacenter.settle()
+      #expect(datacenter.voters == voters)
+    }
   }
 
   @Test func theRolesSayWhyAServerVotes() {

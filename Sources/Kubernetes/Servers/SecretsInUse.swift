@@ -1,0 +1,29 @@
+import ConsulClient
+import Model
+
+/// A file on the server's volume that lists the Secrets which its data depends on. A new value for one of these would cut the
+/// server off from its cluster or its operators, while one that is not listed belongs to a feature that is being turned on.
+struct SecretsInUse: Sendable {
+  /// "" if the companion does not see the volume.
+  let dataFolder: String
+
+  private var path: String { dataFolder + "/secrets-in-use" }
+
+  /// Data from before the list existed may depend on any of them.
+  func contains(_ name: String) -> Bool {
+    if dataFolder.isEmpty { return false }
+    if let list = try? FileReader.readTrimmed(path) { return list.split(separator: "\n").contains { $0 == name } }
+    return (try? FileReader.list(dataFolder + "/raft"))?.isEmpty == false
+  }
+
+  func requireUnused(_ name: String) throws(ObjectProblem) {
+    guard contains(name) else { return }
+    throw ObjectProblem(
+      "the Secret \(name) is missing or empty, but this server's data depends on it. Restore it; or, to get a new value, run "
+        + "`truncate -s 0 \(path)` in the companion of every server")
+  }
+
+  func record(_ names: [String], with write: ServerCompanion.FileWriter) throws {
+    if !dataFolder.isEmpty { try write(Secret(names.map { $0 + "\n" }.joined()), path) }
+  }
+}
