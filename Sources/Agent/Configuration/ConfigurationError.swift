@@ -27,9 +27,7 @@ package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvert
           "invalid config key \($0)"
             + (EnterpriseMesh.refusal(ofField: $0).map { ": \($0)" } ?? SettingTable.root.suggestion(for: $0))
         })
-    case .wrongTypes(let messages):
-      "\(messages.count) error(s) decoding:\n\n" + messages.map { "* \($0)" }.joined(separator: "\n")
-    case .invalidValues(let messages): Self.list(messages)
+    case .wrongTypes(let messages), .invalidValues(let messages): Self.list(messages)
     case .invalid(let message): message
     case .cannotRead(let path, let reason): "config: Open failed on \(path). \(reason)"
     case .unknownExtension(let path):

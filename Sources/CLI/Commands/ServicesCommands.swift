@@ -75,6 +75,7 @@ enum ServicesCommands {
         let name = definition["Name"]?.string ?? ""
         try await explaining("Error registering service \"\(name)\"") { try await agent.register(service: definition) }
         invocation.console.out("Registered service: \(name)")
+        CheckAddresses.warnings(in: definition).forEach(invocation.console.warn)
       }
       return 0
     }

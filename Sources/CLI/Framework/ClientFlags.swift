@@ -129,6 +129,9 @@ extension Invocation {
 
   /// The same for text (JSON, rules, a certificate), converted to UTF-8 (see `TextFile`).
   func text(of argument: String) throws(FileError) -> [UInt8] {
+    if argument != "-", !argument.hasPrefix("@"), let warning = Advice.fileName(givenAsText: argument) {
+      console.warn(warning)
+    }
     let name = argument == "-" ? "/dev/stdin" : argument.hasPrefix("@") ? String(argument.dropFirst()) : "the argument"
     return try FileReader.text(data(of: argument), name: name)
   }

@@ -22,8 +22,19 @@ struct Command: Sendable {
       console.out(Help.page(of: self))
       return 0
     }
+    var advice = Advice(environment: environment.all)
+    func report(_ message: String) {
+      console.err(message)
+      if let remedy = advice.after(message) { console.err(remedy) }
+    }
     do {
       let (values, arguments) = try FlagParser.parse(words, flags: clientFlags + flags)
+      advice.flags = values.names
+      if !startsProgram, !words.contains("--"),
+        let warning = Advice.misplacedFlag(among: arguments, flags: clientFlags + flags)
+      {
+        console.warn(warning)
+      }
       return try await run(
         Invocation(values: values, arguments: arguments, environment: environment, console: console))
     } catch FlagError.helpRequested {
@@ -34,13 +45,13 @@ struct Command: Sendable {
       console.err(Help.advice(after: error, in: self))
     } catch let failure as CommandFailure {
       if failure.helpOnOutput { console.out(Help.page(of: self)) }
-      console.err(failure.text)
+      report(failure.text)
       if failure.showsHelp { console.err("\n" + Help.page(of: self)) }
       return failure.code
     } catch is CancellationError {
       return 1
     } catch {
-      console.err(describe(error))
+      report(describe(error))
     }
     return 1
   }

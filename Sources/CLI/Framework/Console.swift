@@ -31,6 +31,9 @@ struct Console: Sendable {
   /// Writes the text and a line break to standard error.
   func err(_ text: String) { writeText(text, to: .err) }
 
+  /// For something that works, but hardly as it was meant.
+  func warn(_ text: String) { err("[WARN] " + text) }
+
   private func writeText(_ text: String, to stream: Stream) {
     write(stream, (text.printable(lineBreaks: true, tabs: true) + "\n").wireBytes)
   }

@@ -48,6 +48,8 @@ struct FlagValues: Sendable {
     set { given[flag.name] = newValue }
   }
 
+  var names: Set<String> { Set(given.keys) }
+
   /// Whether the flag was given.
   func has<Value>(_ flag: Flag<Value>) -> Bool {
     given[flag.name] != nil

@@ -32,7 +32,7 @@ final class HiddenResults: Sendable {
   }
 
   private func tell(_ text: String) {
-    if !wasTold.withLock({ exchange(&$0, with: true) }) { console.err("[WARN] " + text) }
+    if !wasTold.withLock({ exchange(&$0, with: true) }) { console.warn(text) }
   }
 
   /// What a token must be able to read in order to see a whole list. The name is "" for all.

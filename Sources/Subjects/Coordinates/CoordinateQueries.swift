@@ -1,4 +1,5 @@
 import Model
+import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
@@ -25,6 +26,8 @@ package struct CoordinateNode: LocalNodeQuery {
   package init(node: String) { self.node = node }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<NodeCoordinate>]> { state.coordinates(node: node) }
+
+  package func permission(_ reader: Reader) -> Permission? { .nodeRead(node) }
 
   package typealias Response = IndexedCoordinates
 }

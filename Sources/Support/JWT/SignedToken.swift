@@ -20,15 +20,15 @@ package struct SignedToken: Sendable {
     guard bytes.count <= Self.sizeLimit else { throw .tooLarge(what: "token", limit: Self.sizeLimit) }
     let parts = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard parts.count == 3 else {
-      throw .malformedToken("go-jose/go-jose: compact JWS format must have three parts")
+      throw .malformedToken("compact JWS format must have three parts")
     }
     let header = try Self.object(parts[0], "header")
     guard let name = header["alg"]?.string else {
-      throw .malformedToken("go-jose/go-jose: header names no algorithm")
+      throw .malformedToken("header names no algorithm")
     }
     // Critical extensions are not supported (RFC 7515, section 4.1.11).
     guard header["crit"] == nil else {
-      throw .malformedToken("go-jose/go-jose: unsupported critical header")
+      throw .malformedToken("unsupported critical header")
     }
     algorithmName = name
     algorithm = SignatureAlgorithm(rawValue: name)
@@ -36,7 +36,7 @@ package struct SignedToken: Sendable {
     let payload = try Self.object(parts[1], "payload")
     claims = try Claims(payload)
     guard let signature = Base64URL.decode(parts[2]) else {
-      throw .malformedToken("go-jose/go-jose: signature is not base64")
+      throw .malformedToken("signature is not base64")
     }
     self.signature = signature
     message = Array(bytes[..<parts[1].endIndex])
@@ -44,14 +44,14 @@ package struct SignedToken: Sendable {
 
   private static func object(_ part: ArraySlice<UInt8>, _ what: String) throws(JWTError) -> DynamicObject {
     guard let json = Base64URL.decode(part) else {
-      throw .malformedToken("go-jose/go-jose: \(what) is not base64")
+      throw .malformedToken("\(what) is not base64")
     }
     do throws(JSONError) {
       if case .object(let members) = try Dynamic(json: json) { return members }
     } catch {
-      throw .malformedToken("go-jose/go-jose: \(what): \(error)")
+      throw .malformedToken("\(what): \(error)")
     }
-    throw .malformedToken("go-jose/go-jose: \(what) is not an object")
+    throw .malformedToken("\(what) is not an object")
   }
 
   func isSigned(by key: VerificationKey) -> Bool {

@@ -3,11 +3,15 @@ import { HealthCheck } from "./schema";
 
 const severity: Record<Health, number> = { passing: 0, maintenance: 1, warning: 2, critical: 3 };
 
-/** The worst first, and otherwise as they were. */
-export function worstFirst<Item>(items: Item[], health: (item: Item) => Health): Item[] {
+/** The worst first; among equals those with the greater `share` in that state, and otherwise as they were. */
+export function worstFirst<Item>(
+  items: Item[],
+  health: (item: Item) => Health,
+  share?: (item: Item) => number,
+): Item[] {
   return items
-    .map((item) => ({ item, rank: severity[health(item)] }))
-    .sort((a, b) => b.rank - a.rank)
+    .map((item) => ({ item, rank: severity[health(item)], share: share?.(item) ?? 0 }))
+    .sort((a, b) => b.rank - a.rank || b.share - a.share)
     .map(({ item }) => item);
 }
 
@@ -33,5 +37,7 @@ export const countedHealth = (service: ServiceSummary): Health =>
 export function reason(check?: HealthCheck): string {
   if (!check) return "";
   const silence = check.Type === "ttl" ? "has not reported yet" : "gives no reason";
-  return (check.Output || check.Notes || `${check.Name} ${silence}`).slice(0, 300);
+  const text = (check.Output || check.Notes || `${check.Name} ${silence}`).slice(0, 300);
+  // A row cuts off the end, which is where a failed connection has its cause.
+  return text.replace(/^((?:\w+ "[^"]+"|dial \w+ \S+)): (?:.*: )?(.+)$/, "$2: $1");
 }

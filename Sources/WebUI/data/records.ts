@@ -22,6 +22,9 @@ export const instanceIdentity = ({ Node, Service }: Instance): string => `${Node
 /** A service with its checks counted, as topologies and gateways list it. */
 export type ServiceSummary = Omit<UIServiceListing, "ConnectedWithProxy" | "ConnectedWithGateway">;
 
+export const isInMesh = (service: UIServiceListing): boolean =>
+  service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
+
 /** What tokens and roles get their rights from. */
 export type Grants = Partial<
   Pick<ACLToken, "Policies" | "Roles" | "ServiceIdentities" | "NodeIdentities" | "TemplatedPolicies">

@@ -410,6 +410,7 @@ export interface InstanceMatch {
   ID: string;
   Service: string;
   Address: string;
+  PeerName?: string;
   Labels: string[];
 }
 
@@ -827,6 +828,7 @@ export interface TransparentProxyConfig {
 
 export interface UIGatewayConfig {
   AssociatedServiceCount?: number;
+  Addresses?: string[];
 }
 
 export interface UINeighbor {

@@ -52,10 +52,11 @@ const instances: Source<InstanceMatch> = {
   path: (search) => url`/v1/internal/ui/instances?stale&search=${search}`,
   describe: (one) => ({
     name: one.ID,
-    detail: dotted(one.Address, `on ${one.Node}`, ...one.Labels),
+    detail: dotted(one.Address, one.PeerName ? `from peer ${one.PeerName}` : `on ${one.Node}`, ...one.Labels),
     hidden: one.Service,
   }),
-  page: ({ Service, Node, ID }) => instancePage(Service, Node, ID),
+  page: ({ Service, Node, ID, PeerName }) =>
+    PeerName ? page("peers", PeerName, Service) : instancePage(Service, Node, ID),
 };
 const keys: Source<string> = {
   noun: "key",

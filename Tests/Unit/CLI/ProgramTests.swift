@@ -234,7 +234,7 @@ struct ProgramTests {
       let code = await CommandLineInterface.run(
         arguments: words, environment: Environment(environment), console: captured.console)
       #expect(code == 1)
-      #expect(captured.err == text + cause + "\n")
+      #expect(captured.err.hasPrefix(text + cause + "\nNo agent answers at the address from CONSUL_HTTP_ADDR."))
     }
   }
 

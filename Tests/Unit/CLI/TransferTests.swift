@@ -24,12 +24,12 @@ struct TransferTests {
     arguments: [
       (
         #"[{"key":"good","value":"eA=="},{"key":"a","value":5432}]"#,
-        "Cannot unmarshal data: json: cannot unmarshal number into Go struct field Entry.value of type string in entry 1 "
+        "Cannot unmarshal data: 'Entry.value' must be text, not a number in entry 1 "
           + #"(key "a")"#
       ),
       (
         #"[{"Key":"a","flags":"1","value":"eA=="}]"#,
-        "Cannot unmarshal data: json: cannot unmarshal string into Go struct field Entry.flags of type uint64 in entry 0 "
+        "Cannot unmarshal data: 'Entry.flags' must be a whole number from 0, not text in entry 0 "
           + #"(key "a")"#
       ),
       (

@@ -110,3 +110,22 @@ def test_a_peering_from_its_token_to_its_deletion(binary, tmp_path):
         refused = west.clients[0].cli("peering", "generate-token", "-name=east", check=False)
         assert "peering delete -name=east" in refused.stderr
         wait_until("the record to go", lambda: json.loads(east.clients[0].cli("peering", "list", "-format=json").stdout) == [])
+
+
+def test_what_selects_data_is_honoured_or_refused(binary, tmp_path):
+    with peered(binary, tmp_path, servers=1) as (east, west, _):
+        client = west.clients[0]
+        east.clients[0].put("/v1/catalog/register", {
+            "Node": "n1", "Address": "192.0.2.1", "Service": {"Service": "web"}, "Check": {"CheckID": "c", "ServiceID": "web", "Status": "passing"}})
+        wait_for_addresses(west, 1)
+        assert list(client.get("/v1/catalog/services?peer=east")) == ["web"]
+        for path in "catalog/nodes", "health/checks/web", "health/state/any", "health/node/n1", "internal/ui/nodes":
+            assert [row["Node"] for row in client.get(f"/v1/{path}?peer=east")] == ["n1"], path
+            assert client.get(f"/v1/{path}?peer=nobody") == [], path
+        assert list(client.get("/v1/catalog/node/n1?peer=east")["Services"]) == ["web"]
+        for method, path, body in [
+            ("GET", "/v1/kv-changes/?filter=Key==a", None), ("GET", "/v1/health/service/web?sameness-group=all", None),
+            ("GET", "/v1/kv/a?peer=east", None), ("PUT", "/v1/session/create", {"Namespace": "x"}),
+            ("PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": "a", "Namespace": "x"}}]),
+        ]:
+            assert client.request(method, path, body).status == 400, path

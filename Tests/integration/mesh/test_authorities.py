@@ -135,15 +135,15 @@ def test_traffic_goes_on_while_vault_comes_is_sealed_and_goes(binary, tmp_path, 
             assert len(vault.call("LIST", "dc1/keys")["data"]["keys"]) == 1
 
             vault.seal()
+            finding = diagnosis(agent)
             response = ask_for_leaf(agent)
             assert response.status == 500 and "is sealed" in response.text
-            finding = diagnosis(agent)
             assert finding["Status"] == "critical" and "is sealed" in finding["Finding"] and "vault operator unseal" in finding["Remedy"]
             assert mesh.leaf("web") == leaf
             traffic.wait_for_more(10)
             vault.unseal()
-            assert is_trusted(agent, new_leaf(agent), root)
             assert diagnosis(agent)["Status"] == "passing"
+            assert is_trusted(agent, new_leaf(agent), root)
 
             assert "sudo on root/root/sign-self-issued" in refusal(agent, BUILT_IN)
             vault.allow("mesh", "dc1", "root", cross_signs=True)

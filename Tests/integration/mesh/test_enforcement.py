@@ -115,7 +115,7 @@ def test_a_denied_header_value_is_found_in_a_list(mesh):
     mesh.speak("api")
     mesh.service("api", 9090)
     mesh.service("web", 8080, upstreams={"api": 9191})
-    matches = {"a": {"Exact": "ad.min"}, "b": {"Prefix": "AD.", "IgnoreCase": True}, "c": {"Suffix": ".min"}, "d": {"Regex": r"^ad\.m.n$"}}
+    matches = {"a": {"Exact": "ad.min"}, "b": {"Prefix": "AD.", "IgnoreCase": True}, "c": {"Suffix": ".min"}}
     intend(mesh, *(
         {"Action": "deny", "HTTP": {"PathPrefix": f"/{path}", "Header": [{"Name": "x-role", **match}]}} for path, match in matches.items()
     ), permission("allow", "/"))

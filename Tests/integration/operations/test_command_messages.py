@@ -81,3 +81,48 @@ def test_completion_knows_services_and_keys(agent):
     assert complete("consul catalog nodes -service=we") == ["-service=web"]
     assert complete("consul catalog nodes -service=we", "consul", "we", "=") == ["web"]
     assert complete("consul kv get -http-addr=127.0.0.1:1 a") == []
+
+
+def test_a_slip_that_succeeds_gets_a_warning(agent):
+    check = agent.write("check.hcl", 'service { name = "a" check { http = "127.0.0.1:80/health" interval = "1s" } }')
+    entry = agent.write("entry.hcl", 'Kind = "service-intentions" Name = "worker" Sources = [{ Name = "wbe", Action = "allow" }]')
+    base = agent.write("base.hcl", 'data_dir = "/tmp/unused" bind_addr = "127.0.0.1"')
+    for command, warning in {
+        "kv put app/y -token=secret": "-token is taken as an argument", "members -wan x -detailed": "-detailed is taken as an argument",
+        "kv delete app/": "add -recurse", "kv delete app/db": "keys below app/db/ are still there",
+        "services export -name=web -consumer-peers=nope": 'no peering "nope"', "intention create worker wbe": 'did you mean "web"?',
+        f"config write {entry}": 'did you mean "web"?',
+        f"services register {check}": "begin its URL with http://", f"validate {base} {check}": "begin its URL with http://",
+    }.items():
+        errors = agent.cli(*command.split()).stderr
+        assert warning in errors and "secret" not in errors, (command, errors)
+    for command in "kv put -- app/y -token=secret", "kv put app/y -5", "kv delete app/y", "intention create * web":
+        assert agent.cli(*command.split()).stderr == "", command
+
+
+def test_an_error_says_what_to_type(agent):
+    wrong = agent.write("wrong.hcl", 'retry_join = "x"\nchecks = [\n{ ttl = "1s" },\n{ name = "a"\ninterval = 10 }]')
+    entry = agent.write("entry.hcl", 'Kind = "service-resolver"\nName = "a"\nconnect_timeout = "x"')
+    for command, token, advice in [
+        ("members -http-addr=127.0.0.1:1", ROOT, "No agent answers at the address from -http-addr"),
+        ("kv get a", "unknown", "comes from CONSUL_HTTP_TOKEN"), ("kv get a", ROOT + "\r", "CONSUL_HTTP_TOKEN ends in a carriage return"),
+        ("kv put a b", "", "No token was given"), ("kv get a -detailed", ROOT, "Put flags before the arguments"),
+        ("acl policy create -name=p -rules acl.hcl", ROOT, "write @acl.hcl"), ("kv import kv.json", ROOT, "write @kv.json"),
+        ("kv get -datacenter=dc9 a", ROOT, "consul catalog datacenters"),
+        (f"validate {wrong}", ROOT, """'retry_join' (line 1) must be a list, not "x": write ["x"]"""),
+        (f"validate {wrong}", ROOT, """(line 5) must be a duration, not 10: write it with a unit, such as "10s\""""),
+        (f"config write {entry}", ROOT, "(line 3)"), (f"snapshot restore {entry}", ROOT, "not an archive"),
+        ("acl token update -accessor-id=0 -policy-name=a -append-policy-name=b", ROOT, "pass only one of them"),
+    ]:
+        result = agent.cli(*command.split(), token=token, check=False)
+        assert result.returncode and advice in result.stderr, (command, result.stderr)
+
+
+def test_what_consul_refuses_or_stores_once(agent):
+    for path in "/v1/internal/ui/catalog-overview", f"/v1/coordinate/node/{agent.name}":
+        assert agent.request("GET", path, token="").status == 403, path
+    twice = [{"TemplateName": "builtin/dns", "Datacenters": [name]} for name in ("dc1", "dc2", "dc1")]
+    stored = agent.put("/v1/acl/token", {"TemplatedPolicies": twice})["TemplatedPolicies"]
+    assert [policy["Datacenters"] for policy in stored] == [["dc1", "dc2"]]
+    for path, knows_leader in ("service/web?cached", "false"), ("connect/web?cached", "false"), ("service/web?cached&near=_agent", "true"):
+        assert agent.request("GET", f"/v1/health/{path}").headers["X-Consul-KnownLeader"] == knows_leader, path

@@ -118,3 +118,13 @@ def test_a_watch_that_is_removed_ends_its_children(binary, tmp_path):
         watching.write_config()
         watching.cli("reload")
         family.wait_for_end()
+
+
+@pytest.mark.parametrize(("main_process", "status"), [("$$", 0), ("1", 1)])
+def test_a_server_that_any_unit_of_systemd_stops_has_not_failed(binary, tmp_path, main_process, status):
+    command = f"SYSTEMD_EXEC_PID={main_process} exec {binary} agent -server -bootstrap -data-dir={tmp_path} -bind=127.0.9.1 -client=127.0.9.1"
+    with subprocess.Popen(["sh", "-c", command], stdout=subprocess.PIPE, text=True) as server:
+        next(line for line in server.stdout if "Synced node info" in line)
+        server.terminate()
+        server.communicate()
+    assert server.returncode == status

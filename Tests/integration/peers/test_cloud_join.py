@@ -487,7 +487,7 @@ def test_programs_that_misbehave_do_not_hold_up_the_agent(binary, tmp_path, mock
 @pytest.mark.parametrize(("entries", "reason"), [
     (["provider=linode api_token=hush"], 'the provider linode is not supported: choose aws, azure, digitalocean, gce, hcloud, k8s or srv, or write "exec='),
     (["127.28.2.1", "provider=azure secret_access_key='hush=='"], "retry_join[1]: the value of pair 2"),
-    ([["provider=aws secret_access_key=hush"]], "'retry_join[0]' expected type 'string'"),
+    ([["provider=aws secret_access_key=hush"]], "'retry_join[0]' (line 1) must be text"),
 ])
 def test_invalid_queries_are_refused(binary, tmp_path, mock, entries, reason):
     file = tmp_path / "agent.json"

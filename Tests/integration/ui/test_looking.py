@@ -78,12 +78,12 @@ def test_changes_appear_but_rows_stay_put_under_the_pointer(browser, dc):
     browser.sees("out of memory")
     browser.sees("passing → failing")
     browser.open("services", "out of memory")
-    second = browser.page.locator(".row").nth(1)
-    second.hover()
+    first = browser.page.locator(".row").first
+    first.hover()
     dc.instance("redis")
-    expect(second).to_contain_text(re.compile("redis.*1 instance"))
+    expect(first).to_contain_text(re.compile("redis.*1 instance"))
     browser.page.mouse.move(0, 0)
-    expect(second).to_contain_text("search")
+    expect(first).to_contain_text("payments")
 
 
 def test_the_keyboard_navigates_and_searches(browser):
@@ -106,6 +106,23 @@ def test_the_topology_shows_figures_and_leads_to_a_denial(browser):
     browser.open("services/api/topology", "120/s · 0.5% errors")
     browser.press("✕ denied")
     browser.sees("reports → api", ".detail")
+
+
+def test_calls_that_cannot_arrive_are_marked(browser, dc):
+    dc.instance("api", tags=["v1"], upstreams=["postgres"])
+    for path in "services/api/topology", "mesh":
+        browser.open(path, "✕ no sidecar")
+    browser.open("services/api/routing", "subset v2 is empty")
+    expect(browser.page.locator(".graph g.broken")).to_have_count(1)
+    dc.instance("api", 3, tags=["v1"], upstreams=[], version="v2")
+    browser.misses("is empty")
+
+
+def test_the_list_of_services_begins_with_the_worst_and_its_cause_and_finds_addresses(browser, dc):
+    dc.instance("redis", status="critical", output='Get "http://192.0.2.1/": dial tcp 192.0.2.1:80: connect: no route to host')
+    browser.open("services", 'no route to host: Get "http')
+    expect(browser.page.locator(".row").first).to_contain_text("redis")
+    browser.open("services?filter=192.0.2.3", "5 found")
 
 
 def test_the_metrics_proxy_passes_on_only_queries_and_no_token(browser, dc):
@@ -199,6 +216,8 @@ def test_a_peering_is_established_and_shows_its_imports_and_its_problem(browser,
         browser.sees("active")
         browser.sees("ledger")
         browser.pictures("peering")
+        browser.open("services?filter=192.0.2.77", "from peer east")
+        browser.open("search?filter=192.0.2.77", "from peer east")
         browser.open("peers/east", "active")
         browser.page.get_by_text("ledger", exact=True).click()
         browser.sees("192.0.2.77:80")

@@ -16,7 +16,7 @@ struct CheckURL: Sendable, Equatable {
       throw NetworkFailure("parse \"\(text)\": net/url: invalid control character in URL")
     }
     guard let colon = text.firstIndex(of: ":"), text[colon...].hasPrefix("://") else {
-      throw NetworkFailure("unsupported protocol scheme \"\"")
+      throw NetworkFailure("unsupported protocol scheme \"\"; begin the URL with http:// or https://")
     }
     let scheme = text[..<colon].lowercased()
     guard scheme == "http" || scheme == "https" else {

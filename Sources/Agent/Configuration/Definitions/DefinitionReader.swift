@@ -57,7 +57,7 @@ struct DefinitionReader {
 
   /// A service's `connect { … }` block, including managed proxies, which the record has no field for.
   private mutating func connect(_ value: Dynamic, _ path: String) {
-    guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
+    guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
     for (key, value) in block {
       if Self.matches(key, "proxy") {
         managedProxy(value, "\(path).\(key)")
@@ -68,17 +68,19 @@ struct DefinitionReader {
   }
 
   private mutating func managedProxy(_ value: Dynamic, _ path: String) {
-    guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
+    guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
     for (key, value) in block {
       let inner = "\(path).\(key)"
       if Self.matches(key, "command") {
         strings(value, inner)
       } else if Self.matches(key, "exec_mode") {
-        if value.string == nil { mismatches.append(Self.mismatch(inner, value, expected: "string")) }
+        if value.string == nil { mismatches.append(ExpectedValue.text.mismatch(inner, value)) }
       } else if Self.matches(key, "upstreams") {
         records(value, Upstream.schema.fields, inner)
       } else if Self.matches(key, "config") {
-        guard let config = value.singleObject else { return mismatches.append(Self.notAMap(inner, value)) }
+        guard let config = value.singleObject else {
+          return mismatches.append(ExpectedValue.block.mismatch(inner, value))
+        }
         if let upstreams = config["upstreams"] { records(upstreams, Upstream.schema.fields, "\(inner).upstreams") }
       } else {
         unknown.append(inner)
@@ -91,17 +93,17 @@ struct DefinitionReader {
   private mutating func value(_ value: Dynamic, _ field: Field, _ path: String) {
     switch field.shape {
     case .record(let fields):
-      guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
+      guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
       members(block, fields, path, isService: field.name == "SidecarService")
     case .records(let fields): records(value, fields, path)
     case .recordMap(let fields):
-      guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
+      guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
       for (key, value) in block { records(value, fields, "\(path)[\(key)]", allowsList: false) }
     case .strings: strings(value, path)
     case .map:
-      guard let block = value.singleObject else { return mismatches.append(Self.notAMap(path, value)) }
+      guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
       for (key, value) in block where value.string == nil {
-        mismatches.append(Self.mismatch("\(path)[\(key)]", value, expected: "string"))
+        mismatches.append(ExpectedValue.text.mismatch("\(path)[\(key)]", value))
       }
     case .string, .int, .uint, .double, .bool: scalar(value, field, path)
     case .dynamic, .lists, .hidden: break
@@ -113,7 +115,7 @@ struct DefinitionReader {
     for (index, element) in elements.enumerated() {
       let place = elements.count == 1 && value.array == nil ? path : "\(path)[\(index)]"
       guard let block = element.singleObject else {
-        mismatches.append(Self.notAMap(place, element))
+        mismatches.append(ExpectedValue.block.mismatch(place, element))
         continue
       }
       members(block, fields, place)
@@ -122,10 +124,10 @@ struct DefinitionReader {
 
   private mutating func strings(_ value: Dynamic, _ path: String) {
     guard let elements = value.array else {
-      return mismatches.append("'\(path)': source data must be an array or slice, got \(value.goKind)")
+      return mismatches.append(ExpectedValue.list.mismatch(path, value))
     }
     for (index, element) in elements.enumerated() where element.string == nil {
-      mismatches.append(Self.mismatch("\(path)[\(index)]", element, expected: "string"))
+      mismatches.append(ExpectedValue.text.mismatch("\(path)[\(index)]", element))
     }
   }
 
@@ -141,26 +143,14 @@ struct DefinitionReader {
     case (.bool, .string(let text)): if Bool(text.lowercased()) != nil { return }
     default: break
     }
-    mismatches.append(Self.mismatch(path, value, expected: Self.typeName(isDuration ? .string : field.shape)))
-  }
-
-  private static func typeName(_ shape: Shape) -> String {
-    switch shape {
-    case .bool: "bool"
-    case .int, .uint: "int"
-    case .double: "float64"
-    default: "string"
-    }
-  }
-
-  static func mismatch(_ path: String, _ value: Dynamic, expected: String) -> String {
-    // A query of cloud auto-join may contain credentials.
-    let text = value.goText
-    let shown = text.contains("provider=") || text.contains("exec=") ? "hidden" : text
-    return "'\(path)' expected type '\(expected)', got unconvertible type '\(value.goType)', value: '\(shown)'"
-  }
-
-  static func notAMap(_ path: String, _ value: Dynamic) -> String {
-    "'\(path)' expected a map, got '\(value.goKind)'"
+    let expected: ExpectedValue =
+      switch field.shape {
+      case _ where isDuration: .duration
+      case .bool: .bool
+      case .int, .uint: .int
+      case .double: .double
+      default: .text
+      }
+    mismatches.append(expected.mismatch(path, value))
   }
 }

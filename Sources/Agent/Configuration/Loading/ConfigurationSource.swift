@@ -59,7 +59,7 @@ package struct ConfigurationSource: Sendable, Equatable {
   /// The options set by the source, with deprecated names replaced, and the warnings.
   package func settings() throws(ConfigurationError) -> SourceSettings {
     let (document, warnings) = try parse()
-    return try settings(of: document.plainObject, warnings: warnings)
+    return try settings(of: document.plainObject, in: document, warnings: warnings)
   }
 
   /// Like `settings`, but the source may also be the content of one `service` block. No option is called `name`, so such a
@@ -68,12 +68,18 @@ package struct ConfigurationSource: Sendable, Equatable {
     let (document, warnings) = try parse()
     let members = document.plainObject
     let isOneService = members.contains { $0.key.lowercased() == "name" }
-    return try settings(of: isOneService ? DynamicObject([("service", .object(members))]) : members, warnings: warnings)
+    return try settings(
+      of: isOneService ? DynamicObject([("service", .object(members))]) : members, in: document, warnings: warnings)
   }
 
-  private func settings(of members: DynamicObject, warnings: [String]) throws(ConfigurationError) -> SourceSettings {
+  private func settings(of members: DynamicObject, in document: HCLObject, warnings: [String])
+    throws(ConfigurationError) -> SourceSettings
+  {
+    let warnings = warnings + CheckAddresses.warnings(in: .object(members)).map { "\(name): \($0)" }
     do throws(ConfigurationError) {
       return SourceSettings(try SettingDecoder.decode(members), warnings: warnings)
+    } catch .wrongTypes(let messages) {
+      throw .source(name, .wrongTypes(messages.map(document.addingLine)))
     } catch {
       throw .source(name, error)
     }

@@ -94,17 +94,15 @@ package indirect enum SettingType: Sendable {
     }
   }
 
-  /// The Go type name in Consul's error messages.
-  var goName: String {
+  var expected: ExpectedValue {
     switch self {
-    case .bool: "bool"
-    case .int: "int"
-    case .double: "float64"
-    case .string, .duration: "string"
-    case .strings: "[]string"
-    case .stringMap, .durationMap: "map[string]string"
-    case .object, .namedBlocks: "map"
-    case .objects, .blocks, .definitions: "slice"
+    case .bool: .bool
+    case .int: .int
+    case .double: .double
+    case .string: .text
+    case .duration: .duration
+    case .strings, .objects, .blocks, .definitions: .list
+    case .stringMap, .durationMap, .object, .namedBlocks: .block
     }
   }
 }

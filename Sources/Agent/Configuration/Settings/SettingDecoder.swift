@@ -33,7 +33,7 @@ struct SettingDecoder {
       switch member {
       case .block(let inner):
         guard let block = unwrapped(value).object else {
-          mismatches.append(DefinitionReader.notAMap(shown + key, value))
+          mismatches.append(ExpectedValue.block.mismatch(shown + key, value))
           continue
         }
         decode(block, inner, prefix: prefix + name + ".", shown: shown + key + ".")
@@ -82,31 +82,31 @@ struct SettingDecoder {
     case (.bool, .string(let text)): if let flag = Bool(text.lowercased()) { return .bool(flag) }
     default: break
     }
-    mismatches.append(DefinitionReader.mismatch(path, value, expected: type.goName))
+    mismatches.append(type.expected.mismatch(path, value))
     return nil
   }
 
   private mutating func strings(_ value: Dynamic, _ path: String) -> Dynamic? {
     guard case .array(let elements) = value else {
-      mismatches.append("'\(path)': source data must be an array or slice, got \(value.goKind)")
+      mismatches.append(ExpectedValue.list.mismatch(path, value))
       return nil
     }
     for (index, element) in elements.enumerated() where element.string == nil {
-      mismatches.append(DefinitionReader.mismatch("\(path)[\(index)]", element, expected: "string"))
+      mismatches.append(ExpectedValue.text.mismatch("\(path)[\(index)]", element))
     }
     return .array(elements.filter { $0.string != nil })
   }
 
   private mutating func stringMap(_ value: Dynamic, _ path: String) -> Dynamic? {
     guard let members = unwrapped(value).object else {
-      mismatches.append(DefinitionReader.notAMap(path, value))
+      mismatches.append(ExpectedValue.block.mismatch(path, value))
       return nil
     }
     var result = DynamicObject()
     for (key, value) in members {
       let value = unwrapped(value)
       if value.string == nil {
-        mismatches.append(DefinitionReader.mismatch("\(path)[\(key)]", value, expected: "string"))
+        mismatches.append(ExpectedValue.text.mismatch("\(path)[\(key)]", value))
       }
       result[key] = value
     }
@@ -116,7 +116,7 @@ struct SettingDecoder {
   private mutating func object(_ value: Dynamic, _ path: String) -> Dynamic? {
     let value = unwrapped(value)
     if value.object != nil { return value }
-    mismatches.append(DefinitionReader.notAMap(path, value))
+    mismatches.append(ExpectedValue.block.mismatch(path, value))
     return nil
   }
 
@@ -124,7 +124,7 @@ struct SettingDecoder {
   private mutating func objects(_ value: Dynamic, _ path: String) -> Dynamic? {
     let elements = value.array ?? [value]
     for (index, element) in elements.enumerated() where element.object == nil {
-      mismatches.append(DefinitionReader.notAMap("\(path)[\(index)]", element))
+      mismatches.append(ExpectedValue.block.mismatch("\(path)[\(index)]", element))
     }
     return .array(elements.filter { $0.object != nil })
   }
@@ -139,7 +139,7 @@ struct SettingDecoder {
     var result = DynamicObject()
     for (name, value) in named {
       guard case .object = unwrapped(value) else {
-        mismatches.append(DefinitionReader.notAMap("\(path)[\(name)]", value))
+        mismatches.append(ExpectedValue.block.mismatch("\(path)[\(name)]", value))
         continue
       }
       result[name] = block(unwrapped(value), settings, "\(path)[\(name)]")
@@ -178,44 +178,5 @@ struct SettingDecoder {
   /// Unwraps a list with one element where a single value is expected (`[{ … }]` for a block).
   private func unwrapped(_ value: Dynamic) -> Dynamic {
     if case .array(let elements) = value, elements.count == 1 { elements[0] } else { value }
-  }
-}
-
-extension Dynamic {
-  /// The Go type name in Consul's error messages.
-  var goType: String {
-    switch self {
-    case .null: "nil"
-    case .bool: "bool"
-    case .int, .uint: "int"
-    case .double: "float64"
-    case .string: "string"
-    case .array(let elements):
-      !elements.isEmpty && elements.allSatisfy { $0.object != nil } ? "[]map[string]interface {}" : "[]interface {}"
-    case .object: "map[string]interface {}"
-    }
-  }
-
-  var goKind: String {
-    switch self {
-    case .array: "slice"
-    case .object: "map"
-    default: goType
-    }
-  }
-
-  /// The value in error messages.
-  var goText: String {
-    switch self {
-    case .null: "<nil>"
-    case .bool(let value): String(value)
-    case .int(let value): String(value)
-    case .uint(let value): String(value)
-    case .double(let value): Int64(exactly: value).map { String($0) } ?? String(value)
-    case .string(let value): value
-    case .array(let elements): "[" + elements.map(\.goText).joined(separator: " ") + "]"
-    case .object(let members):
-      "map[" + members.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value.goText)" }.joined(separator: " ") + "]"
-    }
   }
 }

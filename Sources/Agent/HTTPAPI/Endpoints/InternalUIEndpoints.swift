@@ -54,9 +54,10 @@ extension Endpoints {
     Endpoint(
       "/v1/internal/ui/catalog-overview", [],
       Route(
-        .get, .servers, InternalUI.overview,
+        .get, .requires { _, _ in .operatorRead }, InternalUI.overview,
         doc: .init(
-          "Counts checks by status for each node, service and check name.", needs: "service:read and node:read"))),
+          "Counts checks by status for each node, service and check name, as far as the token may read them.",
+          needs: "operator:read"))),
     Endpoint(
       "/v1/internal/ui/exported-services", .metaOnFailure,
       Route(
@@ -187,8 +188,10 @@ enum InternalUI {
   static func gatewayServices(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
     if request.suffix.isEmpty { throw .badRequest("The path names no gateway; append the gateway's name") }
+    let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
+    let zone = "\(datacenter).\(api.settings.domain)"
     exchange.read(GatewayServiceDump(gateway: request.suffix), options) { answer in
-      let summaries = UIServiceSummary.summaries(of: answer.value)
+      let summaries = UIServiceSummary.summaries(of: answer.value, zone: zone)
       exchange.list(exchange.head(answer, options), summaries) { $1.encodeJSON(&$0) }
     }
   }

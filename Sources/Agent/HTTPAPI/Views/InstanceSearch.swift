@@ -1,7 +1,7 @@
 import Model
 import ProconsulSubjects
 
-/// Finds the local instances in whose name, ID, address, tags and metadata every word of a text occurs.
+/// Finds the local and imported instances in whose name, ID, address, tags and metadata every word of a text occurs.
 struct InstanceSearch {
   static let textBytesMax = 256
   private static let matchesMax = 50
@@ -12,7 +12,7 @@ struct InstanceSearch {
 
   func matches(among instances: [ServiceInstance]) -> [InstanceMatch] {
     var matches: [InstanceMatch] = []
-    for instance in instances where instance.node.value.peerName.isEmpty && matches.count < Self.matchesMax {
+    for instance in instances where matches.count < Self.matchesMax {
       if let match = match(instance) { matches.append(match) }
     }
     return matches
@@ -27,6 +27,7 @@ struct InstanceSearch {
     guard words.allSatisfy({ word in texts.contains { Self.occurs(word, in: $0) } }) else { return nil }
     return InstanceMatch(
       node: instance.node.value.node, id: service.id, service: service.service, address: address,
+      peer: instance.node.value.peerName,
       labels: labels.filter { label in words.contains { Self.occurs($0, in: label) } })
   }
 
@@ -52,6 +53,7 @@ struct InstanceMatch: Record {
   var service = ""
   /// With its port.
   var address = ""
+  var peer = ""
   /// The tags and the metadata (`key=value`) that match.
   var labels: [String] = []
 
@@ -60,6 +62,7 @@ struct InstanceMatch: Record {
     $0.field("ID", \.id)
     $0.field("Service", \.service)
     $0.field("Address", \.address)
+    $0.field("PeerName", \.peer, .omitEmpty)
     $0.field("Labels", \.labels)
   }
 }

@@ -54,7 +54,9 @@ struct UIServiceSummary: Record {
   }
 
   /// Summaries of the services behind a gateway. Those without instances have no datacenter.
-  static func summaries(of linked: [LinkedInstance]) -> [UIServiceSummary] {
+  ///
+  /// - Parameter zone: the datacenter and the domain, as in DNS names.
+  static func summaries(of linked: [LinkedInstance], zone: String) -> [UIServiceSummary] {
     let instances = linked.compactMap(\.instance)
     let found = summaries(of: instances, datacenter: instances.first?.node.value.datacenter ?? "")
     let known = Set(found.map(\.name))
@@ -63,7 +65,16 @@ struct UIServiceSummary: Record {
       summary.name = name
       return summary
     }
-    return (found + absent).sorted { bytewiseLess($0.name, $1.name) }
+    var addresses: [String: Set<String>] = [:]
+    for link in linked.compactMap(\.link) where link.port != 0 {
+      let hosts = link.hosts.isEmpty ? ["\(link.service.name).ingress.\(zone)"] : link.hosts
+      addresses[link.service.name, default: []].formUnion(hosts.map { $0.contains(":") ? $0 : "\($0):\(link.port)" })
+    }
+    return (found + absent).sorted { bytewiseLess($0.name, $1.name) }.map { summary in
+      var summary = summary
+      summary.gatewayConfig.addresses = addresses[summary.name]?.sorted(by: bytewiseLess) ?? []
+      return summary
+    }
   }
 
   private struct NodeCheck: Hashable {
@@ -182,13 +193,15 @@ struct UIServiceListing: Record {
   }
 }
 
-/// The number of services behind a gateway.
+/// The number of services behind a gateway, or where an ingress gateway offers a service.
 struct UIGatewayConfig: Record {
   var associatedServiceCount = 0
+  var addresses: [String] = []
 
   init() {}
 
   static let schema = Schema<UIGatewayConfig>("agent.GatewayConfig") {
     $0.field("AssociatedServiceCount", \.associatedServiceCount, .omitEmpty)
+    $0.field("Addresses", \.addresses, .omitEmpty)
   }
 }

@@ -112,6 +112,7 @@ extension HTTPSettings {
     usesCache = configuration.http.useCache
     if !configuration.dataDirectory.isEmpty { temporaryDirectory = configuration.dataDirectory }
     usesStreaming = configuration.useStreamingBackend
+    domain = configuration.domainName
     defaultQueryTime = configuration.defaultQueryTime
     maxQueryTime = configuration.maxQueryTime
     slowThreshold = configuration.telemetry.slowRequestThreshold

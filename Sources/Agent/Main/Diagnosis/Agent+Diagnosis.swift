@@ -97,7 +97,7 @@ extension ServerStats {
       // An intermediate may be short-lived by design.
       if server?.isIntermediateOverdue == true { signingExpiry = Timestamp(unixSeconds: signing) }
     }
-    if let problem = server?.authorityProblem {
+    if let problem = server?.examineAuthority() {
       authorityProblem = problem.error.cause
       authorityRemedy = problem.error.remedy
       authorityStopsSigning = problem.stopsSigning

@@ -23,7 +23,10 @@ enum ServiceManager {
     }
   }
 
-  static var isPresent: Bool { Environment["NOTIFY_SOCKET"]?.isEmpty == false }
+  /// A unit without `Type=notify` has no socket. Its other variables are inherited by every shell that a service starts.
+  static var isPresent: Bool {
+    Environment["NOTIFY_SOCKET"]?.isEmpty == false || Environment["SYSTEMD_EXEC_PID"] == String(getpid())
+  }
 
   /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil without a watchdog.
   static var watchdogInterval: Duration? {

@@ -235,6 +235,7 @@ enum ACLTokenCommands {
       guard !word.isEmpty else {
         throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
       }
+      try refuseReplacingWhileAppending(invocation)
       let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
       let client = try invocation.client()
       var token = try await explaining("Error when retrieving current token") {
@@ -246,6 +247,21 @@ enum ACLTokenCommands {
       }
       try show(changed, invocation)
       return 0
+    }
+  }
+
+  private static func refuseReplacingWhileAppending(_ invocation: Invocation) throws(CommandFailure) {
+    let groups = [
+      ([ACLFlags.policyID, ACLFlags.policyName], [appendPolicyID, appendPolicyName]),
+      ([ACLFlags.roleID, ACLFlags.roleName], [appendRoleID, appendRoleName]),
+      ([ACLFlags.serviceIdentity], [appendService]), ([ACLFlags.nodeIdentity], [appendNode]),
+    ]
+    for (replacing, appending) in groups {
+      guard let one = replacing.first(where: invocation.values.has),
+        let other = appending.first(where: invocation.values.has)
+      else { continue }
+      throw CommandFailure(
+        "-\(one.name) replaces what the token has, and -\(other.name) adds to it: pass only one of them")
     }
   }
 

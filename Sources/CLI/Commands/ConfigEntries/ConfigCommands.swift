@@ -63,6 +63,7 @@ enum ConfigCommands {
       invocation.console.out("Config entry written: \(title)")
       for note in notes { invocation.console.err(note) }
       for caveat in entry.caveats { invocation.console.err("Warning: \(caveat)") }
+      await invocation.warn(ofUnknownNamesIn: entry)
       return 0
     }
   }

@@ -27,7 +27,9 @@ enum ConfigEntryFile {
     do throws(ConfigEntryError) {
       return try ConfigEntry(body: document.plain, blocks: true)
     } catch {
-      throw CommandFailure(failure + error.description)
+      let lines = error.description.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+      throw CommandFailure(
+        failure + lines.map { $0.hasPrefix("* '") ? document.addingLine(to: $0) : $0 }.joined(separator: "\n"))
     }
   }
 }

@@ -50,6 +50,8 @@ enum ExportCommand {
       let consumers = [("cluster peers", peers), ("admin partitions", partitions)].filter { !$0.1.isEmpty }
         .map { "\($0) \($1.joined(separator: ",").goQuoted)" }.joined(separator: " and to ")
       invocation.console.out("Successfully exported service \(service.goQuoted) to \(consumers)")
+      await invocation.warn(ofUnknownServices: [service])
+      await invocation.warn(ofUnknownPeers: peers)
       return 0
     }
   }

@@ -33,6 +33,8 @@ enum IntentionCreate {
         }
         invocation.console.out("Created: \(intention.summary)")
       }
+      await invocation.warn(
+        ofUnknownServices: intentions.flatMap { [$0.destinationName] + ($0.sourcePeer.isEmpty ? [$0.sourceName] : []) })
       return 0
     }
   }

@@ -31,6 +31,12 @@ extension KVCommands {
       let deleted = try await explaining("Error deleting key \(key)") { try await kv.delete(key, if: condition) }
       guard deleted else { throw CommandFailure("Error! Did not delete key \(key): CAS failed") }
       invocation.console.out("Success! Deleted key: \(key)")
+      let folder = key.hasSuffix("/") ? key : key + "/"
+      if (try? await invocation.impatientClient(.seconds(2)).kv.keys(prefix: folder, separator: "/"))?.value.isEmpty
+        == false
+      {
+        invocation.console.warn("The keys below \(folder) are still there. To delete them, add -recurse.")
+      }
       return 0
     }
   }

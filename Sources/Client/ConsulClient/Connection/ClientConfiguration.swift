@@ -103,7 +103,12 @@ extension ClientConfiguration {
   /// The token for requests.
   /// - Throws: `ClientError.configuration` if the token's file cannot be read or is empty.
   public func resolvedToken() throws(ClientError) -> String? {
-    guard let tokenFile else { return token }
+    guard let tokenFile else {
+      guard token?.utf8.contains(where: { $0 == 10 || $0 == 13 || $0 == 0 }) != true else {
+        throw .configuration("the token contains a line break or a zero byte")
+      }
+      return token
+    }
     let secret: String
     do {
       secret = try FileReader.readTrimmed(tokenFile)

@@ -15,14 +15,14 @@ struct SettingsReader {
     return value
   }
 
-  private mutating func mismatch(_ name: String, _ expected: String, _ value: Dynamic) {
-    problems.append("'\(name)' expected type '\(expected)', got unconvertible type '\(value.goTypeName)'")
+  private mutating func mismatch(_ name: String, _ expected: String) {
+    problems.append("'\(name)' must be \(expected)")
   }
 
   mutating func string(_ name: String) -> String {
     guard let value = take(name) else { return "" }
     if let text = value.scalarText { return text }
-    mismatch(name, "string", value)
+    mismatch(name, "text")
     return ""
   }
 
@@ -31,7 +31,7 @@ struct SettingsReader {
     guard let value = take(name) else { return [] }
     var list: [String] = []
     for element in value.array ?? [value] {
-      if let text = element.scalarText { list.append(text) } else { mismatch(name, "string", element) }
+      if let text = element.scalarText { list.append(text) } else { mismatch(name, "text") }
     }
     return list
   }
@@ -39,12 +39,12 @@ struct SettingsReader {
   mutating func map(_ name: String) -> StringMap {
     guard let value = take(name) else { return StringMap() }
     guard let members = value.object else {
-      mismatch(name, "map[string]string", value)
+      mismatch(name, "an object with texts")
       return StringMap()
     }
     var map = StringMap()
     for (key, value) in members {
-      if let text = value.scalarText { map[key] = text } else { mismatch("\(name)[\(key)]", "string", value) }
+      if let text = value.scalarText { map[key] = text } else { mismatch("\(name)[\(key)]", "text") }
     }
     return map
   }
@@ -53,7 +53,7 @@ struct SettingsReader {
   mutating func block(_ name: String) -> SettingsReader? {
     guard let value = take(name) else { return nil }
     guard let members = value.object else {
-      mismatch(name, "map", value)
+      mismatch(name, "an object")
       return nil
     }
     return SettingsReader(DynamicMap(members))
@@ -66,7 +66,7 @@ struct SettingsReader {
     case .string("true"), .string("1"), .string("t"): return true
     case .string("false"), .string("0"), .string("f"), .string(""): return false
     default:
-      mismatch(name, "bool", value)
+      mismatch(name, "true or false")
       return false
     }
   }
@@ -76,9 +76,9 @@ struct SettingsReader {
     if let number = value.int { return number }
     if let text = value.string {
       if let number = Int64(text) { return number }
-      problems.append("cannot parse '\(name)' as int: strconv.ParseInt: parsing \(text.goQuoted): invalid syntax")
+      problems.append("'\(name)' must be a whole number, not \(text.goQuoted)")
     } else {
-      mismatch(name, "int", value)
+      mismatch(name, "a whole number")
     }
     return 0
   }

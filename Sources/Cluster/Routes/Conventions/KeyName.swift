@@ -51,6 +51,6 @@ package enum KeyName {
 extension Request {
   /// - Throws: an error response for an invalid key name.
   package func checkKeyName(_ settings: HTTPSettings) throws(HTTPError) {
-    if settings.checksKeyNames, let problem = KeyName.problem(suffix) { throw .server(problem) }
+    if settings.checksKeyNames, let problem = KeyName.problem(suffix) { throw .badRequest(problem) }
   }
 }

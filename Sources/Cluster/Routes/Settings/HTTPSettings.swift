@@ -21,6 +21,8 @@ package struct HTTPSettings: Sendable {
   /// Whether service health uses the streaming backend (`use_streaming_backend`). On a server, it only changes a
   /// header.
   package var usesStreaming = true
+  /// Of DNS names, without a dot at the end.
+  package var domain = "consul"
   /// The wait time of a blocking query without `?wait` (`default_query_time`); at least 1 second.
   package var defaultQueryTime = GoDuration.minutes(5)
   /// How long a blocking query may wait (`max_query_time`).

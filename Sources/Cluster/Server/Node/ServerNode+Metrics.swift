@@ -40,7 +40,7 @@ extension ServerNode {
   }
 
   /// What is wrong with the provider of the mesh's CA; nil on followers.
-  package var authorityProblem: CAProblem? { leaderTasks.components[CAManager.self]?.problem }
+  package func examineAuthority() -> CAProblem? { leaderTasks.components[CAManager.self]?.examineProvider() }
 
   private func collectStateMetrics(into registry: MetricsRegistry) {
     let datacenter = [MetricLabel("datacenter", settings.datacenter)]

@@ -73,6 +73,7 @@ struct ChainParts {
       cluster.prioritize(by: target.prioritizeByLocality, from: scope.locality)
     } else {
       (peers[target.id] ?? ImportedService()).configure(&cluster, scope)
+      cluster.ejectsAll()
     }
     if chain.isDefault { cluster.envoyJSON = config.envoyClusterJSON }
     return cluster

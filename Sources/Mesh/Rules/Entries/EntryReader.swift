@@ -133,8 +133,7 @@ struct EntryReader {
   static func text(of problem: DecodingError) -> String {
     switch problem {
     case .invalid(let path, let reason): "'\(path)' is invalid: \(reason)"
-    case .mismatch(let path, let found, let expected):
-      "'\(path)' must be of type \(expected), not \(found)"
+    case .mismatch: problem.description
     case .unknownField(let path, let name): "'\(path)' has no field '\(name)'"
     }
   }

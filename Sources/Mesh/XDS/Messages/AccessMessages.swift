@@ -237,14 +237,8 @@ extension IntentionHTTPHeaderPermission {
       let escaped = text.unicodeScalars.map { #"\.+*?()|[]{}^$"#.unicodeScalars.contains($0) ? "\\\($0)" : "\($0)" }
       return (ignoreCase ? "(?i:" : "(?:") + escaped.joined() + ")"
     }
-    // Anchors at its ends would refer to the whole list.
-    var unanchored = regex.hasPrefix("^") ? regex.dropFirst() : regex[...]
-    if unanchored.hasSuffix("$"), !unanchored.hasSuffix("\\$") { unanchored.removeLast() }
     let element: String? =
-      if !regex.isEmpty {
-        // Quoted text that is left open would take in the rest of the pattern.
-        regex.contains("\\Q") ? nil : "(?:\(unanchored))"
-      } else if !exact.isEmpty {
+      if !exact.isEmpty {
         literal(exact)
       } else if !prefix.isEmpty {
         literal(prefix) + #"\C*"#

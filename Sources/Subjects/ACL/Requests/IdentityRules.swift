@@ -101,7 +101,17 @@ struct IdentityRules {
       policy.templateID = template.id
       policy.templateName = template.name
       if !template.needsName { policy.templateVariables = nil }
-      if !found.contains(policy) { found.append(policy) }
+      let same = found.firstIndex {
+        $0.templateID == policy.templateID && $0.templateVariables == policy.templateVariables
+      }
+      guard let same else {
+        found.append(policy)
+        continue
+      }
+      // One without datacenters holds in all.
+      let known = found[same].datacenters
+      found[same].datacenters =
+        known.isEmpty || policy.datacenters.isEmpty ? [] : known + policy.datacenters.filter { !known.contains($0) }
     }
     return found
   }

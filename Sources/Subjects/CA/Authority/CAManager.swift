@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import Logging
 import Model
 import NIOCore
@@ -20,6 +21,7 @@ package final class CAManager: CertificateSigner {
 
   private struct State {
     var isLeading = false
+    var isExamining = false
     var check: (task: Scheduled<Void>, time: NIODeadline)?
     var health = AuthorityHealth()
     var throttle = LogThrottle(burst: 3, interval: .seconds(60))
@@ -78,6 +80,23 @@ package final class CAManager: CertificateSigner {
 
   /// What is wrong with the provider; nil on followers.
   package var problem: CAProblem? { state.withLock { $0.isLeading ? $0.health.problem : nil } }
+
+  /// The same after a new check of an external provider. Blocks the thread for up to two seconds.
+  package func examineProvider() -> CAProblem? {
+    guard store.current.caConfiguration?.isExternal == true,
+      state.withLock({ $0.isLeading && !exchange(&$0.isExamining, with: true) })
+    else { return problem }
+    let checked = DispatchSemaphore(value: 0)
+    changes.add { [self] in
+      await check()
+      state.withLock { $0.isExamining = false }
+      checked.signal()
+    }
+    if checked.wait(timeout: .now() + 2) == .success { return problem }
+    let silence = CAProviderError(
+      .other, "its provider has not answered within 2 s", remedy: "check the provider and the network")
+    return problem ?? CAProblem(silence, stopsSigning: false)
+  }
 
   private var isLeading: Bool { state.withLock { $0.isLeading } }
   private var log: CALog { CALog(store: store, propose: propose) }

@@ -32,6 +32,11 @@ package struct HealthServiceNodes: CacheableQuery {
     self.selection = selection
   }
 
+  /// Whether a subscription to the service has all that the answer takes.
+  package var canBeStreamed: Bool {
+    selection.near.isEmpty && !service.isEmpty && !ingress && !mergesConfiguration && !apiGateway
+  }
+
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceInstance]> {
     let found =
       if ingress {

@@ -121,7 +121,7 @@ enum Health {
     query.mergesConfiguration = request.mergesConfiguration
     // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
-      exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && !connect && !ingress
+      exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && query.canBeStreamed
       && (options.minIndex > 0 || options.cache != nil)
     exchange.readFollowed(query, options) { answer in
       filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in

@@ -73,6 +73,11 @@ struct TopologySearch {
       found[name] = isRouted(name) && state.healthServiceNodes(name).value.isEmpty ? .routing : .registration
     }
     guard callsFreely else { return found }
+    for resolver in state.entries(ServiceResolver.self) where resolver.redirect?.peer.isEmpty == false {
+      if found[resolver.name] == nil, state.healthServiceNodes(resolver.name).value.isEmpty {
+        found[resolver.name] = .routing
+      }
+    }
     for name in callable where found[name] == nil && !name.isSameName(as: service) {
       found[name] = decision(service, name).source
     }

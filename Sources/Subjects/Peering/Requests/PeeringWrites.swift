@@ -38,15 +38,15 @@ package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
     let manager = try context.peeringManager(toCreate: name, partition: partition, meta: meta)
     if let problem = Peering.problem(addresses: externalAddresses) { throw .invalid(problem) }
     var peering = context.state.tables.peering(named: name) ?? Peering()
-    if peering.isDialer {
-      throw .invalid("cannot create peering with name: \(name.goQuoted); there is already an established peering")
-    }
-    if peering.state == .deleting { throw .invalid(PeeringError.beingDeleted(name: name).description) }
     if peering.state == .terminated {
       throw .invalid(
         "the peer \(name.goQuoted) has deleted this peering, so no token for it can work; run "
           + "`consul peering delete -name=\(name)` here, and then generate the token")
     }
+    if peering.isDialer {
+      throw .invalid("cannot create peering with name: \(name.goQuoted); there is already an established peering")
+    }
+    if peering.state == .deleting { throw .invalid(PeeringError.beingDeleted(name: name).description) }
     if peering.id.isEmpty {
       peering.id = Identifier.random()
       peering.name = name

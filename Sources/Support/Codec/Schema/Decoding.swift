@@ -10,11 +10,21 @@ public enum DecodingError: Error, Equatable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .mismatch(let path, let found, let expected):
-      "json: cannot unmarshal \(found) into Go struct field \(path) of type \(expected)"
+      "'\(path)' must be \(Self.words[expected] ?? expected), not \(Self.words[found] ?? found)"
     case .unknownField(_, let name): "json: unknown field \"\(name)\""
     case .invalid(_, let reason): reason
     }
   }
+
+  /// Types have Go's names, which the HTTP API reports as Consul does.
+  private static let words = [
+    "string": "text", "number": "a number", "float64": "a number", "bool": "true or false", "array": "a list",
+    "object": "an object", "map": "an object", "map[string]interface {}": "an object",
+    "map[string]string": "an object with texts",
+    "int": "a whole number", "int64": "a whole number", "uint32": "a whole number from 0",
+    "uint64": "a whole number from 0",
+    "[]uint8": "text in base64", "time.Duration": "a duration", "time.Time": "a time",
+  ]
 }
 
 /// The decoding options and the current path.

@@ -14,6 +14,7 @@ import { ServiceStatus } from "../services/ServiceStatus";
 import { instanceRights, useServices } from "../services/Services";
 import { CallPage } from "./Call";
 import { callPage, deciding, elsewhere, upstreamPage, upstreamsOf, verdictOf } from "./calls";
+import { useLacksSidecar } from "./reach";
 import { useCallTraffic } from "./traffic";
 
 /** Laying out more takes seconds, and nobody can read them. */
@@ -26,6 +27,7 @@ function MeshGraph(): JSX.Element {
   const trouble = useTrouble();
   const services = new Map(useServices(trouble).value?.map((service) => [service.Name, service]));
   const traffic = useCallTraffic();
+  const lacksSidecar = useLacksSidecar();
   const [[search], [onlyTrouble]] = [useParameter("filter"), useParameter("unhealthy")];
   // A hidden intention might be the one that decides.
   const known = intentions.value && !intentions.isFiltered && missing?.length === 0 ? intentions.value : undefined;
@@ -50,7 +52,9 @@ function MeshGraph(): JSX.Element {
         upstream,
         place,
         verdict,
-        hasTrouble: verdict === "denied" || (!place && isIll(upstream.DestinationName)),
+        hasTrouble:
+          verdict === "denied" ||
+          (!place && (isIll(upstream.DestinationName) || lacksSidecar(upstream.DestinationName))),
       };
     }),
   );
@@ -77,13 +81,13 @@ function MeshGraph(): JSX.Element {
     addService(source);
     if (place) boxes.set(to, { id: to, title: name, note: place, to: upstreamPage(upstream) });
     else addService(name);
-    const label = verdict === "denied" ? "✕ denied" : (verdict ?? "calls");
+    const fault = verdict === "denied" ? "✕ denied" : !place && lacksSidecar(name) ? "✕ no sidecar" : undefined;
     return {
       from: source,
       to,
-      isBroken: verdict === "denied",
+      isBroken: !!fault,
       link: callPage(source, name),
-      lines: [label, ...traffic.between(source, name).slice(0, 1)],
+      lines: [fault ?? verdict ?? "calls", ...traffic.between(source, name).slice(0, 1)],
     };
   });
   const denied = calls.filter(({ verdict }) => verdict === "denied").length;

@@ -4,7 +4,9 @@ import { CompiledDiscoveryChain, ServiceRouteHTTPMatch, ServiceRouteHTTPMatchHea
 import { dotted } from "../../data/text";
 import { Arrow, Box, Graph } from "../../parts/Graph";
 import { Loaded } from "../../parts/Loaded";
+import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
+import { useUnreachable } from "./reach";
 
 type TextMatch = Pick<ServiceRouteHTTPMatchHeader, "Exact" | "Prefix" | "Suffix" | "Regex">;
 
@@ -19,14 +21,24 @@ function conditions(match: ServiceRouteHTTPMatch = {}): string[] {
   ];
 }
 
-function picture(chain: CompiledDiscoveryChain): { boxes: Box[]; arrows: Arrow[] } {
+function Chain({ chain }: { chain: CompiledDiscoveryChain }): JSX.Element {
+  const isUnreachable = useUnreachable(Object.values(chain.Targets ?? {}));
+  const isEmpty = (name: string) => !!chain.Targets?.[name] && isUnreachable(chain.Targets[name]);
+  const losesTraffic = (node: string) => {
+    const resolver = chain.Nodes?.[node]?.Resolver;
+    return !!resolver && [resolver.Target, ...(resolver.Failover?.Targets ?? [])].every(isEmpty);
+  };
   const [boxes, arrows]: [Box[], Arrow[]] = [[], []];
   const target = (id: string, name: string): Box => {
     const { Service = name, ServiceSubset, Datacenter, Peer } = chain.Targets?.[name] ?? {};
     return {
       id,
       title: Service,
-      note: dotted(ServiceSubset && `subset ${ServiceSubset}`, Peer ?? Datacenter),
+      note: isEmpty(name) ? (
+        <Status health="critical">{ServiceSubset ? `subset ${ServiceSubset} is empty` : "none in the mesh"}</Status>
+      ) : (
+        dotted(ServiceSubset && `subset ${ServiceSubset}`, Peer ?? Datacenter)
+      ),
       to: page("services", Service),
     };
   };
@@ -48,7 +60,13 @@ function picture(chain: CompiledDiscoveryChain): { boxes: Box[]; arrows: Arrow[]
       arrows.push({ from, to, lines: [`failover ${place + 1}`] });
     });
   }
-  return { boxes, arrows };
+  return (
+    <Graph
+      label="Routing"
+      boxes={boxes}
+      arrows={arrows.map((arrow) => ({ ...arrow, isBroken: losesTraffic(arrow.to) }))}
+    />
+  );
 }
 
 export function Routing({ name }: { name: string }): JSX.Element {
@@ -57,7 +75,7 @@ export function Routing({ name }: { name: string }): JSX.Element {
       {(answer) =>
         answer && (
           <>
-            <Graph label="Routing" {...picture(answer.Chain)} />
+            <Chain chain={answer.Chain} />
             <p className="muted">
               Protocol: {answer.Chain.Protocol}.
               {answer.Chain.Default && (

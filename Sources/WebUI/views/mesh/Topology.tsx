@@ -12,6 +12,7 @@ import { page } from "../../shell/route";
 import { intentionPage, testPage } from "../intentions/intention";
 import { ServiceStatus } from "../services/ServiceStatus";
 import { callPage, elsewhere, upstreamPage } from "./calls";
+import { useLacksSidecar } from "./reach";
 import { useCallTraffic } from "./traffic";
 
 /** More on one side are no picture any more. */
@@ -37,6 +38,7 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
   const live = useLive<UITopology>(url`/v1/internal/ui/service-topology/${name}?kind=${kind}&stale`);
   const traffic = useCallTraffic(name);
   const trouble = useTrouble();
+  const isUnreachable = useLacksSidecar();
   const boxes: Box[] = [
     {
       id: "",
@@ -73,7 +75,9 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
         : trouble.ofService(other).health === "passing" && !other.Kind
           ? "topology"
           : "instances";
-      const isBroken = !Allowed && !HasPermissions;
+      const isDenied = !Allowed && !HasPermissions;
+      const lacksSidecar = side === "Upstreams" && isUnreachable(other.Name);
+      const verdict = isDenied ? "✕ denied" : lacksSidecar ? "✕ no sidecar" : HasPermissions ? "by request" : "allowed";
       const denial = HasExact
         ? intentionPage({ SourceName: source, DestinationName: destination })
         : testPage(source, destination);
@@ -81,17 +85,20 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
         id,
         title: other.Name,
         to: page("services", other.Name, tab),
-        note: isRouted ? "routed elsewhere" : <ServiceStatus service={other} trouble={trouble} />,
+        note: isRouted ? (
+          "routed elsewhere"
+        ) : lacksSidecar ? (
+          <Status health="critical">not in the mesh</Status>
+        ) : (
+          <ServiceStatus service={other} trouble={trouble} />
+        ),
       });
       arrows.push({
         from,
         to,
-        isBroken,
-        link: isBroken ? denial : callPage(source, destination),
-        lines: [
-          HasPermissions ? "by request" : Allowed ? "allowed" : "✕ denied",
-          ...traffic.between(source, destination),
-        ],
+        isBroken: isDenied || lacksSidecar,
+        link: isDenied ? denial : callPage(source, destination),
+        lines: [verdict, ...traffic.between(source, destination)],
       });
     }
   }

@@ -1,8 +1,10 @@
 import { useMemo } from "react";
+import { url } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { Live, useLive } from "../../data/live";
+import { isInMesh } from "../../data/records";
 import { Right } from "../../data/rights";
-import { UIServiceListing } from "../../data/schema";
+import { InstanceMatch, UIServiceListing } from "../../data/schema";
 import { count, dotted } from "../../data/text";
 import { explanation, Trouble, useTrouble } from "../../data/trouble";
 import { Loaded } from "../../parts/Loaded";
@@ -16,9 +18,8 @@ import { ServiceStatus } from "./ServiceStatus";
 /** A token sees an instance only if it may read its node, too. */
 export const instanceRights: Right[] = [["service"], ["node"]];
 
-const isInMesh = (service: UIServiceListing) =>
-  service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
-const searched = (service: UIServiceListing) => `${service.Name} ${service.Tags?.join(" ") ?? ""}`;
+/** The list has no addresses, so the agent is asked for what looks like one. */
+const isAddress = (search: string) => /\w\.\w|:/.test(search);
 const kindsOf = (service: UIServiceListing) => [
   service.Kind || "service",
   isInMesh(service) ? "in-mesh" : "not-in-mesh",
@@ -32,10 +33,10 @@ const kinds: [string, string][] = [
 ];
 
 /** The worst first. A sidecar is part of its service; other proxies stand for themselves. */
-export function useServices(trouble: Trouble): Live<UIServiceListing[]> {
+export function useServices(trouble: Trouble, withImported = false): Live<UIServiceListing[]> {
   const live = useLive<UIServiceListing[]>("/v1/internal/ui/services?stale");
   const value = useMemo(() => {
-    const all = live.value?.filter((service) => !service.PeerName);
+    const all = live.value?.filter(({ PeerName, Kind }) => !PeerName || (withImported && !Kind));
     const sidecars = new Set(
       all?.filter((service) => service.ConnectedWithProxy).map(({ Name }) => `${Name}-sidecar-proxy`),
     );
@@ -44,16 +45,26 @@ export function useServices(trouble: Trouble): Live<UIServiceListing[]> {
       worstFirst(
         all.filter(({ Name }) => !sidecars.has(Name)),
         (service) => trouble.ofService(service).health,
+        (service) => Math.min(trouble.ofService(service).casualties.length / (service.InstanceCount || 1), 1),
       )
     );
-  }, [live.value, trouble]);
+  }, [live.value, trouble, withImported]);
   return { ...live, value };
 }
 
 function ServiceList(): JSX.Element {
   const trouble = useTrouble();
-  const live = useServices(trouble);
+  const live = useServices(trouble, true);
   const all = live.value;
+  const search = useParameter("filter")[0].trim();
+  const instances = useLive<InstanceMatch[]>(
+    isAddress(search) ? url`/v1/internal/ui/instances?stale&search=${search}` : undefined,
+    "rarely",
+  ).value;
+  const addresses = (service: UIServiceListing) =>
+    (instances ?? [])
+      .filter((one) => one.Service === service.Name && one.PeerName === service.PeerName)
+      .map((one) => one.Address);
   const [[mesh], [tag], [kind], [source]] = [
     useParameter("mesh"),
     useParameter("tag"),
@@ -80,8 +91,8 @@ function ServiceList(): JSX.Element {
           <SearchedList
             label="services"
             items={all ?? []}
-            id={({ Name }) => Name}
-            text={searched}
+            id={({ Name, PeerName }) => dotted(Name, PeerName)}
+            text={(service) => dotted(service.Name, service.PeerName, ...(service.Tags ?? []), ...addresses(service))}
             reorders
             needs={instanceRights}
             health={health}
@@ -106,17 +117,23 @@ function ServiceList(): JSX.Element {
               const { health, casualties } = trouble.ofService(service);
               return {
                 // The red mark leads to the failing check.
-                to: page(
-                  "services",
-                  service.Name,
-                  health === "passing" && (service.ConnectedWithProxy || service.ConnectNative)
-                    ? "topology"
-                    : "instances",
-                ),
+                to: service.PeerName
+                  ? page("peers", service.PeerName, service.Name)
+                  : page(
+                      "services",
+                      service.Name,
+                      health === "passing" && (service.ConnectedWithProxy || service.ConnectNative)
+                        ? "topology"
+                        : "instances",
+                    ),
                 name: service.Name,
                 state: <ServiceStatus service={service} trouble={trouble} />,
                 detail: explanation(casualties[0]?.problem),
-                aside: dotted(service.Kind || (isInMesh(service) && "mesh"), ...(service.Tags ?? [])),
+                aside: dotted(
+                  service.PeerName && `from peer ${service.PeerName}`,
+                  service.Kind || (isInMesh(service) && "mesh"),
+                  ...(service.Tags ?? []),
+                ),
                 version: [service.InstanceCount, service.ChecksCritical, service.ChecksWarning].join(),
               };
             }}

@@ -43,7 +43,7 @@ import Testing
     for deprecation in Deprecation.all {
       guard let replacement = deprecation.replacement else { continue }
       let setting = SettingTable.setting(at: replacement)
-      #expect(setting?.type.goName == deprecation.type.goName, "\(deprecation.path)")
+      #expect(setting?.type.expected == deprecation.type.expected, "\(deprecation.path)")
     }
   }
 
@@ -105,27 +105,27 @@ import Testing
     (
       "server = \"yes\" ports { http = \"many\" }",
       [
-        "'ports.http' expected type 'int', got unconvertible type 'string', value: 'many'",
-        "'server' expected type 'bool', got unconvertible type 'string', value: 'yes'",
+        "'ports.http' must be a whole number, not \"many\"",
+        "'server' must be true or false, not \"yes\"",
       ]
     ),
-    ("session_ttl_min = 10", ["'session_ttl_min' expected type 'string', got unconvertible type 'int', value: '10'"]),
-    ("recursors = \"8.8.8.8\"", ["'recursors': source data must be an array or slice, got string"]),
-    ("node_meta { a = 1 }", ["'node_meta[a]' expected type 'string', got unconvertible type 'int', value: '1'"]),
-    ("dns_config = 1", ["'dns_config' expected a map, got 'int'"]),
-    ("dns_config {} dns_config {}", ["'dns_config' expected a map, got 'slice'"]),
+    ("session_ttl_min = 10", ["'session_ttl_min' must be a duration, not 10: write it with a unit, such as \"10s\""]),
+    ("recursors = \"8.8.8.8\"", ["'recursors' must be a list, not \"8.8.8.8\": write [\"8.8.8.8\"]"]),
+    ("node_meta { a = 1 }", ["'node_meta[a]' must be text in quotes, not 1: write \"1\""]),
+    ("dns_config = 1", ["'dns_config' must be a block in braces, not 1"]),
+    ("dns_config {} dns_config {}", ["'dns_config' must be a block in braces, not a list: it may be given only once"]),
     (
       "service { name = \"a\" port = \"x\" check { interval = 10 } }",
       [
-        "'service.check.interval' expected type 'string', got unconvertible type 'int', value: '10'",
-        "'service.port' expected type 'int', got unconvertible type 'string', value: 'x'",
+        "'service.check.interval' must be a duration, not 10: write it with a unit, such as \"10s\"",
+        "'service.port' must be a whole number, not \"x\"",
       ]
     ),
-    ("service { name = \"a\" tags = \"x\" }", ["'service.tags': source data must be an array or slice, got string"]),
+    ("service { name = \"a\" tags = \"x\" }", ["'service.tags' must be a list, not \"x\": write [\"x\"]"]),
     (
       "bind_addr = [\"a\", \"b\"]",
       [
-        "'bind_addr' expected type 'string', got unconvertible type '[]interface {}', value: '[a b]'"
+        "'bind_addr' must be text in quotes, not a list"
       ]
     ),
   ])

@@ -24,7 +24,7 @@ import Testing
     let client = try Client()
     for method in ["PUT", "GET", "DELETE"] {
       let refused = try client.call("\(method) /v1/kv/a/%2e%2e%2fb", body: method == "PUT" ? "x" : "")
-      #expect(refused.status == 500 && refused.body == "invalid key name, must not contain path traversal sequences")
+      #expect(refused.status == 400 && refused.body == "invalid key name, must not contain path traversal sequences")
     }
     #expect(
       try client.call("PUT /v1/kv/a%20", body: "x").body == "invalid key name, must not begin or end with a space")

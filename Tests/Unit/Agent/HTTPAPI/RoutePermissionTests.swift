@@ -277,7 +277,7 @@ import Testing
         body: #"{"Node":"secret","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1,"Adjustment":0,"Height":0.1}}"#,
         needs: [.nodeWrite("secret")])
     ],
-    "GET /v1/coordinate/node/": [Case(path: "secret", needs: [.nodeRead("secret")], refusal: .hidden)],
+    "GET /v1/coordinate/node/": [Case(path: "secret", needs: [.nodeRead("secret")])],
     "OPTIONS /v1/query/": open,
     "GET /v1/status/leader": open,
     "GET /v1/status/peers": open,
@@ -348,7 +348,7 @@ import Testing
     "GET /v1/internal/federation-states/mesh-gateways": [Case(needs: instance, refusal: .hidden)],
     // Never there.
     "GET /v1/internal/ui/metrics-proxy/": [Case(needs: [.serviceReadAll, .nodeReadAll], success: 404)],
-    "GET /v1/internal/ui/catalog-overview": [Case(needs: instance, refusal: .hidden)],
+    "GET /v1/internal/ui/catalog-overview": [Case(needs: [.operatorRead])],
     "GET /v1/internal/ui/problems": [Case(needs: [.nodeRead("lost")], refusal: .hidden, mark: "lost")],
     "GET /v1/internal/ui/catalog-doctor": [Case(needs: [.nodeRead("lost")], refusal: .hidden, mark: "lost")],
     "GET /v1/internal/ui/instances": [Case(needs: instance, refusal: .hidden)],

@@ -43,6 +43,28 @@ import Testing
     #expect(api?["Intention"]?["Allowed"] == .bool(true) && api?["Intention"]?["HasExact"] == .bool(false))
   }
 
+  @Test func aServiceThatIsRedirectedToAPeerIsAnUpstream() throws {
+    let client = try client(mode: "transparent")
+    try client.call(
+      "PUT /v1/config", body: #"{"Kind":"service-resolver","Name":"far","Redirect":{"Service":"x","Peer":"east"}}"#)
+    #expect(try ends(client, "web", "Upstreams").contains("far routing-config"))
+  }
+
+  @Test func anIngressGatewaySaysWhereItOffersEachService() throws {
+    let client = try client()
+    try client.call("PUT /v1/config", body: #"{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http"}}"#)
+    try client.call(
+      "PUT /v1/config",
+      body: """
+        {"Kind":"ingress-gateway","Name":"in","Listeners":[{"Port":81,"Protocol":"http","Services":[{"Name":"web"}]},
+        {"Port":80,"Protocol":"http","Services":[{"Name":"web"},{"Name":"db","Hosts":["a.example","b.example:8"]}]}]}
+        """)
+    let found = try client.json("GET /v1/internal/ui/gateway-services-nodes/in").array?.map {
+      $0["GatewayConfig"]?["Addresses"]
+    }
+    #expect(found == [["a.example:80", "b.example:8"], ["web.ingress.dc1.consul:80", "web.ingress.dc1.consul:81"]])
+  }
+
   @Test func transparentProxiesCallWhatIntentionsAllow() throws {
     let client = try client(mode: "transparent")
     try client.call(

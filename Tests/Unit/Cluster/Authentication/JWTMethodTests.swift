@@ -126,8 +126,8 @@ import Testing
     (settings(("JWKSURL", "u"), ("Bogus", 1), ("Also", 2)), "* '' has invalid keys: Also, Bogus"),
     (
       settings(("JWKSURL", "u"), ("ClockSkewLeeway", "5x")),
-      "1 error(s) decoding:\n\n* cannot parse 'ClockSkewLeeway' as int: strconv.ParseInt: parsing \"5x\": invalid syntax"
-    ), (settings(("JWKSURL", ["a": "b"])), "'JWKSURL' expected type 'string'"),
+      "1 error(s) decoding:\n\n* 'ClockSkewLeeway' must be a whole number, not \"5x\""
+    ), (settings(("JWKSURL", ["a": "b"])), "'JWKSURL' must be text"),
   ])
   func `Settings that break a rule say which`(_ settings: DynamicMap, _ expected: String) throws {
     let error = #expect(throws: AuthenticationError.self) { try JWTMethod(settings) }

@@ -19,6 +19,7 @@ import Testing
     case hidden
     /// The same without a word.
     case silent
+    case silentUnlessAnonymous
     /// The answer itself tells it.
     case told
   }
@@ -145,7 +146,7 @@ import Testing
     // The check is the node's: of the service there is none.
     read([.nodeRead("secret")], .silent, secret: "") { _ in HealthServiceChecks(service: "secret") },
     read([.nodeRead("secret")]) { _ in CoordinateNodes() },
-    read([.nodeRead("secret")]) { _ in CoordinateNode(node: "secret") },
+    read([.nodeRead("secret")], .denied) { _ in CoordinateNode(node: "secret") },
     write([.nodeWrite("secret")]) { _ in CoordinateUpdate(RightsWorld.coordinate) },
     read(instance) { _ in NodeDetailsList() },
     read(instance) { _ in NodeDetailsQuery(node: "secret") },
@@ -155,7 +156,7 @@ import Testing
     read([.keyRead("secret")]) { _ in KVKeys(prefix: "", separator: "") },
     write([.keyWrite("other")]) { _ in KVApply(.set, entry("other")) },
     write([.keyWritePrefix("oth")]) { _ in KVApply(.deleteTree, entry("oth")) },
-    read([.keyRead("secret")], .denied) { _ in KVListChanges(prefix: "secret", after: 0) },
+    read([.keyRead("secret")], .silentUnlessAnonymous) { _ in KVListChanges(prefix: "", after: 0) },
     read([.keyRead("secret")], .denied) { _ in KVListVersions(KeySelection("secret", isPrefix: false)) },
     read([.keyRead("secret")], .denied) { _ in KVListPage(KeySelection("secret", isPrefix: false), at: nil) },
     write([.keyWrite("other")], failure: "a key with a TTL needs every server") { _ in
@@ -405,6 +406,8 @@ import Testing
         case .denied: #expect(answer.error.contains("Permission denied"), what)
         case .told: #expect(answer.text.contains("Permission denied"), what)
         case .silent: #expect(answer.error.isEmpty, what)
+        case .silentUnlessAnonymous:
+          #expect(token.isEmpty ? answer.error.contains("Permission denied") : answer.error.isEmpty, what)
         case .hidden:
           #expect(answer.error.isEmpty && !answer.text.contains(item.secret), what)
           #expect(answer.isFiltered == !token.isEmpty, what)

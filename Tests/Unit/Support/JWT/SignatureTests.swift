@@ -83,7 +83,7 @@ import Testing
   func `A text that is no token says why`(_ text: String, _ reason: String) throws {
     let error = #expect(throws: JWTError.self) { try SignedToken(text) }
     let description = try #require(error).description
-    #expect(description.hasPrefix("go-jose/go-jose: ") && description.contains(reason))
+    #expect(description.contains(reason))
   }
 
   @Test func `Tokens and key sets beyond their limits are rejected before parsing`() {

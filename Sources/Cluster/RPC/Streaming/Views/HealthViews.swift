@@ -70,9 +70,7 @@ package final class HealthViews: HealthStreams {
 
   /// Whether streaming supports a query. Distances and gateways are known to servers only.
   package func answers(_ query: HealthServiceNodes) -> Bool {
-    guard query.selection.near.isEmpty, !query.service.isEmpty, !query.ingress,
-      !query.mergesConfiguration, !query.apiGateway
-    else { return false }
+    guard query.canBeStreamed else { return false }
     return state.withLock { state in
       guard let until = state.refusedUntil else { return !state.isOver }
       if until > .now() { return false }

@@ -47,7 +47,8 @@ import Testing
 
   @Test(
     arguments: [
-      ("ftp://h/", "unsupported protocol scheme \"ftp\""), ("h/x", "unsupported protocol scheme \"\""),
+      ("ftp://h/", "unsupported protocol scheme \"ftp\""),
+      ("h/x", "unsupported protocol scheme \"\"; begin the URL with http:// or https://"),
       ("http:///x", "http: no Host in request URL"),
       ("http://h/\r\nX: y", "parse \"http://h/\r\nX: y\": net/url: invalid control character in URL"),
       ("http://a b/", "parse \"http://a b/\": invalid character in host name"),

@@ -201,7 +201,7 @@ import Testing
         == .critical("Get \"http://127.82.9.9:1/\": dial tcp 127.82.9.9:1: connect: connection refused"))
     #expect(
       try await probe(check { $0.http = "mailto:x" }).once()
-        == .critical("Get \"mailto:x\": unsupported protocol scheme \"\""))
+        == .critical("Get \"mailto:x\": unsupported protocol scheme \"\"; begin the URL with http:// or https://"))
     try await closing.close()
     try await babbling.close()
   }

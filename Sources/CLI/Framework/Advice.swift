@@ -1,0 +1,79 @@
+import ConsulClient
+import Glibc
+import Model
+
+/// What to do about a failure, for the line after its message. The messages themselves keep the phrases that scripts match.
+struct Advice {
+  var environment: [String: String] = [:]
+  /// The names of the flags that were given.
+  var flags: Set<String> = []
+
+  private static let fixed: [(phrase: String, advice: String)] = [
+    ("anonymous token lacks", "No token was given: pass -token, or set CONSUL_HTTP_TOKEN."),
+    (
+      "server gave HTTP response to HTTPS client",
+      "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."
+    ),
+    (
+      "certificate signed by unknown authority",
+      "Name the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT."
+    ),
+    (
+      "No path to datacenter",
+      "The servers know no datacenter of that name: \"consul catalog datacenters\" lists theirs."
+    ),
+    ("No cluster leader", "\"consul operator diagnose\" says why there is none."),
+    ("No known Consul servers", "The agent has joined no server: see \"consul members\", and check retry_join."),
+    ("time: invalid duration", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
+    ("time: missing unit", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
+    ("gzip: invalid header", "That file is not an archive from \"consul snapshot save\"."),
+  ]
+
+  func after(_ message: String) -> String? {
+    let damaged = environment.filter { $0.key.hasPrefix("CONSUL_") && $0.value.utf8.last == 13 }.keys.min()
+    if let damaged {
+      return "\(damaged) ends in a carriage return, as from a file with Windows line ends: remove it with tr -d '\\r'."
+    }
+    if message.contains("(ACL not found") || message.contains(": ACL not found") { return unknownToken }
+    if message.contains("\": dial tcp"), !message.contains("Unexpected response code") { return noAgent }
+    return Self.fixed.first { message.contains($0.phrase) }?.advice
+  }
+
+  private var noAgent: String {
+    guard let source = source(flags: ["http-addr"], variables: ["CONSUL_HTTP_ADDR"]) else {
+      return
+        "No agent answers on this machine. Start one, for example with \"consul agent -dev\", or name another with "
+        + "-http-addr or CONSUL_HTTP_ADDR."
+    }
+    return "No agent answers at the address from \(source). Check that it runs, and its client_addr and ports."
+  }
+
+  private var unknownToken: String? {
+    source(flags: ["token-file", "token"], variables: ["CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_TOKEN"]).map {
+      "The token comes from \($0). It has to be the SecretID, not the AccessorID, of a token that has not expired; "
+        + "\"consul acl token read -self\" tries it."
+    }
+  }
+
+  /// Both lists are in the order of their precedence.
+  private func source(flags names: [String], variables: [String]) -> String? {
+    names.first(where: flags.contains).map { "-\($0)" } ?? variables.first { environment[$0]?.isEmpty == false }
+  }
+
+  /// A warning for the first argument that is the name of a flag. Its value is left out, since it may be a secret.
+  static func misplacedFlag(among arguments: [String], flags: [AnyFlag]) -> String? {
+    let names = arguments.filter { $0.hasPrefix("-") }.map { String($0.drop { $0 == "-" }.prefix { $0 != "=" }) }
+    return names.first { name in flags.contains { $0.name == name } }.map {
+      "-\($0) is taken as an argument, not as a flag. Put flags before the arguments, or -- if this was meant."
+    }
+  }
+
+  /// A warning for text that is the name of a file.
+  static func fileName(givenAsText text: String) -> String? {
+    let endings = [".hcl", ".json", ".pem", ".crt"]
+    guard text.utf8.allSatisfy({ $0 > 32 && $0 != UInt8(ascii: "\"") }),
+      endings.contains(where: text.hasSuffix) || access(text, F_OK) == 0
+    else { return nil }
+    return "\(text.goQuoted) is taken as the text itself. To read that file, write @\(text)"
+  }
+}

@@ -1,0 +1,42 @@
+import ConsulClient
+import Model
+
+/// Warnings about names that were accepted although nothing has them. They may be meant for later, so no command fails.
+extension Invocation {
+  func warn(ofUnknownServices names: [String]) async {
+    guard let known = await list("/v1/catalog/services")?.object?.map(\.key) else { return }
+    // In an empty catalog, or one that the token cannot see, every name would be unknown.
+    guard known.contains(where: { $0 != "consul" }) else { return }
+    for name in Set(names).sorted() where name != "*" && !known.contains(where: name.isSameName) {
+      console.warn("No service \(name.goQuoted) is registered here\(name.suggestion(among: known))")
+    }
+  }
+
+  func warn(ofUnknownPeers names: [String]) async {
+    guard !names.isEmpty, let known = await list("/v1/peerings")?.array?.compactMap({ $0["Name"]?.string }) else {
+      return
+    }
+    for name in Set(names).sorted() where !known.contains(where: name.isSameName) {
+      console.warn("There is no peering \(name.goQuoted), so this has no effect yet\(name.suggestion(among: known))")
+    }
+  }
+
+  func warn(ofUnknownNamesIn entry: ConfigEntry) async {
+    if let intentions = entry.as(ServiceIntentions.self) {
+      await warn(ofUnknownServices: [intentions.name] + intentions.sources.filter(\.peer.isEmpty).map(\.name))
+      await warn(ofUnknownPeers: intentions.sources.map(\.peer).filter { !$0.isEmpty })
+    } else if let exports = entry.as(ExportedServices.self) {
+      await warn(ofUnknownServices: exports.services.map(\.name))
+      await warn(ofUnknownPeers: exports.services.flatMap(\.consumers).map(\.peer).filter { !$0.isEmpty })
+    }
+  }
+
+  /// Nil unless it is complete.
+  private func list(_ path: String) async -> Dynamic? {
+    guard let response = try? await impatientClient(.seconds(2)).perform(APIRequest("GET", path)),
+      response.status == 200,
+      response.header("X-Consul-Results-Filtered-By-ACLs") != "true"
+    else { return nil }
+    return try? response.json()
+  }
+}
