@@ -5,8 +5,6 @@ import Model
 extension Invocation {
   func warn(ofUnknownServices names: [String]) async {
     guard let known = await list("/v1/catalog/services")?.object?.map(\.key) else { return }
-    // In an empty catalog, or one that the token cannot see, every name would be unknown.
-    guard known.contains(where: { $0 != "consul" }) else { return }
     for name in Set(names).sorted() where name != "*" && !known.contains(where: name.isSameName) {
       console.warn("No service \(name.goQuoted) is registered here\(name.suggestion(among: known))")
     }
@@ -31,11 +29,12 @@ extension Invocation {
     }
   }
 
-  /// Nil unless it is complete.
+  /// Nil unless it is complete. The anonymous token is not told if it is not.
   private func list(_ path: String) async -> Dynamic? {
-    guard let response = try? await impatientClient(.seconds(2)).perform(APIRequest("GET", path)),
-      response.status == 200,
-      response.header("X-Consul-Results-Filtered-By-ACLs") != "true"
+    guard let client = try? impatientClient(.seconds(2)),
+      let response = try? await client.perform(APIRequest("GET", path)),
+      response.header("X-Consul-Results-Filtered-By-ACLs") != "true",
+      client.hasToken || response.header("X-Consul-Default-Acl-Policy") != "deny"
     else { return nil }
     return try? response.json()
   }

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOEmbedded
 import NIOHTTP1
@@ -49,7 +50,9 @@ struct ComparedHTTP1Target: FuzzTarget {
     if ours.requests.count < theirs.requests.count, !ours.hasStopped {
       throw BrokenPromise(what: "we wait for the end of a request that is complete for NIO")
     }
-    if ours.requests.count > theirs.requests.count, !theirs.hasStopped, !isExcused(objection) {
+    if ours.requests.count > theirs.requests.count, !theirs.hasStopped,
+      !isExcused(ours.requests[theirs.requests.count], objection, in: input)
+    {
       throw BrokenPromise(
         what: "we accept a request that NIO does not: \(objection.map { "\($0)" } ?? "it waits for more")")
     }
@@ -57,11 +60,33 @@ struct ComparedHTTP1Target: FuzzTarget {
   }
 
   /// What NIO refuses although it leaves no doubt about where a request ends.
-  private func isExcused(_ objection: HTTPParserError?) -> Bool {
-    switch objection {
+  private func isExcused(_ request: Request, _ objection: HTTPParserError?, in input: [UInt8]) -> Bool {
+    // The API answers these with 405.
+    guard Head.isKnown(method: request.method) else { return true }
+    return switch objection {
     // Targets may have any visible byte, and the limits differ.
     case .invalidURL, .headerOverflow: true
-    default: false
+    default: hasLenientChunkSize(input) || (parser == .api && hasLenientLength(input))
+    }
+  }
+
+  /// The same length twice (RFC 9110 section 8.6), a tab as white space, or such a field among the trailers, which are skipped.
+  private func hasLenientLength(_ input: [UInt8]) -> Bool {
+    let lines = input.split(separator: 10).map { String(decoding: $0, as: UTF8.self).lowercased() }
+    return lines.split(separator: "\r").contains { block in
+      let lengths = block.filter { $0.hasPrefix("content-length:") }
+      let framing = lengths + block.filter { $0.hasPrefix("transfer-encoding:") }
+      let hasLastChunk = block.contains { $0.hasPrefix("0") }
+      return lengths.count > 1 || framing.contains { hasLastChunk || $0.contains("\t") }
+    }
+  }
+
+  /// RFC 9112 allows white space around extensions, and NIO does not. The API also skips them without reading their grammar.
+  private func hasLenientChunkSize(_ input: [UInt8]) -> Bool {
+    input.split(separator: 10).contains { line in
+      let rest = line.drop { Hexadecimal.value($0) != nil }
+      guard rest.count < line.count, let first = rest.first, " \t;".utf8.contains(first) else { return false }
+      return parser == .api || rest.contains(32) || rest.contains(9)
     }
   }
 

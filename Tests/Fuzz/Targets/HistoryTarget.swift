@@ -32,7 +32,7 @@ struct HistoryTarget: FuzzTarget {
 
   var corpus: [[UInt8]] {
     let store = StateStore()
-    store.write { $0.keyHistory.follow(Self.rules) }
+    store.write { $0.tables.keyHistory.follow(Self.rules) }
     for index in 1...Self.index {
       var entry = KVEntry()
       entry.key = "k/\(index % 2)"

@@ -3,7 +3,8 @@ import Basics
 /// Decodes a chunked body (RFC 9112 section 7.1) incrementally. Extensions and trailers are skipped.
 struct ChunkedDecoder: Equatable {
   private enum Place: Equatable {
-    case size, afterSize, extensions, sizeEnd, data(Int), dataEnd, dataLineFeed, trailerStart, trailer, trailerLineFeed,
+    case size, afterSize, extensions, sizeEnd, data(Int), dataEnd, dataLineFeed, trailerStart, trailerName, trailer,
+      trailerLineFeed,
       lastLineFeed
     case done
   }
@@ -57,7 +58,12 @@ struct ChunkedDecoder: Equatable {
       try require(byte, 0x0A)
       place = .size
       size = 0
-    case .trailerStart: place = try endsLine(byte) ? .lastLineFeed : .trailer
+    case .trailerStart where byte == 0x0D: place = .lastLineFeed
+    case .trailerName where byte == UInt8(ascii: ":"): place = .trailer
+    // Otherwise the next request could pass for trailers.
+    case .trailerStart, .trailerName:
+      guard byte.isTokenByte else { throw .malformed("") }
+      place = .trailerName
     case .trailer: if try endsLine(byte) { place = .trailerLineFeed }
     case .trailerLineFeed:
       try require(byte, 0x0A)
