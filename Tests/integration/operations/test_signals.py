@@ -43,7 +43,8 @@ class Family:
 
 
 def start(agent, *words):
-    return agent.spawn([agent.binary, *words], agent.cli_environment())
+    # The tests themselves may run under nohup, which commands would respect.
+    return agent.spawn(["env", "--default-signal=HUP", agent.binary, *words], agent.cli_environment())
 
 
 @pytest.mark.duration(6)
