@@ -97,7 +97,7 @@ struct ChunkedDecoder: Equatable {
 
   /// A bare line feed would end the line for some proxies, and not for us.
   private func endsLine(_ byte: UInt8) throws(RequestError) -> Bool {
-    guard byte >= 0x20 || byte == 0x09 || byte == 0x0D else { throw .malformed("") }
+    guard (byte >= 0x20 && byte != 0x7F) || byte == 0x09 || byte == 0x0D else { throw .malformed("") }
     return byte == 0x0D
   }
 

@@ -37,7 +37,7 @@ import Testing
 
   @Test(arguments: [
     "x\r\n", "\r\n", "4\nWiki\r\n", "4\r\nWikiX\r\n0\r\n\r\n", "FFFFFFFFFFFFFFFFF\r\n", "-1\r\n", "0x4\r\n",
-    "4\r\nWiki\n0\r\n\r\n", "0\r\nA: b\rx\r\n", "0\r\nGET / HTTP/1.1\r\n", "0\r\nA: b\n", "4 x\r\n",
+    "4\r\nWiki\n0\r\n\r\n", "0\r\nA: b\rx\r\n", "0\r\nGET / HTTP/1.1\r\n", "0\r\nA: b\n", "0\r\nA: \u{7F}", "4 x\r\n",
     "1;" + String(repeating: "x", count: 20_000),
   ])
   func malformedChunksAreRefused(_ text: String) {
