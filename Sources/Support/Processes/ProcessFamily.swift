@@ -27,7 +27,11 @@ final class ProcessFamily: Sendable {
         let session = pid_t(fields[3]),
         let start = UInt64(fields[19])
       else { return nil }
-      (self.id, self.parent, self.group, self.session, self.start) = (id, parent, group, session, start)
+      self.id = id
+      self.parent = parent
+      self.group = group
+      self.session = session
+      self.start = start
       // The first thread of a running process may be a zombie, too.
       hasEnded = ["Z", "X"].contains(fields[0]) && fields[17] == "1"
     }

@@ -41,7 +41,7 @@ enum APIReference {
     | [Caching](../guides/watches.md#sparing-the-servers) | On routes that list `cached`, that parameter lets the agent respond from its cache, subject to `Cache-Control`. |
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
-    | Selecting data | \(Selectors.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. So does a namespace or partition in a parameter or header, and any but `default` in a body. |
+    | Selecting data | \(SelectingParameters.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. So does a namespace or partition in a parameter or header, and any but `default` in a body. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |
     """
 

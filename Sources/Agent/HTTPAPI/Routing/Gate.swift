@@ -131,7 +131,9 @@ final class Gate: Sendable {
     var options = QueryOptions()
     if !endpoint.traits.contains(.outsideAPI) {
       if let refusal = Namespaces.refusal(query, head, memory) { return .respond(DirectResponse(refusal)) }
-      if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn), let refusal = Selectors.refusal(query, on: route) {
+      if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn),
+        let refusal = SelectingParameters.refusal(query, on: route)
+      {
         return .respond(DirectResponse(refusal))
       }
       do throws(HTTPError) {

@@ -38,8 +38,10 @@ struct TokenLease: Sendable, Equatable {
 
   /// The time until half of the lease is over, which is negative afterwards.
   func untilRenewal(at now: UInt64) -> Duration? {
+    guard duration > 0 else { return nil }
     let half = Duration.seconds(duration) / 2
-    return duration > 0 ? (declines == 1 ? min(half, Self.recheck) : half) - age(at: now) : nil
+    let renewalAge = declines == 1 ? min(half, Self.recheck) : half
+    return renewalAge - age(at: now)
   }
 
   func isDue(at now: UInt64) -> Bool { untilRenewal(at: now).map { $0 <= .zero } ?? false }

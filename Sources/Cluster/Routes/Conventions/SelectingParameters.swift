@@ -1,6 +1,6 @@
 /// The parameters that choose which data a request is about. A route that ignored one would answer for other data than was asked
 /// for, so each is refused unless the route lists it.
-package enum Selectors {
+package enum SelectingParameters {
   package static let names: Set = [
     "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "tag",
   ]
