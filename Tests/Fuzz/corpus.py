@@ -35,7 +35,9 @@ class Target:
 
     @staticmethod
     def run(command: list[str]) -> str:
-        return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True, errors="replace")
+        # Swift's backtracer can outlive a fuzzer that crashed, and would keep the pipe open. The sanitizer prints the stack.
+        environment = os.environ | {"SWIFT_BACKTRACE": "enable=no"}
+        return subprocess.check_output(command, stderr=subprocess.STDOUT, text=True, errors="replace", env=environment)
 
     def replay(self) -> str:
         if not self.file.exists():
@@ -47,14 +49,19 @@ class Target:
         options = [f"-max_total_time={seconds}", f"-max_len={LONGEST_TRIED}"]
         if dictionary.stat().st_size:
             options.append(f"-dict={dictionary}")
-        output = self.run([*self.command, *options, str(self.inputs)])
+        try:
+            return self.run([*self.command, *options, str(self.inputs)])
+        finally:
+            self.keep_inputs()
+
+    def keep_inputs(self) -> None:
+        """Writes the corpus anew. An input that fails is not among them: libFuzzer saves it elsewhere."""
         kept = self.inputs.with_name("kept")
         kept.mkdir()
         # By edges alone, not by how often they are taken, which would keep ten times as many.
         self.run([*self.command, "-set_cover_merge=1", "-use_counters=0", str(kept), str(self.inputs)])
         inputs = sorted(file.read_bytes() for file in kept.iterdir() if file.stat().st_size <= LONGEST_KEPT)
         self.file.write_bytes(b"".join(base64.b64encode(data) + b"\n" for data in inputs))
-        return output
 
 
 def main() -> int:

@@ -66,7 +66,15 @@ struct ComparedHTTP1Target: FuzzTarget {
     return switch objection {
     // Targets may have any visible byte, and the limits differ.
     case .invalidURL, .headerOverflow: true
+    // A tab is white space (RFC 9110 section 5.6.3), but for NIO `keep-alive` and a tab is another word.
+    case .closedConnection: hasTabInConnection(input)
     default: hasLenientChunkSize(input) || (parser == .api && hasLenientLength(input))
+    }
+  }
+
+  private func hasTabInConnection(_ input: [UInt8]) -> Bool {
+    input.split(separator: 10).contains { line in
+      line.contains(9) && String(decoding: line, as: UTF8.self).lowercased().hasPrefix("connection:")
     }
   }
 
