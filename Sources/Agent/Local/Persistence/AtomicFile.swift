@@ -28,7 +28,8 @@ struct FileTime: Comparable {
   static func < (a: Self, b: Self) -> Bool { (a.seconds, a.nanoseconds) < (b.seconds, b.nanoseconds) }
 }
 
-/// Atomic file writes: after a crash, a file has either its old or its new content.
+/// Atomic and durable changes of files: after a power failure, a file has either its old or its new content, and a change that
+/// has returned is not undone.
 enum AtomicFile {
   /// The maximum file size in bytes: the largest request body that registers something, with every character escaped.
   static let sizeMaximum = 64 << 20
@@ -36,11 +37,21 @@ enum AtomicFile {
 
   /// Writes a temporary file, syncs it and renames it to `path`.
   static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
-    // Open the directory first: after the rename, nothing may prevent syncing it.
-    let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+    try changingDirectory(of: path) { () throws(FileError) in try replace(path, by: bytes) }
+  }
+
+  /// Runs `change`, and syncs the directory of `path`: until then, a power failure would undo the change.
+  private static func changingDirectory(of path: String, _ change: () throws(FileError) -> Void) throws(FileError) {
+    // Open the directory first: after the change, nothing may prevent syncing it.
+    let directory = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
     let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard folder >= 0 else { throw FileError("open", directory) }
     defer { close(folder) }
+    try change()
+    guard fsync(folder) == 0 else { throw FileError("fsync", directory) }
+  }
+
+  private static func replace(_ path: String, by bytes: [UInt8]) throws(FileError) {
     let temporary = path + temporarySuffix
     let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw FileError("open", temporary) }
@@ -53,7 +64,6 @@ enum AtomicFile {
       throw error
     }
     guard rename(temporary, path) == 0 else { throw FileError("rename", temporary) }
-    guard fsync(folder) == 0 else { throw FileError("fsync", directory) }
   }
 
   private static func writeAll(_ bytes: [UInt8], to descriptor: Int32, path: String) throws(FileError) {
@@ -80,7 +90,10 @@ enum AtomicFile {
 
   /// Removes a file; does nothing if it does not exist.
   static func remove(_ path: String) throws(FileError) {
-    guard unlink(path) == 0 || errno == ENOENT else { throw FileError("remove", path) }
+    if access(path, F_OK) != 0, errno == ENOENT { return }
+    try changingDirectory(of: path) { () throws(FileError) in
+      guard unlink(path) == 0 || errno == ENOENT else { throw FileError("remove", path) }
+    }
   }
 
   static func move(_ path: String, to other: String) throws(FileError) {
@@ -97,7 +110,10 @@ enum AtomicFile {
     var prefix = path.hasPrefix("/") ? "/" : ""
     for part in path.split(separator: "/") {
       prefix += (prefix.isEmpty || prefix.hasSuffix("/") ? "" : "/") + part
-      guard mkdir(prefix, 0o700) == 0 || errno == EEXIST || errno == EISDIR else { throw FileError("mkdir", prefix) }
+      guard access(prefix, F_OK) != 0 else { continue }
+      try changingDirectory(of: prefix) { () throws(FileError) in
+        guard mkdir(prefix, 0o700) == 0 || errno == EEXIST else { throw FileError("mkdir", prefix) }
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 import Model
 import ProconsulFiles
+import ProconsulRaft
 
 #if canImport(Glibc)
   import Glibc
@@ -57,9 +58,17 @@ enum SmallFile {
       unlink(temporary)
       throw .unusableFile(path: path, reason: problem)
     }
+    synchronizeDirectory(of: path)
   }
 
-  static func remove(_ path: String) { unlink(path) }
+  static func remove(_ path: String) {
+    if unlink(path) == 0 { synchronizeDirectory(of: path) }
+  }
+
+  /// Until then, a power failure would undo the change. Not every directory can be synced, and the change is made anyway.
+  private static func synchronizeDirectory(of path: String) {
+    try? FileSystemDisk().synchronizeDirectory(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".")
+  }
 
   private static func reason(_ code: Int32 = errno) -> String { String(cString: strerror(code)) }
 }
