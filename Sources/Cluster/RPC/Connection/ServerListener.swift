@@ -110,7 +110,7 @@ package final class ServerListener: Sendable {
         }
       }
       .bind(host: host, port: port).get()
-    track(listening)
+    if !track(listening) { listening.close(promise: nil) }
     return listening.localAddress
   }
 
@@ -119,18 +119,21 @@ package final class ServerListener: Sendable {
     guard limit.acquire(client) else { throw ChannelError.operationUnsupported }
     channel.closeFuture.whenComplete { [limit] _ in limit.release(client) }
     ServerMetrics.acceptedConnection.increment()
-    track(channel)
+    // NIO cannot register a channel that its initializer has closed without failing.
+    guard track(channel) else { throw ChannelError.alreadyClosed }
     try channel.pipeline.syncOperations.addHandler(FirstByteHandler(protocols, settings, rejections))
   }
 
-  private func track(_ channel: any Channel) {
+  /// - Returns: false if the listener is stopping.
+  private func track(_ channel: any Channel) -> Bool {
     let id = ObjectIdentifier(channel)
     let isStopping = open.withLock { open in
       if !open.isStopping { open.channels[id] = channel }
       return open.isStopping
     }
-    if isStopping { return channel.close(promise: nil) }
+    if isStopping { return false }
     channel.closeFuture.whenComplete { [weak self] _ in self?.open.withLock { $0.channels[id] = nil } }
+    return true
   }
 
   /// Closes the port and all connections.
