@@ -57,6 +57,7 @@ func compilerFlags(of name: String) -> [String] {
   case .release: optimisation + ["-enable-testing", "-DOPTIMISED"]
   case .sanitized where shortenedTests.contains(name): ["-DSANITIZED"]
   case .sanitized where !isTest && !memorySafe.contains(name): ["-sanitize=address"]
+  case .quick where name == "ProconsulPlantedBugs": ["-DPLANTED_BUGS"]
   case .quick, .sanitized: []
   case .fuzzing: unoptimised + ["-enable-testing", "-sanitize=address,fuzzer"]
   }
@@ -163,6 +164,7 @@ let support: [Target] = [
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
+  module("ProconsulPlantedBugs", at: "Sources/Support/PlantedBugs", []),
   module("ProconsulOutbound", at: "Sources/Support/Outbound", ["Basics", "ProconsulCodec"]),
   module(
     "ProconsulProcesses", at: "Sources/Support/Processes",
@@ -178,7 +180,8 @@ let records: [Target] = [
 
 /// What makes several agents one datacenter.
 let cluster: [Target] = [
-  module("ProconsulRaft", at: "Sources/Cluster/Raft", ["Basics", "Logging", "ProconsulTelemetry"]),
+  module(
+    "ProconsulRaft", at: "Sources/Cluster/Raft", ["Basics", "Logging", "ProconsulPlantedBugs", "ProconsulTelemetry"]),
   module(
     "ProconsulGossip", at: "Sources/Cluster/Gossip",
     [
@@ -208,17 +211,19 @@ let cluster: [Target] = [
   module(
     "ProconsulServer", at: "Sources/Cluster/Server",
     [
-      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulRaft",
-      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound",
+      "ProconsulRaft", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
+      "TransportSecurity",
     ]),
   module(
     "ProconsulRPC", at: "Sources/Cluster/RPC",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL",
       "NIOTLS", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
-      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft",
+      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
+      "TransportSecurity",
     ]),
 ]
 
@@ -229,8 +234,8 @@ let subjects: [Target] = [
     [
       "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
       "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulGRPC", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulPlantedBugs", "ProconsulRaft",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
     ])
 ]
 

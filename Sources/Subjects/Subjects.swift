@@ -19,6 +19,7 @@ package enum Subjects {
     SystemMetadataSubject.self,
     PeeringSubject.self,
     ResourceSubject.self,
+    ComparisonSubject.self,
   ]
 
   package static let commands = CommandTable(all.flatMap { $0.commands })

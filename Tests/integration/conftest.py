@@ -26,8 +26,9 @@ NO_NAMESPACE = pytest.StashKey[str]()
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("proconsul")
     group.addoption("--binary", default=PROJECT / ".build/release/proconsul", help="the program under test")
+    group.addoption("--unoptimised", default=PROJECT / ".build/quick/release/proconsul", help="the build that has planted bugs")
     group.addoption("--consul", default=PROJECT / ".build/consul/consul", help="a real Consul, from Tests/integration/download.sh")
-    group.addoption("--rounds", type=int, help="rounds of faults (default: 8) and of changing addresses (default: 21)")
+    group.addoption("--rounds", type=int, help="rounds of changing addresses (default: 21)")
     group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
     group.addoption("--meshes", type=int, default=20, help="how many random meshes the differential test runs")
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")
@@ -149,6 +150,15 @@ def binary(pytestconfig: pytest.Config) -> str:
     path: str = os.path.abspath(pytestconfig.getoption("binary"))
     if not os.path.isfile(path):
         pytest.fail(f"{path} does not exist: run `make build`, or pass --binary", pytrace=False)
+    return path
+
+
+@pytest.fixture(scope="session")
+def unoptimised(pytestconfig: pytest.Config) -> str:
+    """The path of the build in which PROCONSUL_PLANTED_BUG has an effect."""
+    path: str = os.path.abspath(pytestconfig.getoption("unoptimised"))
+    if not os.path.isfile(path):
+        raise Missing(f"{path} does not exist: run `make quick`, or pass --unoptimised")
     return path
 
 

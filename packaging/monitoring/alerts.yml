@@ -55,6 +55,10 @@ groups:
     for: 2m
     labels: {severity: critical}
     annotations: {summary: "{{ $labels.service }} has no healthy instance"}
+  - alert: ConsulServersDiffer
+    expr: consul_state_differing_tables > 0
+    labels: {severity: critical}
+    annotations: {summary: "The state of {{ $labels.instance }} differs from that of other servers: see `consul operator diagnose`"}
   - alert: ConsulOverloaded
     expr: rate(consul_overload_refused[5m]) > 0
     labels: {severity: warning}

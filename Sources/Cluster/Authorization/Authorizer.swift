@@ -38,7 +38,7 @@ package final class DenyAll: Authorizer {
 /// Resolves the token of a request to its permissions. Called for each request on its event loop: uses only memory.
 package protocol AuthorizerResolver: Sendable {
   /// - Parameter token: the secret ID; "" for the anonymous token.
-  /// - Throws: `AccessControlError.notFound` or `.notBootstrapped` if no valid token has this secret.
+  /// - Throws: `AccessControlError.notFound` or `.notBootstrapped` if no valid token has this secret; `.unavailable`.
   func authorizer(for token: String) throws(AccessControlError) -> any Authorizer
 
   /// Whether `authorizer` has the token in memory. If not, call `find` first.
@@ -69,6 +69,8 @@ package enum AccessControlError: Error, Equatable {
   case notFound
   /// The ACL system has not been bootstrapped: there are no tokens at all.
   case notBootstrapped
+  /// This server is waiting for the leader's state, which may have the token.
+  case unavailable
   case denied(Permission)
 
   /// The error for a request with a token before the ACL system was bootstrapped.

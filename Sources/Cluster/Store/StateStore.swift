@@ -87,6 +87,17 @@ package final class StateStore: Sendable {
     for watch in woken { watch.wake(true) }
   }
 
+  /// Tells all watches that the state was replaced, so that their readers start again.
+  package func restartReaders() {
+    let woken = writer.withLock { shrinkage in
+      let state = current
+      let version = StateSnapshot(
+        tables: state.tables, appliedIndex: state.appliedIndex, generation: state.generation &+ 1)
+      return publish(version, [.everything], &shrinkage)
+    }
+    for watch in woken { watch.wake(true) }
+  }
+
   // MARK: Waiting
 
   /// Watches parts of the state for changes.

@@ -1,5 +1,6 @@
 import Model
 import ProconsulKernel
+import ProconsulPlantedBugs
 import ProconsulStore
 
 extension StateTransaction {
@@ -23,6 +24,7 @@ extension StateTransaction {
 
   /// Writes a key. Keeps its lock; the writer need not hold it.
   package mutating func setKey(_ entry: KVEntry) {
+    if PlantedBug.lostWrite.isActive, entry.key.hasPrefix("lost/") { return }
     var entry = entry
     let old = keyEntry(entry.key)
     entry.session = old?.value.session ?? ""
@@ -98,7 +100,7 @@ extension StateTransaction {
     var entry = entry
     let old = keyEntry(entry.key)
     let holder = old?.value.session ?? ""
-    guard holder.isEmpty || holder == entry.session else { return false }
+    guard holder.isEmpty || holder == entry.session || PlantedBug.stolenLock.isActive else { return false }
     let count = old?.value.lockIndex ?? 0
     entry.lockIndex = holder.isEmpty ? count &+ 1 : count
     store(entry, old: old)

@@ -66,6 +66,10 @@ package struct ServerStats: Record {
   /// The Raft operation that is stalled (`RaftStall.Work`), and for how many seconds; "" if none is.
   package var stalledWork = ""
   package var stalledFor = 0.0
+  /// The tables in which it differs from the majority of the servers.
+  package var differingTables: [String] = []
+  /// On the leader, the tables in which the servers differ without a majority.
+  package var disputedTables: [String] = []
   /// The service mesh is enabled, but has no root certificate.
   package var lacksMeshRoot = false
   /// On the leader, what is wrong with the provider of the mesh's CA; "" if nothing is.
@@ -101,6 +105,8 @@ package struct ServerStats: Record {
     $0.field("LastContact", \.lastContact)
     $0.field("StalledWork", \.stalledWork)
     $0.field("StalledFor", \.stalledFor)
+    $0.field("DifferingTables", \.differingTables)
+    $0.field("DisputedTables", \.disputedTables)
     $0.field("LacksMeshRoot", \.lacksMeshRoot)
     $0.field("AuthorityProblem", \.authorityProblem)
     $0.field("AuthorityRemedy", \.authorityRemedy)

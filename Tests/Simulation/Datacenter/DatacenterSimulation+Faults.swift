@@ -57,7 +57,8 @@ extension DatacenterSimulation {
     case 68: cluster.losePowerEverywhere()
     case 69: wallClocks.randomElement(using: &random)?.set(Int64.random(in: 0...4_000_000_000, using: &random))
     case 70..<74: cluster.transfer { _ in }
-    case 74..<80: cluster.takeSnapshot()
+    case 74..<78: cluster.takeSnapshot()
+    case 78..<80: cluster.replaceState()
     case 80..<83: stall()
     case 83..<86:
       // The process or its machine is paused; its own clock does not advance meanwhile.

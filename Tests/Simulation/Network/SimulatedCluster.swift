@@ -255,6 +255,14 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
     route(server)
   }
 
+  /// As the repair of a follower whose state differs.
+  mutating func replaceState() {
+    guard let server = leaders.randomElement(using: &random), let follower = servers.randomElement(using: &random)
+    else { return }
+    server.handle(.replaceState(of: follower.id), now: now)
+    route(server)
+  }
+
   mutating func takeSnapshot() {
     guard let server = running.randomElement(using: &random) else { return }
     server.handle(.snapshot(completion: { _ in }), now: now)

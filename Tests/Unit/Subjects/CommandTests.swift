@@ -63,13 +63,13 @@ import Testing
   }
 
   @Test func unknownCommandsAreRefusedUnlessTheyMayBeIgnored() throws {
-    #expect(throws: CommandError.unknownCommand(type: 61)) { try Command(decoding: [61, 0xC0]) }
+    #expect(throws: CommandError.unknownCommand(type: 60)) { try Command(decoding: [60, 0xC0]) }
     #expect(throws: CommandError.emptyCommand) { try Command(decoding: [UInt8]()) }
     // A text that holds the kind, and then the request.
     let entry: [UInt8] = [22, 0xA5, 0xA3, 0x6E, 0x65, 0x77, 0x80]
     #expect(throws: CommandError.unknownKind("new")) { try Command(decoding: entry) }
     #expect(
-      CommandError.unknownKind("new").isOfAnotherRelease && CommandError.unknownCommand(type: 61).isOfAnotherRelease)
+      CommandError.unknownKind("new").isOfAnotherRelease && CommandError.unknownCommand(type: 60).isOfAnotherRelease)
     #expect(!CommandError.emptyCommand.isOfAnotherRelease)
     #expect(try Command(decoding: [0x80 | 41, 0xC0]) == .ignored(type: 41))
     #expect(try Command(decoding: [0x80 | 41]) == .ignored(type: 41))

@@ -19,7 +19,7 @@ QUIET = re.compile(r"""consul_(
     | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | peering | leader_(replication|reapTombstones) | fsm_tombstone
     | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal
     | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
-    | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_connect)""", re.VERBOSE)
+    | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_(connect|differing))""", re.VERBOSE)
 
 
 def query(expression):
@@ -51,6 +51,7 @@ def use_everything(agent):
     lookups = [f"catalog/{kind}/web?{tags}" for kind in ("service", "connect") for tags in ("tag=a", "tag=a&tag=b")]
     for path in *lookups, "query/q/execute", "query/q/explain", "kv/a?consistent", "catalog/services?cached", "health/service/web?cached", "agent/connect/ca/leaf/web":
         agent.get(f"/v1/{path}")
+    agent.put("/v1/operator/state/compare")
     agent.request("PUT", "/v1/kv/a", "denied", token="")
     subprocess.run([program("dig", "Debian: dnsutils"), f"@{agent.ip}", "-p", "8600", "web.service.consul"], check=True, capture_output=True)
 

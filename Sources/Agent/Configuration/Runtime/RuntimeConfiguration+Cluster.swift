@@ -76,6 +76,7 @@ extension RuntimeConfiguration {
     package var snapshotThreshold: Int
     package var snapshotInterval: GoDuration
     package var trailingLogs: Int
+    package var comparisonInterval: GoDuration
     package var preVoteDisabled: Bool
     package var backend: Backend
     package var disableLogCache: Bool
@@ -96,6 +97,7 @@ extension RuntimeConfiguration {
       snapshotThreshold = reader.int("raft_snapshot_threshold")
       snapshotInterval = reader.duration("raft_snapshot_interval")
       trailingLogs = reader.int("raft_trailing_logs")
+      comparisonInterval = reader.duration("state_comparison_interval")
       preVoteDisabled = reader.bool("raft_prevote_disabled")
       backend = reader.choice("raft_logstore.backend", as: Backend.self) ?? .default
       disableLogCache = reader.bool("raft_logstore.disable_log_cache")

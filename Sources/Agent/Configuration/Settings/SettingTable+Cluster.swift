@@ -78,6 +78,9 @@ extension SettingTable {
       "raft_trailing_logs", .int, default: 10240, reload: .snapshots, debug: "RaftTrailingLogs",
       "Number of log entries to keep after a snapshot."),
     Setting(
+      "state_comparison_interval", .duration, default: "5m", traits: [.ours],
+      "How often the leader compares the states of the servers; 0s compares them only on request."),
+    Setting(
       "raft_prevote_disabled", .bool, default: false, debug: "RaftPreVoteDisabled",
       "Disables pre-votes before elections."),
     Setting(

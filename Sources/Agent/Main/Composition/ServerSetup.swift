@@ -33,6 +33,9 @@ enum ServerSetup {
     settings.requestLimits = RequestLimits(configuration.limits)
     settings.historyRules = historyRules(configuration)
     settings.historyFile = history
+    settings.comparison.interval = configuration.raft.comparisonInterval
+    settings.comparison.build = "\(Release.productVersion) \(Commit.revision)"
+    settings.comparison.file = dataDirectory.map { SuspensionFile(dataDirectory: $0) }
     settings.overload = overload
     settings.peering = peering
     settings.coordinates.period = configuration.raft.coordinateUpdatePeriod

@@ -91,6 +91,8 @@ extension ServerStats {
       stalledWork = stall.work.rawValue
       stalledFor = GoDuration(stall.duration).inSeconds
     }
+    differingTables = server?.comparedState.differingTables ?? []
+    disputedTables = server?.comparer.disputedTables ?? []
     lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
     if let (root, signing) = server?.authorityExpiry {
       rootExpiry = Timestamp(unixSeconds: root)

@@ -30,7 +30,25 @@ extension Examination {
 
   private func name(at address: String) -> String { servers.first { $0.address == address }?.name ?? address }
 
-  var consensus: [Finding] { [leadership] + stalls + quorum + followers + silentServers }
+  var consensus: [Finding] { [leadership] + stalls + differingStates + quorum + followers + silentServers }
+
+  private var differingStates: [Finding] {
+    measured.compactMap { server, vitals in
+      if !vitals.differingTables.isEmpty {
+        return Finding(
+          "state", .critical,
+          "The state of \(server.name) differs from that of the majority in: \(list(vitals.differingTables)). It answers no "
+            + "requests from it.",
+          remedy: "Copy its data directory for a bug report, and run `consul operator state repair`.")
+      }
+      guard !vitals.disputedTables.isEmpty else { return nil }
+      return Finding(
+        "state", .critical, "The servers differ in \(list(vitals.disputedTables)), and no majority agrees.",
+        remedy:
+          "Run `consul snapshot save -stale` at each server. Compare the archives with `consul snapshot decode`, and "
+          + "restore the right one.")
+    }
+  }
 
   private var stalls: [Finding] {
     measured.compactMap { server, vitals in

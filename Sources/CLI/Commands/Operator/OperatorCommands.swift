@@ -16,6 +16,7 @@ enum OperatorCommands {
       .command("preflight", "Lists what would not work after a migration from Consul") { PreflightCommand.command },
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
+      .group("state", "Compares and repairs the states of the servers", StateCommands.group),
       .group("usage", "Shows usage statistics", UsageCommands.group),
     ],
     unsupported: [

@@ -19,6 +19,7 @@ package struct RequestAuthorization: Sendable {
     do throws(AccessControlError) {
       return try resolver.authorizer(for: token)
     } catch {
+      if error == .unavailable { throw .noLeader }
       throw error == .notBootstrapped ? .notBootstrapped : .tokenNotFound
     }
   }

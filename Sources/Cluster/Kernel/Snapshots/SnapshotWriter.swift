@@ -11,6 +11,14 @@ extension StateSnapshot {
       try writer.write(tables, format)
     }
   }
+
+  /// Writes only the records of one section.
+  package func write(_ section: SnapshotSection, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
+    try withoutActuallyEscaping(sink) { sink in
+      var writer = SnapshotWriter(sink: sink)
+      try writer.write(tables, section)
+    }
+  }
 }
 
 /// Encodes tables as records.
@@ -50,6 +58,12 @@ package struct SnapshotWriter {
       try addUnread(tables)
     }
     try addChunking(tables)
+    try flush()
+  }
+
+  fileprivate mutating func write(_ tables: Tables, _ section: SnapshotSection) throws {
+    type = section.type
+    try section.write(tables, &self)
     try flush()
   }
 

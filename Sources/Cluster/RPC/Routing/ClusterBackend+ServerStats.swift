@@ -21,7 +21,8 @@ extension ClusterBackend {
     }
   }
 
-  private func ask<Reply: FieldValue>(
+  /// Calls one server directly.
+  func ask<Reply: FieldValue>(
     _ address: String, _ method: String, _ request: DCSpecificRequest, on loop: any EventLoop
   ) async throws -> Reply {
     let promise = loop.makePromise(of: ByteBuffer.self)

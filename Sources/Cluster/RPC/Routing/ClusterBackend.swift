@@ -9,7 +9,7 @@ import Synchronization
 /// The datacenter's servers as one backend: executes a request on this agent's own server or forwards it to another one
 /// (wire/rpc.md, section 7.1).
 ///
-///     stale read  ──▶ this server, once it has heard from a leader
+///     stale read  ──▶ this server, once it has caught up with a leader
 ///     other       ──▶ the leader; held for a while if there is none
 ///     client      ──▶ one of the servers, always the same until it fails or loses the leader (`ServerMonitor`);
 ///                     a busy client calls the leader itself (`LeaderShortcut`)
@@ -48,10 +48,17 @@ package final class ClusterBackend: Sendable {
       }
     }
     server.secondary?.connect(self)
-    server.catchUp.connect(
-      CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
-        if let self { leaderIndex(done) } else { done(nil) }
-      })
+    server.comparer.connect { [weak self] address in
+      guard let self else { throw RPCError.shutDown }
+      return try await ask(address, StateHashes.method, DCSpecificRequest(), on: client.anyLoop)
+    }
+    var indexes = CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
+      if let self { leaderIndex(done) } else { done(nil) }
+    }
+    indexes.isWaitingForState = { [weak server] in
+      server.map { !$0.answersStaleReads && $0.raft.leader != nil } ?? false
+    }
+    server.catchUp.connect(indexes)
   }
 
   /// The backend of a client.
@@ -74,7 +81,7 @@ package final class ClusterBackend: Sendable {
       return (needsLeader ? servers.forLeaderCall() : servers.first).map { .server($0) } ?? .refused(.noServers)
     }
     if !isOwn(requirements.datacenter) { return destination(in: requirements.datacenter, server, tried: tried) }
-    if requirements.isForAnyServer || server.isLeader || (requirements.isStale && server.hasHeardFromLeader) {
+    if requirements.isForAnyServer || server.isLeader || (requirements.isStale && server.answersStaleReads) {
       return .local
     }
     guard let leader = server.raft.leader, leader.id != server.raftID else { return .unavailable(.noLeader) }

@@ -54,6 +54,7 @@ extension RPCMethodTable {
 
   private mutating func registerOperator() {
     leader("Operator.RaftGetConfiguration") { (server, _: DCSpecificRequest) in server.raftConfigurationResponse }
+    thisServer(StateHashes.method) { (server, _: DCSpecificRequest) in server.comparedState.hashes }
     leader("Operator.ServerHealth") { (server, _: DCSpecificRequest) in server.autopilotHealth }
     for name in ["Operator.RaftRemovePeerByAddress", "Operator.RaftRemovePeerByID"] {
       write(name) { (request: RaftRemovePeerRequest, call) throws(ServerError) in
@@ -75,6 +76,8 @@ extension ServerNode {
     stats.lastIndex = status.lastLogIndex
     stats.lastContact =
       status.state == .leader ? "0" : status.lastContact.map { GoDuration($0).description } ?? "never"
+    // Client agents then move to another server.
+    if comparedState.isSuspended { stats.lastContact = "never" }
     return stats
   }
 

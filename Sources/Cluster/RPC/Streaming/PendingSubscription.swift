@@ -1,7 +1,7 @@
 import NIOCore
 import ProconsulGRPC
 
-/// A subscription that starts once its token is resolved.
+/// A subscription that starts once its token is resolved, and the server has caught up with its subscriber.
 final class PendingSubscription: GRPCCallHandler, @unchecked Sendable {
   // Sendable: mutable state is used on the loop of `call` only.
 

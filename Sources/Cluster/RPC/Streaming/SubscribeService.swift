@@ -13,6 +13,8 @@ package struct SubscribeService: Sendable {
   /// What subscribers send. Consul names its gRPC library here; agents of Proconsul 0.3 send nothing, and know named ports by
   /// other field numbers (wire/protobuf.md).
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
+  /// The subscriber keeps its view, and tries another server.
+  private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
 
   private let server: ServerNode
   private let publisher: EventPublisher
@@ -56,16 +58,21 @@ package struct SubscribeService: Sendable {
     }
     let subject = try Self.subject(request)
     // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
-    guard server.hasHeardFromLeader else { throw GRPCStatus(.unavailable, ServerError.noLeader.description) }
+    guard server.answersStaleReads else { throw Self.notCurrent }
     let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
       let subscription = Subscription(
         call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers)
       subscription.start(subject, seen: request.index)
       return subscription
     }
-    guard let access = server.access, !access.knows(request.token) else { return try subscribe() }
+    let isTokenKnown = server.access?.knows(request.token) ?? true
+    if isTokenKnown, request.index <= server.raft.appliedIndex { return try subscribe() }
     let awaited = PendingSubscription(call)
-    access.find(request.token) { awaited.begin(subscribe) }
+    server.whenCurrent(with: request.index) { [server, token = request.token] isCurrent in
+      guard isCurrent else { return awaited.begin { () throws(GRPCStatus) in throw Self.notCurrent } }
+      guard let access = server.access, !access.knows(token) else { return awaited.begin(subscribe) }
+      access.find(token) { awaited.begin(subscribe) }
+    }
     return awaited
   }
 

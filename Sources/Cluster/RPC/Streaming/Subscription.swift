@@ -2,6 +2,7 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
+import ProconsulPlantedBugs
 import ProconsulServer
 import ProconsulStore
 
@@ -128,6 +129,7 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     loop.assertInEventLoop()
     guard call.isOpen, hasBegun else { return }
     if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
+    if PlantedBug.lostStreamEvent.isActive, event.index.isMultiple(of: 3) { return }
     guard let frame = frame(event) else { return }
     if send(frame) { return }
     waitingBytes += frame.readableBytes

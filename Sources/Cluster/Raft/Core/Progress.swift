@@ -20,10 +20,18 @@ struct Progress: Sendable, Equatable {
     var deadline: MonotonicInstant?
   }
 
+  /// A follower installs a snapshot only if it is ahead of its log. So it gets no entries until the leader has such a snapshot.
+  struct Replacement: Sendable, Equatable {
+    /// The last entry that the follower may have.
+    var lastSent: LogIndex
+    var begunAt: MonotonicInstant
+  }
+
   var server: RaftServer
   /// Responses to earlier requests are ignored: the server may have been removed and added again with an empty log.
   let begunAt: MonotonicInstant
   var removal: Removal?
+  var replacement: Replacement?
   var mode: Mode = .probe
   var matchIndex: LogIndex = 0
   var nextIndex: LogIndex

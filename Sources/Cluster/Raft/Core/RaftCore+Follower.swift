@@ -26,6 +26,11 @@ extension RaftCore {
     let newCommit = min(request.leaderCommitIndex, matched)
     if newCommit > commitIndex { commit(through: newCommit, now: now) }
     lastContact = now
+    if !request.isHeartbeat {
+      let ownCommit = log.term(at: commitIndex) == term ? commitIndex : nil
+      lag.heard(leaderCommit: request.leaderCommitIndex, ownCommit: ownCommit, now: now)
+      if pendingReplies.isEmpty || keptUpAt == nil { noteKeptUp() }
+    }
     response.success = true
     if matched <= log.durableIndex || request.isHeartbeat {
       emit(.reply(token: token, .appendEntries(response)))
@@ -37,9 +42,13 @@ extension RaftCore {
   private mutating func follow(_ from: RaftHeader, term newTerm: Term, now: MonotonicInstant) {
     if newTerm > term || role != .follower { becomeFollower(term: newTerm, now: now) }
     leaderHeardAt = now
-    if pendingReplies.isEmpty || keptUpAt == nil { keptUpAt = now }
     let known = membership.latest.sender(of: from)
     setLeader(RaftServer(id: known?.id ?? from.id, address: from.address, suffrage: known?.suffrage ?? .voter))
+  }
+
+  private mutating func noteKeptUp() {
+    guard let caughtUpAt = lag.caughtUpAt else { return }
+    keptUpAt = max(keptUpAt ?? caughtUpAt, caughtUpAt)
   }
 
   /// Whether the leader's log conflicts with entries committed here. That only happens after an operator's restore: the leader
@@ -115,7 +124,7 @@ extension RaftCore {
     guard !pendingReplies.isEmpty else { return }
     for pending in pendingReplies where pending.index <= log.durableIndex {
       emit(.reply(token: pending.token, .appendEntries(pending.response)))
-      keptUpAt = leaderHeardAt
+      noteKeptUp()
     }
     pendingReplies.removeAll { $0.index <= log.durableIndex }
   }

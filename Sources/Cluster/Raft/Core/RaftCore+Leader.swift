@@ -242,6 +242,7 @@ extension RaftCore {
     for server in membership.committed.servers where server.id != id && latest.server(server.id) == nil {
       var progress = known[server.id] ?? Progress(server: server, nextIndex: through + 1, now: now)
       progress.removal = Progress.Removal(through: through)
+      progress.replacement = nil
       // It no longer counts towards any quorum.
       progress.server.suffrage = .nonVoter
       removed.append(progress)

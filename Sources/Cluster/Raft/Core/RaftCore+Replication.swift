@@ -14,6 +14,7 @@ extension RaftCore {
     while let progress = leadership?.progress[position] {
       let depth = progress.mode == .pipeline ? settings.pipelineDepthMax : 1
       guard progress.mode != .snapshot, progress.retryAt == nil, progress.inFlight < depth else { return }
+      if progress.replacement != nil, continueReplacement(position, now: now) { return }
       let end = min(log.lastIndex, progress.removal?.through ?? log.lastIndex)
       let hasEntries = progress.nextIndex <= end
       guard hasEntries || allowEmpty else { return }
@@ -124,6 +125,8 @@ extension RaftCore {
     if case .success(.appendEntries(let response)) = result, response.success {
       progress.noteContact(sentAt: sentAt)
       progress.ackedRound = max(progress.ackedRound, round)
+      // The peer is back, and need not wait for the end of a back-off of up to ten seconds.
+      if progress.heartbeatFailures > 0, progress.retryAt != nil { progress.retryAt = now }
       progress.heartbeatFailures = 0
     } else {
       progress.heartbeatFailures += 1
@@ -135,7 +138,7 @@ extension RaftCore {
 
   // MARK: Snapshots for followers that are too far behind (the paper, section 7)
 
-  private mutating func sendSnapshot(_ position: Int, now: MonotonicInstant) {
+  mutating func sendSnapshot(_ position: Int, now: MonotonicInstant) {
     // A removed server that needs a snapshot is not notified.
     guard var progress = leadership?.progress[position], progress.removal == nil else { return }
     guard log.snapshotIndex > 0, log.snapshotIndex >= log.baseIndex else {
@@ -161,6 +164,7 @@ extension RaftCore {
     guard isLeader, sentTerm == term, let position = leadership?.position(of: peer),
       var progress = leadership?.progress[position], progress.mode == .snapshot
     else { return }
+    progress.replacement = nil
     var isInstalled = false
     if case .success(.installSnapshot(let response)) = result, response.success {
       // The response does not name its sender. The response to the next append tells what the follower has.

@@ -10,6 +10,8 @@ struct RaftCore: Sendable {
     var hardState = HardState()
     var log = LogView()
     var membership = Membership()
+    /// How far the log is known to be committed, if that is beyond the snapshot.
+    var commitIndex: LogIndex = 0
   }
 
   let id: ServerID
@@ -27,7 +29,8 @@ struct RaftCore: Sendable {
   var lastContact: MonotonicInstant?
   /// When the last message of a leader arrived. Unlike `lastContact`, it has no part in elections and is never cleared.
   var leaderHeardAt: MonotonicInstant?
-  /// When this server last kept up with a leader, or was one. It does not advance while appends wait for the disk.
+  var lag = FollowerLag()
+  /// When this server last had all that a leader had committed, or was one. It does not advance while appends wait for the disk.
   var keptUpAt: MonotonicInstant?
   /// Follower: when to start an election unless the leader makes contact. Candidate: when to retry.
   var electionDeadline: MonotonicInstant?
@@ -64,7 +67,8 @@ struct RaftCore: Sendable {
     persistedHardState = restored.hardState
     log = restored.log
     membership = restored.membership
-    commitIndex = restored.log.snapshotIndex
+    commitIndex = max(restored.log.snapshotIndex, restored.commitIndex)
+    if restored.commitIndex > 0 { _ = membership.commit(through: commitIndex) }
     log.markDurable(log.lastIndex, term: log.lastTerm)
     // A server without peers need not wait before it becomes leader.
     electionDeadline = isOnlyVoter ? now : now + random.timeout(timing.heartbeat)
@@ -108,6 +112,7 @@ struct RaftCore: Sendable {
       changeConfiguration(change, expectedIndex: expected, appendedAt: appendedAt, now: now)
     case .verifyLeader(let id): verifyLeader(id: id, now: now)
     case .transferLeadership(let target): beginTransfer(to: target, now: now)
+    case .replaceState(let peer): beginReplacement(of: peer, now: now)
     case .request(let request, let from, let token): receive(request, from: from, token: token, now: now)
     case .response(let result, let from, let context): receive(result, from: from, context: context, now: now)
     case .connectionLost(let peer): connectionLost(peer, now: now)

@@ -11,6 +11,8 @@ enum RaftEvent: Sendable {
   case verifyLeader(id: UInt64)
   /// Transfer leadership; without a target, to the most up-to-date voter that responds.
   case transferLeadership(to: ServerID?)
+  /// Replace a follower's state by a new snapshot, although its log is intact.
+  case replaceState(of: ServerID)
   /// A request from another server; answered by `reply` with the same token.
   case request(RaftRequest, from: RaftHeader, token: UInt64)
   /// The response to a request of this server.

@@ -197,6 +197,9 @@ package final class RaftNode: Sendable {
     if !submit(.restore(wanted)) { completion(.failure(.shutDown)) }
   }
 
+  /// Sends a follower a new snapshot, which replaces its state (leader only). Nothing reports the outcome.
+  package func replaceState(of follower: ServerID) { _ = submit(.replaceState(of: follower)) }
+
   /// Replaces the snapshot policy.
   package func setSnapshotPolicy(_ policy: SnapshotPolicy) { _ = submit(.snapshotPolicy(policy)) }
 
@@ -253,6 +256,11 @@ package final class RaftNode: Sendable {
   package var leader: RaftServer? {
     let now = SystemClock.now()
     return published.withLock { $0.contact.knowsLeader(at: now) ? $0.status.leader : nil }
+  }
+
+  /// Whether the state machine has applied all that a leader had committed at some time since this server started.
+  package var hasCaughtUpAsFollower: Bool {
+    published.withLock { $0.contact.firstCaughtUpIndex }.map { appliedIndex >= $0 } ?? false
   }
 
   package var isIncomplete: Bool { published.withLock { $0.status.isIncomplete } }

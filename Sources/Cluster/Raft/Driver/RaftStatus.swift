@@ -45,6 +45,8 @@ struct LeaderContact: Sendable {
   var isLeader = false
   var knownUntil: MonotonicInstant?
   var keptUpAt: MonotonicInstant?
+  /// See `FollowerLag.firstCaughtUpIndex`.
+  var firstCaughtUpIndex: LogIndex?
 
   func knowsLeader(at now: MonotonicInstant) -> Bool { knownUntil.map { now < $0 } ?? false }
 

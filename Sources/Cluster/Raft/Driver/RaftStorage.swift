@@ -3,6 +3,8 @@ package struct RaftStorage: Sendable {
   package var log: any LogStorage
   package var term: any TermStorage
   package var snapshots: any SnapshotStorage
+  /// Nil for storage in memory.
+  private(set) var commit: CommitFile?
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?
   /// Whether `open` found that the files of the log are gone.
@@ -21,7 +23,7 @@ package struct RaftStorage: Sendable {
 
   /// Opens `<dataDirectory>/raft`, creating it on a first start.
   ///
-  ///     raft/LOCK  raft/term  raft/log/…0001.log  raft/snapshots/<term>-<index>-<n>/{meta,state.bin}
+  ///     raft/LOCK  raft/term  raft/commit  raft/log/…0001.log  raft/snapshots/<term>-<index>-<n>/{meta,state.bin}
   ///
   /// - Throws: if another process uses it, if it is damaged, or if it holds Consul's state (see `ForeignState`). Nothing is
   ///   changed then.
@@ -44,6 +46,7 @@ package struct RaftStorage: Sendable {
     var storage = RaftStorage(
       log: try FileLog(disk: disk, directory: directory + "/log", options: options), term: term,
       snapshots: try FileSnapshots(disk: disk, directory: directory + "/snapshots"))
+    storage.commit = CommitFile(disk: disk, directory: directory)
     storage.lock = lock
     storage.hasLostLog = hasLostLog
     return storage

@@ -10,7 +10,8 @@ extension Replica {
 
   var leaderContact: LeaderContact {
     LeaderContact(
-      isLeader: core.isLeader, knownUntil: core.leaderKnownUntil, keptUpAt: core.quorumContact ?? core.keptUpAt)
+      isLeader: core.isLeader, knownUntil: core.leaderKnownUntil, keptUpAt: core.quorumContact ?? core.keptUpAt,
+      firstCaughtUpIndex: core.lag.firstCaughtUpIndex)
   }
 
   var publishedStatus: PublishedStatus {

@@ -34,6 +34,7 @@ final class Replica: @unchecked Sendable {
 
   /// Index of the last entry submitted to the state machine.
   var submittedIndex: LogIndex
+  var storedCommit: StoredCommit
   /// Index of the noop after which gained leadership is reported.
   var leadershipNotice: (index: LogIndex, term: Term)?
   var reportedLeader = false
@@ -63,8 +64,8 @@ final class Replica: @unchecked Sendable {
   var adopted: SnapshotPosition?
   var restore: OperatorRestore?
 
-  /// Recovers the stored state and restores the state machine from the newest snapshot. Later entries are applied once they are
-  /// known to be committed.
+  /// Recovers the stored state and restores the state machine from the newest snapshot and the entries that are known to be
+  /// committed. Later entries wait for a leader.
   init(
     options: RaftOptions, storage: RaftStorage, machine: any StateMachine, progress: ApplyProgress,
     now: MonotonicInstant, post: @escaping @Sendable (ReplicaInput) -> Void
@@ -83,6 +84,7 @@ final class Replica: @unchecked Sendable {
         progress.index.store(snapshot.index, ordering: .releasing)
         progress.term.store(snapshot.term, ordering: .releasing)
       }
+      try Self.replay(through: recovery.restored.commitIndex, from: storage.log, on: machine, progress)
     } catch let error as StorageError {
       throw .storage(error)
     } catch let error as RaftError {
@@ -94,7 +96,8 @@ final class Replica: @unchecked Sendable {
       options.logger.error("skipping damaged snapshot", metadata: ["error": "\(warning)"])
     }
     latestSnapshot = recovery.snapshot
-    submittedIndex = recovery.snapshot?.index ?? 0
+    submittedIndex = max(recovery.snapshot?.index ?? 0, recovery.restored.commitIndex)
+    storedCommit = StoredCommit(index: submittedIndex, nextWriteAt: now)
     snapshotRandom = SeededRandom(seed: options.seed ^ 0x5eed)
     snapshotCheckAt = now + snapshotRandom.timeout(options.snapshots.interval.clampedNanoseconds)
     core = RaftCore(
@@ -133,6 +136,7 @@ final class Replica: @unchecked Sendable {
     case .transferLeadership(let target, let completion): transferLeadership(to: target, completion)
     case .snapshot(let completion): requestSnapshot(completion)
     case .restore(let wanted): beginRestore(wanted)
+    case .replaceState(let peer): step(.replaceState(of: peer))
     case .snapshotPolicy(let policy):
       options.snapshots = policy
       // The next check must not wait for the old interval.
@@ -145,6 +149,7 @@ final class Replica: @unchecked Sendable {
     case .connectionLost(let peer): step(.connectionLost(peer))
     case .logWritten(let batch, let result): logWritten(batch, result)
     case .applied: break
+    case .commitStored: storedCommit.isBeingWritten = false
     case .snapshotCaptured(let writer, let index, let term): snapshotCaptured(writer, index: index, term: term)
     case .snapshotWritten(let result): snapshotWritten(result)
     case .snapshotReceived(let token, let request, let result): snapshotReceived(token: token, request, result)
@@ -267,6 +272,7 @@ final class Replica: @unchecked Sendable {
       waitingChanges = []
     }
     submitCommitted()
+    storeCommitIfDue()
     advanceRestore()
   }
 

@@ -17,6 +17,7 @@ enum ReplicaInput: Sendable {
   case snapshot(completion: @Sendable (Result<any SnapshotReader, RaftError>) -> Void)
   case restore(OperatorRestore)
   case snapshotPolicy(SnapshotPolicy)
+  case replaceState(of: ServerID)
 
   // Other servers
   case request(RaftRequest, from: RaftHeader, token: UInt64, content: (any SnapshotContent)?)
@@ -27,6 +28,7 @@ enum ReplicaInput: Sendable {
   case logWritten(LogBatch, Result<Void, StorageError>)
   /// The state machine caught up, as requested with `isAwaited`.
   case applied
+  case commitStored
   case snapshotCaptured(Result<any StateSnapshotWriter, RaftError>, LogIndex, Term)
   case snapshotWritten(Result<SnapshotMetadata, RaftError>)
   case snapshotReceived(token: UInt64, InstallSnapshotRequest, Result<any SnapshotSink, RaftError>)

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulPlantedBugs
 import ProconsulTelemetry
 import Synchronization
 
@@ -191,7 +192,7 @@ package final class FileLog: LogStorage {
     let start = MetricClock.now
     try onDisk { () throws(DiskError) in
       try segment.file.write(buffer, at: UInt64(origin))
-      try segment.file.synchronize()
+      if !PlantedBug.missingSync.isActive { try segment.file.synchronize() }
     }
     RaftMetrics.diskWrite.record(since: start)
     count(batch, through: encoder.lastIndex, beginsSegment: isFresh, &writer)

@@ -53,6 +53,7 @@ package struct HTTPError: Error, Equatable {
     switch error {
     case .notFound: self.init(.forbidden, MatchedPhrase.aclNotFound)
     case .notBootstrapped: self.init(.forbidden, AccessControlError.notBootstrappedText)
+    case .unavailable: self.init(ServerError.noLeader)
     case .denied(let permission): self.init(AccessRefusal(permission, accessor: accessor, isAnonymous: isAnonymous))
     }
   }

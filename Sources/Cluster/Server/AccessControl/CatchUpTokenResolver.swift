@@ -35,7 +35,12 @@ final class CatchUpTokenResolver: AuthorizerResolver {
   }
 
   func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
-    try resolver.authorizer(for: token)
+    do {
+      return try resolver.authorizer(for: token)
+    } catch {
+      // Programs give up on a token that is denied, and try again after other errors.
+      throw catchUp.isWaitingForState ? .unavailable : error
+    }
   }
 
   func knows(_ token: String) -> Bool { !mayExistOnLeader(token) && resolver.knows(token) }

@@ -19,6 +19,8 @@ package final class CatchUp: Sendable {
     package var applied: @Sendable () -> UInt64
     /// Requests the last index of the leader's log; nil if the leader does not respond.
     package var leader: @Sendable (@escaping @Sendable (UInt64?) -> Void) -> Void
+    /// Whether this server knows a leader, but its own state is of no use yet.
+    package var isWaitingForState: @Sendable () -> Bool = { false }
 
     package init(
       applied: @escaping @Sendable () -> UInt64,
@@ -42,6 +44,8 @@ package final class CatchUp: Sendable {
 
   /// Before this call, waits end immediately.
   package func connect(_ indexes: Indexes) { state.withLock { $0.indexes = indexes } }
+
+  var isWaitingForState: Bool { state.withLock { $0.indexes }?.isWaitingForState() ?? false }
 
   /// - Parameter done: runs on any thread, with the leader's last index if it has answered.
   func run(_ done: @escaping @Sendable (UInt64?) -> Void) {

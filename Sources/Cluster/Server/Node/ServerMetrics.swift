@@ -25,6 +25,7 @@ package enum ServerMetrics {
   static let fsmApply = registry.sample("raft.fsm.apply")
   /// Invalid log entries.
   static let refusedEntries = registry.counter("raft.fsm.refused")
+  static let comparisons = registry.counter("state.comparisons")
   static let commitLogs = registry.gauge("raft.commitNumLogs")
   static let reconcile = registry.sample("leader.reconcile")
   static let reconcileMember = registry.sample("leader.reconcileMember")

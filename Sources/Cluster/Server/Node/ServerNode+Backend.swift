@@ -68,6 +68,10 @@ extension ServerNode: Backend {
     let query = query.with(facts)
     switch options.consistency {
     case .stale:
+      guard answersStaleReads else {
+        completion(.failure(.noLeader))
+        return nil
+      }
       if let claimed = query.claimedIndex, claimed > raft.lastIndex, !isLeader {
         return readAfterCatchingUp(query, options, on: loop, completion)
       }
@@ -140,7 +144,7 @@ extension ServerNode: Backend {
     }
     let woken: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
       // Leadership may have ended while the query waited; it then goes to the new leader.
-      let isAllowed = options.consistency == .stale || isLeader
+      let isAllowed = options.consistency == .stale ? answersStaleReads : isLeader
       completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
     }
     let blocking = BlockingQuery(
@@ -189,12 +193,23 @@ extension ServerNode: Backend {
     return GoDuration(age)
   }
 
-  /// Whether this server has heard from a leader since it started. Until then its state may be of any age.
-  package var hasHeardFromLeader: Bool {
-    if hasHeardLeader.isSet { return true }
-    guard isLeader || raft.leader != nil else { return false }
-    hasHeardLeader.set()
+  /// Whether this server may answer stale reads. Until it has caught up with a leader after its start, its state may be empty or
+  /// of any age, even if it knows that leader.
+  package var answersStaleReads: Bool {
+    if comparedState.isSuspended { return false }
+    if hasCaughtUp.isSet { return true }
+    guard raft.hasCaughtUpAsFollower else { return false }
+    hasCaughtUp.set()
     return true
+  }
+
+  /// Waits for an index that a caller has seen at another server, so that this one does not take it back in time.
+  ///
+  /// - Parameter done: runs on any thread; with false if this server is still behind. An index beyond the leader's log is from
+  ///   another cluster, and counts as reached.
+  package func whenCurrent(with index: UInt64, _ done: @escaping @Sendable (Bool) -> Void) {
+    if index <= raft.appliedIndex || isLeader { return done(true) }
+    catchUp.run { [raft] leadersLastIndex in done(index <= raft.appliedIndex || index > leadersLastIndex ?? .max) }
   }
 
   /// A linearizable read: a quorum confirms this server's leadership before the state is read (Raft paper, section 8).

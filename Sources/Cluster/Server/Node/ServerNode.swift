@@ -47,6 +47,7 @@ package final class ServerNode: Sendable {
     package var historyRules = [RetentionRule()]
     /// Nil keeps them in memory only.
     package var historyFile: HistoryFile?
+    package var comparison = ComparisonSettings()
     /// Ends the process after an unrecoverable error.
     package var stop: @Sendable (_ reason: String) -> Never = { fatalError($0) }
 
@@ -70,8 +71,10 @@ package final class ServerNode: Sendable {
   package let members: MemberTable
   let leadership: Leadership
   let hasMesh: Bool
-  /// Set once this server has heard from a leader, or was one.
-  let hasHeardLeader = Latch()
+  /// Set once this server has caught up with a leader, or was one.
+  let hasCaughtUp = Latch()
+  package let comparedState: ComparedState
+  package let comparer: StateComparer
   package let limiter: RequestLimiter
   /// Resolves tokens from this server's state; nil without ACLs.
   package let tokens: TokenResolver?
@@ -122,9 +125,13 @@ package final class ServerNode: Sendable {
       return own.settings.isDryRun ? DryRun.resolver(resolver, logger: settings.logger) : resolver
     }
     let proposals = LeaderProposals(logger: settings.logger) { members.outdatedPeers(for: $0)?.description }
+    let comparedState = ComparedState(settings.comparison, logger: settings.logger)
+    self.comparedState = comparedState
+    comparer = StateComparer(comparedState, settings.comparison, members: members, logger: settings.logger)
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
-      holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters })
+      holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
+      comparer: comparer)
     let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
       proposals.propose($0)
     }
@@ -136,22 +143,31 @@ package final class ServerNode: Sendable {
     watchdog = StallWatchdog(logger: settings.logger)
     history = HistoryKeeper(store, rules: settings.historyRules, file: settings.historyFile)
     raftID = raftOptions.id
+    let stopLeading = { @Sendable in
+      leadership.lost()
+      memberReconciler.stopLeading()
+      leaderTasks.stopLeading()
+    }
     raft = try RaftNode(
       options: raftOptions, storage: storage,
       machine: CommandApplier(store: store, history: history, logger: settings.logger, stop: settings.stop) {
+        if comparedState.applied($0) {
+          stopLeading()
+          store.restartReaders()
+        }
         leaderTasks.applied($0)
       },
       transport: transport, lease: leadership.lease,
-      observeLeadership: { change in
+      observeLeadership: { [hasCaughtUp] change in
         switch change {
+        // `StateComparer` passes the leadership on.
+        case .gained where comparedState.isSuspended: break
         case .gained(let term):
+          hasCaughtUp.set()
           leaderTasks.startLeading()
           memberReconciler.startLeading()
           leadership.acquired(term: term)
-        case .lost:
-          leadership.lost()
-          memberReconciler.stopLeading()
-          leaderTasks.stopLeading()
+        case .lost: stopLeading()
         }
       })
     proposals.start(
@@ -159,11 +175,11 @@ package final class ServerNode: Sendable {
       resume: { [weak leaderTasks] in leaderTasks?.resume() })
     members.observeServers { [weak proposals] in proposals?.membersChanged() }
     members.observeIncompatible { [weak proposals] in proposals?.membersChanged() }
-    raft.observeLeader { [hasHeardLeader] in if $0 != nil { hasHeardLeader.set() } }
     memberReconciler.start(raft)
     leaderLogger.start(raft)
     watchdog.start(raft, on: loop)
     history.start(on: loop)
+    comparer.start(raft, on: loop)
   }
 
   /// Nil if cluster peering is disabled.
@@ -202,6 +218,7 @@ package final class ServerNode: Sendable {
   package func willShutDown() {
     leaderLogger.stop()
     watchdog.stop()
+    comparer.stop()
   }
 
   /// Stops Raft. All acknowledged writes are on disk.

@@ -29,6 +29,7 @@ struct ProxyAccess: Sendable {
         isAnonymous: ACLToken.isAnonymous(secret: token))
       return GRPCStatus(.permissionDenied, refusal.description)
     } catch {
+      if error == .unavailable { return GRPCStatus(.unavailable, MatchedPhrase.noLeader) }
       return GRPCStatus(
         .unauthenticated,
         "unauthenticated: \(error == .notBootstrapped ? AccessControlError.notBootstrappedText : "ACL not found")")

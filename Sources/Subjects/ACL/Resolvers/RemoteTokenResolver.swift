@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulKernel
+import ProconsulPlantedBugs
 import ProconsulTelemetry
 import Synchronization
 
@@ -82,7 +83,8 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     self.loop = loop
     self.clock = clock
     self.now = now
-    lifetime = .nanoseconds(max(min(settings.tokenTTL, settings.policyTTL, settings.roleTTL).nanoseconds, 0))
+    let ttl = min(settings.tokenTTL, settings.policyTTL, settings.roleTTL)
+    lifetime = PlantedBug.staleToken.isActive ? .hours(24) : .nanoseconds(max(ttl.nanoseconds, 0))
   }
 
   /// Sets the agent recovery token, which allows access to this agent while no server is reachable; empty for none.

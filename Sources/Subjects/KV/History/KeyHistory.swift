@@ -1,4 +1,5 @@
 import Model
+import ProconsulPlantedBugs
 import ProconsulStore
 
 /// What a server remembers of the changes of keys: one log for all keys, and one for each prefix with a rule of its own, so that
@@ -130,6 +131,7 @@ extension StateSnapshot {
 extension StateTransaction {
   /// Every change of the table of keys passes through here.
   mutating func recordChange(of key: String, from old: Row<KVEntry>?, to new: Row<KVEntry>?) {
+    if PlantedBug.skippedChange.isActive, index.isMultiple(of: 7) { return }
     let hasMovedBookmark = tables.keyHistory.record(key, at: index) { [index, time, author] in
       var kept = KeptChange()
       kept.change.index = index

@@ -313,6 +313,10 @@ struct MetricDefinition: Sendable {
   ]
 
   private static let catalogDetails: [MetricDefinition] = [
+    .counter("state.comparisons", "Comparisons of the servers' states that this server has made as the leader."),
+    .gauge(
+      "state.differing_tables",
+      "Tables in which this server differs from the majority; on the leader also those about which no majority agrees."),
     .counter("kvs.expired", "Keys deleted at the end of their TTL."),
     .counter("kvs.history.failures", "Times that the file with the history of keys could not be written or read."),
     .gauge(

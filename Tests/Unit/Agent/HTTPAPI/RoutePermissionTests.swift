@@ -56,7 +56,7 @@ import Testing
     "PUT /v1/agent/check/update/", "DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader",
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
-    "PUT /v1/operator/feature/",
+    "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/state/repair",
   ]
 
   /// Routes that need no permission of their own.
@@ -364,6 +364,8 @@ import Testing
     "POST /v1/operator/raft/transfer-leader": [Case(path: "?id=b", needs: [.operatorWrite])],
     "GET /v1/operator/autopilot/configuration": [Case(needs: [.operatorRead])],
     "PUT /v1/operator/autopilot/configuration": [Case(body: "{}", needs: [.operatorWrite])],
+    "PUT /v1/operator/state/compare": [Case(needs: [.operatorWrite], isAwaited: true)],
+    "PUT /v1/operator/state/repair": [Case(needs: [.operatorWrite], isAwaited: true)],
     "GET /v1/operator/features": [Case(needs: [.operatorRead], success: 501)],
     "GET /v1/operator/feature/": [Case(path: "a", needs: [.operatorRead], success: 501)],
     "PUT /v1/operator/feature/": [Case(path: "a", needs: [.operatorWrite], success: 501)],

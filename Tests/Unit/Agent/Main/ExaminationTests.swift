@@ -46,6 +46,12 @@ struct ExaminationTests {
     "warning quorum 2 of 2 voters answer; 0 may fail": {
       for place in 0...2 { $0.reports[place].vitals?.voters.removeLast() }
     },
+    "critical state The state of s2 differs from that of the majority in: KVS": {
+      $0.reports[1].vitals?.differingTables = ["KVS"]
+    },
+    "critical state The servers differ in KVS, and no majority agrees": {
+      $0.reports[0].vitals?.disputedTables = ["KVS"]
+    },
     "critical disk The disk of s2 hangs": { $0.reports[1].vitals?.stalledWork = "disk" },
     "critical servers The Raft thread of s2 has been stalled": { $0.reports[1].vitals?.stalledWork = "consensus" },
     "critical certificates The service mesh has no root": { $0.reports[0].vitals?.lacksMeshRoot = true },

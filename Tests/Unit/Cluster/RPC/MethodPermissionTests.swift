@@ -48,6 +48,7 @@ import Testing
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Internal.AssignManualServiceVIPs", "FederationState.Apply",
+    "Operator.CompareStates",
   ]
 
   private static func read<Query: ReadQuery>(
@@ -116,6 +117,7 @@ import Testing
 
   private static let table: [(String, Case?)] = [
     open("Status.Ping"), open("Status.Leader"), open("Status.Peers"), open("Status.RaftStats"),
+    open("Operator.StateHashes"),
     open("Catalog.ListDatacenters"), open("Coordinate.ListDatacenters"),
     // An introduction is what it asks for, in place of a token.
     open("AutoConfig.InitialConfiguration"),
@@ -281,6 +283,7 @@ import Testing
     read([.operatorRead], .denied, secret: "") { _ in UsageQuery(datacenter: "dc1") },
     read([.operatorRead], .denied, secret: "") { _ in AutopilotGetConfiguration() },
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
+    write([.operatorWrite]) { _ in CompareStates() },
     plain("Operator.RaftGetConfiguration", [.operatorRead], DCSpecificRequest()),
     plain("Operator.ServerHealth", [.operatorRead], DCSpecificRequest()),
     plain("Operator.AutopilotState", [.operatorRead], DCSpecificRequest()),

@@ -50,6 +50,8 @@ struct LeaseTests {
     _ = harness.request(.appendEntries(append), from: "b")
     harness.wait(.milliseconds(900))
     _ = harness.request(.appendEntries(AppendEntriesRequest(term: 1)), from: "b")
+    let empty = AppendEntriesRequest(term: 1, previousIndex: 2, previousTerm: 1, entries: [], leaderCommitIndex: 2)
+    _ = harness.request(.appendEntries(empty), from: "b")
     #expect(harness.core.keptUpAt == start)
     _ = harness.makeDurable()
     #expect(harness.core.keptUpAt == harness.now)

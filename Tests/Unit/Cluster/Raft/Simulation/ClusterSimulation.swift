@@ -75,7 +75,8 @@ struct ClusterSimulation {
 
   private mutating func disturb() throws {
     switch Int.random(in: 0..<100, using: &cluster.random) {
-    case 0..<55: propose()
+    case 0..<54: propose()
+    case 54: cluster.replaceState()
     case 55..<65: verify()
     case 65..<70: cluster.crash()
     case 70..<82: try cluster.revive()

@@ -1,0 +1,36 @@
+import Model
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+/// The comparison of the servers' states. It has no table: this folder has its command, its request and its routes, and
+/// `Server/Comparison` does the work.
+enum ComparisonSubject: Subject {
+  static let commands: [any LogCommand.Type] = [ComparisonCommand.self]
+  static let writes: [any WriteRequest.Type] = [CompareStates.self]
+
+  static let endpoints = [
+    Endpoint(
+      "/v1/operator/state/compare", [],
+      Route(
+        .put, .servers { _, _ in .operatorWrite }, compare(repairing: false),
+        doc: .init("Compares the states of the servers now.", needs: "operator:write", isAddition: true))),
+    Endpoint(
+      "/v1/operator/state/repair", [],
+      Route(
+        .put, .servers { _, _ in .operatorWrite }, compare(repairing: true),
+        doc: .init(
+          "Compares them, and begins to send a snapshot to the followers that differ from the majority.",
+          needs: "operator:write", isAddition: true))),
+  ]
+
+  private static func compare(repairing: Bool) -> @Sendable (API, inout Request, Exchange) throws(HTTPError) -> Void {
+    { _, request, exchange in
+      var comparison = CompareStates()
+      comparison.repairs = repairing
+      exchange.write(comparison, datacenter: request.datacenter) { result in
+        exchange.json { result.encodeJSON(&$0) }
+      }
+    }
+  }
+}

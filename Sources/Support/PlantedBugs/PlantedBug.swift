@@ -1,0 +1,29 @@
+#if PLANTED_BUGS
+  import Glibc
+#endif
+
+/// A bug that tests switch on with `PROCONSUL_PLANTED_BUG`, to show that their checks find it (docs/internals/rig.md).
+///
+/// Only the unoptimised build has them. In any other, `isActive` is the constant false.
+package enum PlantedBug: String, Sendable {
+  /// Raft acknowledges entries that it has not synced.
+  case missingSync = "missing-sync"
+  /// A session gets a lock that another one holds.
+  case stolenLock = "stolen-lock"
+  /// The history of keys lacks some changes.
+  case skippedChange = "skipped-change"
+  /// Subscribers miss some events.
+  case lostStreamEvent = "lost-stream-event"
+  /// A client agent never asks for a token again.
+  case staleToken = "stale-token"
+  /// A server does not store the keys below `lost/`.
+  case lostWrite = "lost-write"
+
+  #if PLANTED_BUGS
+    private static let planted = getenv("PROCONSUL_PLANTED_BUG").flatMap { Self(rawValue: String(cString: $0)) }
+
+    package var isActive: Bool { self == Self.planted }
+  #else
+    @inline(__always) package var isActive: Bool { false }
+  #endif
+}

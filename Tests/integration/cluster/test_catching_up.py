@@ -1,0 +1,65 @@
+"""What a server answers between its start and the moment when it has the state of the others."""
+import os
+import subprocess
+
+import dns.message
+import dns.query
+import pytest
+from harness import Agent, Cluster, program, wait_until
+from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token
+
+
+def throttle(server):
+    """Large packets to it are lost, so it hears the leader's heartbeats and gets no snapshot."""
+    rule = f"ip daddr {server.ip} tcp dport 8300 meta length > 8000 drop"
+    rules = f"table ip slow {{\n chain input {{\n type filter hook input priority 0\n {rule}\n }}\n}}\n"
+    subprocess.run([program("nft", "Debian: nftables"), "-f", "-"], input=rules, text=True, check=True)
+
+
+@pytest.mark.duration(15)
+def test_a_server_that_waits_for_its_snapshot_passes_stale_reads_to_the_leader(own_network, binary):
+    with Cluster(binary, config={"raft_trailing_logs": 1}) as cluster:
+        leader = cluster.wait_for_leader()
+        leader.put("/v1/catalog/register", {"Node": "hosted", "Address": "192.0.2.1", "Service": {"Service": "web"}})
+        leader.put("/v1/kv/large", os.urandom(400_000))
+        leader.put("/v1/kv/key", "value")
+        leader.request("GET", "/v1/snapshot")
+        new = Agent(binary, "127.1.9.1", mode="server", join=[server.ip for server in cluster.servers])
+        throttle(new)
+        with new:
+            wait_until("it knows the leader", lambda: new.ask("/v1/status/leader"))
+            assert new.request("GET", "/v1/kv/key?stale&raw").text == "value"
+            assert len(new.get("/v1/health/service/web?cached")) == 1
+            assert dns.query.udp(dns.message.make_query("web.service.consul", "A"), new.ip, 10, 8600).answer
+            assert new.get("/v1/agent/self")["Stats"]["raft"]["applied_index"] == "0"
+
+
+@pytest.mark.duration(15)
+def test_a_server_that_waits_for_its_snapshot_does_not_call_a_token_unknown(own_network, binary):
+    with Cluster(binary, config={**ACCESS_CONTROL, "raft_trailing_logs": 1}, token=ROOT_TOKEN) as cluster:
+        leader = cluster.wait_for_leader()
+        leader.put("/v1/kv/large", os.urandom(400_000))
+        leader.request("GET", "/v1/snapshot")
+        new = Agent(binary, "127.1.9.1", ACCESS_CONTROL, mode="server", join=[server.ip for server in cluster.servers], token=ROOT_TOKEN)
+        throttle(new)
+        with new:
+            wait_until("it knows the leader", lambda: new.ask("/v1/status/leader"))
+            assert new.request("GET", "/v1/agent/self").status == 500
+            assert new.get("/v1/kv/large?stale")
+
+
+@pytest.mark.duration(15)
+def test_a_server_that_starts_without_a_leader_does_not_honour_a_token_that_was_deleted_after_its_snapshot(binary):
+    with Cluster(binary, config=ACCESS_CONTROL, token=ROOT_TOKEN) as cluster:
+        leader = cluster.wait_for_leader()
+        deleted = create_token(leader, 'agent_prefix "" { policy = "read" }')
+        leader.request("GET", "/v1/snapshot")
+        leader.call("DELETE", f"/v1/acl/token/{leader.call('GET', '/v1/acl/token/self', token=deleted)['AccessorID']}")
+        created = create_token(leader, 'agent_prefix "" { policy = "read" }')
+        applied = int(leader.get("/v1/agent/self")["Stats"]["raft"]["applied_index"])
+        commit = leader.data_dir / "raft/commit"
+        wait_until("it has stored the commit index", lambda: int.from_bytes(commit.read_bytes()[:8], "little") >= applied)
+        for server in cluster.servers:
+            server.kill()
+        leader.start().wait_until_ready()
+        assert [leader.request("GET", "/v1/agent/self", token=token).status for token in (deleted, created)] == [403, 200]
