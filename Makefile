@@ -9,7 +9,7 @@ BINARY = $(RELEASE)/proconsul
 TESTS = proconsulPackageTests
 ARGUMENTS ?= -dev -ui
 # SwiftPM compiles all manifests again whenever its environment differs.
-unexport ARGUMENTS TEST_ARGUMENTS PYTEST_ARGUMENTS BASE
+unexport ARGUMENTS TEST_ARGUMENTS PYTEST_ARGUMENTS RIG_ARGUMENTS BASE
 
 PYTHON = .build/venv/bin/python -B
 # Integration tests mostly wait, so several run on each core.
@@ -24,6 +24,9 @@ FUZZ_SECONDS ?= 600
 SEEDS ?= 2000
 FIRST_SEED ?= 0
 
+# The release from which the rig upgrades.
+FORMER = dd144da4
+
 # How long `make search` runs.
 MINUTES ?= 60
 
@@ -32,7 +35,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 .PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
-  programs python system clean speed speed-tests
+  programs python system clean speed speed-tests rig rig-tests former
 
 # MARK: Building
 
@@ -115,18 +118,39 @@ simulator: system
 	.ci/swift release --product $(TESTS)
 
 # Looks for failures that nobody knows yet, with new seeds and inputs.
-search: build simulator test-programs fuzzer programs
+search: build simulator test-programs fuzzer programs former
 	.ci/search.py $(MINUTES)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
-integration: build
+integration: build quick
 	$(MAKE) integration-tests library-examples library-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes and not speed'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig'
 
 $(SUITES): build programs
 	$(PYTEST) -m $@
+
+# Some of its tests plant bugs, which only the unoptimised build has.
+cluster: quick
+
+# A real datacenter under faults, against models: docs/internals/rig.md. RIG_ARGUMENTS=--help lists the options.
+rig: build programs
+	PYTHONPATH=Tests/integration $(PYTHON) -m rig $(RIG_ARGUMENTS)
+
+# The fixed seeds of CI, and the planted bugs.
+rig-tests: programs
+	$(PYTEST) -m rig
+
+former: .build/former/proconsul
+
+.build/former/proconsul:
+	rm -rf .build/former
+	git clone --quiet --no-checkout . .build/former/source
+	git -C .build/former/source checkout --quiet $(FORMER)
+	BUILD_CACHE= $(MAKE) -C .build/former/source build
+	install .build/former/source/$(BINARY) $@
+	rm -rf .build/former/source
 
 # The instructions of everyday requests, against their recorded numbers.
 speed: build
@@ -249,7 +273,7 @@ python: system
 
 # What integration tests and benchmarks put beside agents.
 programs: python
-	@.ci/install-system-packages peers browser patroni load
+	@.ci/install-system-packages peers browser patroni load rig
 	@Tests/integration/download.sh
 
 clean:

@@ -18,10 +18,13 @@ from manifest import ROOT
 
 # Each takes a few minutes on two cores.
 SEARCHES = [
+    "make rig RIG_ARGUMENTS='--seed={seed}'",
     "make simulation FIRST_SEED={seed}",
     "TEST_SEED={seed} SIMULATION_FIRST={seed} make test",
+    "make rig RIG_ARGUMENTS='--seed={seed} --members=upgrade'",
     "make mesh PYTEST_ARGUMENTS='-k differential --first-mesh={seed} --meshes=20'",
     "make cluster PYTEST_ARGUMENTS='-k seeded --seed={seed} --rounds=30'",
+    "make rig RIG_ARGUMENTS='--seed={seed} --members=consul'",
     "make fuzz FUZZ_SECONDS=20",
 ]
 

@@ -1,0 +1,1 @@
+"""The machines of a datacenter: each has a network namespace, a disk and a clock of its own."""

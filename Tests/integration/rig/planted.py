@@ -1,0 +1,19 @@
+"""The bugs of Sources/Support/PlantedBugs, which show that the checks can fail. Only the unoptimised build has them."""
+from typing import NamedTuple
+
+
+class PlantedBug(NamedTuple):
+    # What has to run for it to show.
+    workload: str
+    fault: str | None
+    # The guarantee that it breaks.
+    guarantee: str
+
+
+BUGS = {
+    "missing-sync": PlantedBug("keys", "power-loss-everywhere", "keys are linearizable"),
+    "stolen-lock": PlantedBug("locks", None, "a lock has one holder"),
+    "skipped-change": PlantedBug("changes", None, "readers of changes miss none"),
+    "lost-stream-event": PlantedBug("catalog", None, "discovery converges"),
+    "stale-token": PlantedBug("access", None, "revoked access ends"),
+}

@@ -1,0 +1,21 @@
+"""The runs of CI. Together they have every fault."""
+import pytest
+
+from .faults import FAULTS
+
+PARTS = 3
+
+
+@pytest.mark.duration(100)
+@pytest.mark.parametrize(("part", "servers"), list(enumerate([3, 3, 5])))
+def test_all_guarantees_hold_under_faults(rig, seed, part, servers):
+    faults = list(FAULTS)[part::PARTS]
+    status, _ = rig("--seed", seed + part, "--servers", servers, "--rounds", len(faults), "--faults", *faults)
+    assert status == 0
+
+
+@pytest.mark.duration(60)
+def test_the_guarantees_hold_with_consul_among_the_members(rig, seed, consul):
+    faults = ["kill", "partition", "power-loss"]
+    status, _ = rig("--seed", seed, "--servers", 3, "--members=consul", f"--consul={consul}", "--rounds", len(faults), "--faults", *faults)
+    assert status == 0
