@@ -138,9 +138,9 @@ cluster: quick
 rig: build programs
 	PYTHONPATH=Tests/integration $(PYTHON) -m rig $(RIG_ARGUMENTS)
 
-# The fixed seeds of CI, and the planted bugs.
+# The fixed seeds of CI, and the planted bugs. Each is a datacenter under load, so there is one for each core.
 rig-tests: programs
-	$(PYTEST) -m rig
+	$(PYTEST) -m rig -n $$(nproc)
 
 former: .build/former/proconsul
 

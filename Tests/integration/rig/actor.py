@@ -1,5 +1,6 @@
 """One client of a workload. It sends one request at a time, and records each."""
 import base64
+import time
 from collections.abc import Callable, Container
 from random import Random
 from typing import Any
@@ -11,6 +12,8 @@ from .record import Operation, Outcome, Record
 
 # Seconds after which a client gives up on a request.
 PATIENCE = 3.0
+# Seconds before it connects again. Otherwise handshakes would keep a busy machine from recovering.
+BACKOFF = 0.5
 
 
 class Actor:
@@ -46,6 +49,7 @@ class Actor:
             response = self._connections[machine.name].call(method, path, body, patience, headers)
         except NoAnswer as problem:
             self._record.fail(operation, Outcome.UNKNOWN if problem.sent else Outcome.REFUSED, str(problem))
+            time.sleep(BACKOFF)
             return operation
         operation.status = response.status
         if response.status in statuses:

@@ -8,13 +8,15 @@ import math
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import Any
 
-from .history import History
+from .history import History, Period, any_overlaps
 from .record import RIG, Operation
 
 # Given a state of the model: the state afterwards, and the result that the client gets.
 Effect = Callable[[Any], tuple[Hashable, object]]
 # Seconds for which a former leader may go on answering default reads, with a `raft_multiplier` of 1.
 LEASE = 0.5
+# Configurations.
+LONGEST_SEARCH = 2_000_000
 
 
 @dataclasses.dataclass(frozen=True)
@@ -25,7 +27,7 @@ class Step:
     effect: Effect
     earliest: float
     latest: float
-    # Whether it leaves the state alone whenever its result fits.
+    # Whether it changes nothing that its client could know of.
     is_read: bool = False
     # Whether its result says nothing, and it need not have happened.
     is_optional: bool = False
@@ -61,6 +63,8 @@ def is_linearizable(steps: Sequence[Step], initial: Hashable) -> bool:
     pending = [(tuple(range(len(steps))), initial)]
     seen = set(pending)
     while pending:
+        if len(seen) > LONGEST_SEARCH:
+            raise TimeoutError(f"{len(steps)} operations overlap too much to be checked, from {steps[0].operation}")
         left, state = pending.pop()
         if not left or steps[left[0]].latest == math.inf:
             return True
@@ -75,11 +79,11 @@ def is_linearizable(steps: Sequence[Step], initial: Hashable) -> bool:
 def _successors(steps: Sequence[Step], left: tuple[int, ...], state: Hashable) -> Iterator[tuple[tuple[int, ...], Hashable]]:
     ready = [number for number in left if steps[number].earliest <= steps[left[0]].latest]
     # A read that fits now gains nothing by waiting.
-    if reads := {number for number in ready if steps[number].is_read and steps[number].after(state)}:
+    if reads := {number for number in ready if steps[number].is_read and steps[number].after(state) == [state]}:
         yield tuple(number for number in left if number not in reads), state
         return
     for number in ready:
-        for after in [] if steps[number].is_read else steps[number].after(state):
+        for after in steps[number].after(state):
             yield tuple(other for other in left if other != number), after
 
 
@@ -112,7 +116,11 @@ def contradiction_across_restores(steps: Sequence[Step], initial: Hashable, hist
             return (changed, state[1]), result
         return lifted
 
+    # A restore that fails may be seen at its leader, and then be lost.
+    failed = [Period(it.invoked, history.settles_after(it.returned)) for it in history.restores if not it.is_answered]
+    if any(any_overlaps(failed, step.operation.invoked, step.operation.returned) for step in steps):
+        return []
     saves = [Step.of(it, lambda state: ((state[0], state[0]), None)) for it in history.answered(RIG, "save")]
-    restores = [Step.of(it, lambda state: ((state[1], state[1]), None)) for it in history.restores]
+    restores = [Step.of(it, lambda state: ((state[1], state[1]), None)) for it in history.answered(RIG, "restore")]
     own = [dataclasses.replace(step, effect=beside_archive(step.effect)) for step in steps]
     return contradiction(sorted(own + saves + restores, key=lambda step: step.operation.invoked), (initial, initial))

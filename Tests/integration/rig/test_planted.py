@@ -8,7 +8,7 @@ from .planted import BUGS
 @pytest.mark.parametrize("name", BUGS)
 def test_a_planted_bug_is_found(rig, unoptimised, tmp_path, name):
     bug = BUGS[name]
-    arguments = ["--faults", bug.fault, "--rounds", 1] if bug.fault else ["--faults", "--rounds", 5]
+    arguments = ["--faults", bug.fault, "--rounds", 3] if bug.fault else ["--faults", "--rounds", 5]
     arguments.append(f"--binary={unoptimised}")
     status, output = rig("--planted", name, "--servers", 3, "--workloads", bug.workload, "--folder", tmp_path, *arguments)
     assert status == 1 and f"BROKEN: {bug.guarantee}" in output

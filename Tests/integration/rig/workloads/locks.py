@@ -23,15 +23,19 @@ class State(NamedTuple):
     value: str | None = None
 
 
-def execute(operation: Operation, kind: str, state: State) -> tuple[State, object]:
+def without(session: str, state: State) -> State:
+    return state._replace(sessions=state.sessions - {session}, holder=None if state.holder == session else state.holder)
+
+
+def execute(operation: Operation, state: State) -> tuple[State, object]:
     """The model."""
-    session = operation.result if kind == "create" else operation.arguments.get("session", "")
+    session = operation.result if operation.kind == "create" else operation.arguments.get("session", "")
     is_holder = state.holder == session
-    match kind:
+    match operation.kind:
         case "create":
             return state._replace(sessions=state.sessions | {session}), session
         case "destroy":
-            return state._replace(sessions=state.sessions - {session}, holder=None if is_holder else state.holder), None
+            return without(session, state), None
         case "renew":
             return state, session in state.sessions
         case "acquire" if session in state.sessions and (is_holder or not state.holder):
@@ -43,6 +47,14 @@ def execute(operation: Operation, kind: str, state: State) -> tuple[State, objec
         case "read":
             return state, [state.holder, state.value]
     return state, False
+
+
+def execute_after_expiry(operation: Operation, due: dict[str, float], state: State) -> tuple[State, object]:
+    """A session may end by itself once it is due. The model lets that happen only when a result needs it."""
+    latest, wanted = (operation.returned, operation.result) if operation.is_answered else (math.inf, True)
+    involved = [it for it in (state.holder, operation.arguments.get("session")) if it in due and due[it] <= latest]
+    outcomes = [execute(operation, it) for it in [state, *(without(session, state) for session in involved)]]
+    return next((outcome for outcome in outcomes if outcome[1] == wanted), outcomes[0])
 
 
 class Contender:
@@ -140,23 +152,14 @@ class Locks(Workload):
 
 
 def steps(operations: list[Operation], history: History) -> Iterator[Step]:
+    # When each session has first gone without a renewal for its TTL.
+    due = {it.result: it.invoked + TTL for it in operations if it.kind == "create" and it.is_answered}
+    for renewal in operations:
+        if renewal.kind == "renew" and renewal.result and renewal.returned < due[renewal["session"]]:
+            due[renewal["session"]] = renewal.invoked + TTL
     for operation in operations:
-        effect = functools.partial(execute, operation, operation.kind)
+        effect = functools.partial(execute_after_expiry, operation, due)
         if operation.kind == "renew":
             yield Step.of(operation, effect, is_read=True, earliest=earliest_read(operation, "default", history))
-        elif operation.kind != "create":
+        elif operation.kind != "create" or operation.is_answered:
             yield Step.of(operation, effect, is_read=operation.kind == "read" or operation.result is False)
-        elif operation.is_answered:
-            yield Step.of(operation, effect)
-            yield from expiries(operation, operations, history)
-
-
-def expiries(created: Operation, operations: list[Operation], history: History) -> Iterator[Step]:
-    """A session may end by itself once it has gone without a renewal for its TTL, and again after each restore."""
-    due = created.invoked + TTL
-    for renewal in operations:
-        if renewal.kind == "renew" and renewal["session"] == created.result and renewal.result and renewal.returned < due:
-            due = renewal.invoked + TTL
-    for earliest in [due] + [max(due, restore.invoked) for restore in history.restores if restore.returned > created.invoked]:
-        expiry = Operation(created.workload, "leader", "", "expire", {"session": created.result}, earliest, math.inf)
-        yield Step.of(expiry, functools.partial(execute, expiry, "destroy"))
