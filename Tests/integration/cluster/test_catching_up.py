@@ -7,6 +7,7 @@ import dns.query
 import pytest
 from harness import Agent, Cluster, program, wait_until
 from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token
+from operations.faults import cut
 
 
 def throttle(server):
@@ -63,3 +64,28 @@ def test_a_server_that_starts_without_a_leader_does_not_honour_a_token_that_was_
             server.kill()
         leader.start().wait_until_ready()
         assert [leader.request("GET", "/v1/agent/self", token=token).status for token in (deleted, created)] == [403, 200]
+
+
+@pytest.mark.duration(15)
+def test_a_stream_that_moves_to_a_server_that_is_behind_does_not_go_back(own_network, binary):
+    with Cluster(binary, clients=1) as cluster:
+        leader = cluster.wait_for_leader()
+        client = cluster.clients[0]
+        behind = next(server for server in cluster.servers if server is not leader)
+        others = [server for server in cluster.servers if server is not behind]
+
+        def register(port):
+            leader.put("/v1/catalog/register", {"Node": "hosted", "Address": "192.0.2.1", "Service": {"Service": "web", "Port": port}})
+
+        def port_at(agent, option):
+            return [it["Service"]["Port"] for it in agent.ask(f"/v1/health/service/web?{option}") or []]
+
+        register(1)
+        wait_until("all have it", lambda: port_at(behind, "stale") == port_at(client, "cached") == [1])
+        with cut(behind, others):
+            register(2)
+            wait_until("the stream has the change", lambda: port_at(client, "cached") == [2])
+            index = client.request("GET", "/v1/health/service/web?cached").consul_index
+            with cut(client, others):
+                wait_until("the client uses the server that is behind", lambda: port_at(client, "stale") == [1])
+                assert port_at(client, f"index={index}&wait=2s") == port_at(client, "cached") == [2]

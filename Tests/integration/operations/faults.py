@@ -13,7 +13,8 @@ def cut(one: Agent, others: list[Agent]) -> Iterator[None]:
     """Drops all packets between an agent and others. Only with the fixture `own_network`."""
     nft = program("nft", "Debian: nftables")
     addresses = "{" + ", ".join(other.ip for other in others) + "}"
-    rules = f"""table ip cut {{
+    table = f"cut_{one.ip.replace('.', '_')}"
+    rules = f"""table ip {table} {{
       chain input {{
         type filter hook input priority 0
         ip saddr {one.ip} ip daddr {addresses} drop
@@ -25,7 +26,7 @@ def cut(one: Agent, others: list[Agent]) -> Iterator[None]:
     try:
         yield
     finally:
-        subprocess.run([nft, "delete", "table", "ip", "cut"], check=True)
+        subprocess.run([nft, "delete", "table", "ip", table], check=True)
 
 
 @contextlib.contextmanager
