@@ -102,6 +102,8 @@ class Access(Workload):
     def check(cls, history: History) -> Iterator[Finding]:
         tries = grouped(history.answered(cls.name, "try"), lambda it: it["token"])
         is_disturbed = functools.partial(any_overlaps, history.disturbances)
+        # A server with a damaged file may start with an older state.
+        is_damaged = functools.partial(any_overlaps, history.during("damaged-file"))
         for revocation in history.answered(cls.name, "revoke"):
             if is_undone(revocation, history):
                 continue
@@ -115,7 +117,7 @@ class Access(Workload):
                             denied = denied or attempt
                     elif since > revocation.returned and not is_disturbed(since, attempt.returned):
                         yield Finding(GUARANTEE, f"the token still works after {REVOCATION_TIME:g} s of calm", [revocation, attempt])
-                    elif denied and attempt.invoked > denied.returned:
+                    elif denied and attempt.invoked > denied.returned and not is_damaged(attempt.invoked, attempt.returned):
                         yield Finding("revoked access never returns", "the token works again", [revocation, denied, attempt])
 
 

@@ -133,7 +133,8 @@ class Catalog(Workload):
         start = self.record.now()
         for observer in self.observers:
             expected = instances if observer.shows == "all" else healthy
-            backoff = ENVOY_BACKOFF if observer.way == "xds" and self.datacenter.plan.faults else 0
+            # That is also time enough for a late write to arrive and be corrected.
+            backoff = ENVOY_BACKOFF if self.datacenter.plan.faults else 0
             seconds = start + CONVERGENCE_TIME + backoff - self.record.now()
             self.wait_for(functools.partial(lambda it, view: belief(it) == view, observer, expected), seconds)
             self.record.answer(actor.begin(observer.machine, "last view", way=observer.way, expected=expected), belief(observer))
@@ -159,6 +160,9 @@ class Model:
         for address, changes in self.changes.items():
             self.asked[address] = [attempts[0].invoked for attempts in grouped(changes, lambda it: it["stage"]).values()]
             self.due[address] = [history.after_calm(it.returned, CONVERGENCE_TIME) for it in changes if it.is_answered]
+        # An agent gives up on a write that gets no answer, and that write may still reach the leader after later ones.
+        self.overtaken = {address for address, changes in self.changes.items()
+                          if any(any_overlaps(history.disturbances, it.invoked, it.returned) for it in changes)}
         self.restores = history.after_restores(CONVERGENCE_TIME)
         # For each agent, the times from its restarts until its heartbeats have certainly reached every observer.
         starts = grouped(history.of(RIG, "start"), lambda it: it.agent)
@@ -193,6 +197,8 @@ class Model:
             due = 0 if is_excepted else bisect.bisect(self.due[address], view.invoked)
             if not stages:
                 yield Finding("discovery invents nothing", f"{address} was never like this", [*self.changes[address], view])
+            elif address in self.overtaken:
+                continue
             elif stages[-1] < lowest:
                 yield Finding("discovery never goes back", f"{address} is as it was before", [*self.changes[address], earlier, view])
             elif stages[-1] < due:

@@ -2,12 +2,14 @@
 from collections.abc import Iterator
 
 from ..actor import Actor
-from ..history import History, any_overlaps
+from ..history import History, Period, any_overlaps
 from ..plan import Members
 from ..record import Finding, Operation
 from ..workload import PROMPTLY, Workload
 
 LONGEST_TTL = 3
+# Seconds within which a leader notices that its clock was set.
+CLOCK_INTERVAL = 10
 
 
 class Expiry(Workload):
@@ -33,7 +35,7 @@ class Expiry(Workload):
     def check(cls, history: History) -> Iterator[Finding]:
         reads = history.answered(cls.name, "read")
         # A TTL ends by the leader's wall clock.
-        jumps = history.during("clock-jump")
+        jumps = [Period(start, end + CLOCK_INTERVAL) for start, end in history.during("clock-jump")]
         restores = history.after_restores(PROMPTLY)
         for write in history.answered(cls.name, "write"):
             earliest = write.invoked + write["ttl"]
@@ -46,6 +48,6 @@ class Expiry(Workload):
                         yield Finding("keys expire on time", "the key is gone before its TTL", [write, read])
                 elif gone and not any_overlaps(restores, gone.invoked, read.returned):
                     yield Finding("keys expire on time", "the key has come back", [write, gone, read])
-                elif read.invoked > latest and not (any_overlaps(jumps, write.invoked, write.returned)
-                                                    or any_overlaps(restores, read.invoked, read.returned)):
+                elif read.invoked > latest and not (any_overlaps(jumps, write.invoked, latest)
+                                                    or any_overlaps(restores + jumps, read.invoked, read.returned)):
                     yield Finding("keys expire on time", f"the key is still there after {latest:.3f}", [write, read])

@@ -1,11 +1,12 @@
-"""Blocking queries of keys. A key changes only when its watcher has seen the last value, so no wake-up can make up for a lost one."""
+"""Blocking queries of prefixes. Each gets its next key only when its watcher has seen the last, so no wake-up can make up for a
+lost one."""
 import functools
 import math
 from collections.abc import Iterator
 
 from harness import Response
 
-from ..actor import Actor, entries_of, query, value_of
+from ..actor import Actor, query
 from ..history import History, any_overlaps
 from ..machines.machine import Machine
 from ..record import Finding
@@ -17,7 +18,7 @@ class Watch:
         self.workload = workload
         self.machine = machine
         self.mode = mode
-        self.key = f"watches/{machine}/{mode}"
+        self.key = f"watches/{machine}/{mode}/"
         self.written = 0
         self.seen = 0
         self.index = 0
@@ -32,14 +33,14 @@ class Watch:
         self.restores = datacenter.restores
         arguments = {"key": self.key, "value": self.written}
         self.workload.insist(lambda: actor.send(actor.random.choice(datacenter.machines), "write", arguments,
-                                                f"PUT /v1/kv/{self.key}", str(self.written)))
+                                                f"PUT /v1/kv/{self.key}{self.written}"))
 
     def watch(self, actor: Actor) -> None:
         def result(response: Response) -> int:
             self.index = response.consul_index if response.consul_index >= self.index else 0
-            return next((int(value_of(entry)) for entry in entries_of(response)), 0)
+            return max(int(key.removeprefix(self.key)) for key in response.json()) if response.status == 200 else 0
 
-        request = f"GET /v1/kv/{self.key}?wait=10m&index={self.index}&{query(self.mode)}"
+        request = f"GET /v1/kv/{self.key}?keys&wait=10m&index={self.index}&{query(self.mode)}"
         operation = actor.send(self.machine, "watch", {"key": self.key}, request, result=result, statuses=(200, 404), patience=700)
         if operation.is_answered:
             self.seen = max(self.seen, operation.result)
