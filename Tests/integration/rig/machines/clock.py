@@ -1,4 +1,8 @@
-"""The wall clock of one process, by libfaketime. Its monotonic clock stays as it is, as on a real machine."""
+"""The wall clock of one process, by libfaketime. Its monotonic clock stays as it is, as on a real machine.
+
+The first process that loads the library gets a new variable, after which a Swift program cannot find its arguments. So another
+program has to come first, as `nsenter` does.
+"""
 from pathlib import Path
 
 from .system import library
