@@ -112,8 +112,8 @@ import Testing
       do {
         try DatacenterSimulation(seed: seed, plan: .init(lie: lie)).run()
       } catch let violation as Violation {
-        #expect(violation.what.contains(complaint), "seed \(seed): \(violation.what.prefix(200))")
-        caught += 1
+        // Another checker may notice it first: a stale read also makes a client write its count twice.
+        if violation.what.contains(complaint) { caught += 1 }
       }
     }
     #expect(caught >= 5)
