@@ -69,7 +69,7 @@ class Workload(abc.ABC):
 
     def insist(self, request: Callable[[], Operation]) -> Operation:
         """Repeats a request until it is answered."""
-        for _ in range(1000):
+        for _ in range(500):
             if (operation := request()).is_answered:
                 return operation
             time.sleep(0.2)

@@ -80,6 +80,9 @@ class Datacenter:
     def runs_current(self, machine: Machine) -> bool:
         return machine.agent.binary == self.binaries.current
 
+    def runs_consul(self, machine: Machine) -> bool:
+        return self.plan.members == Members.CONSUL and not self.runs_current(machine)
+
     def leader(self) -> Machine:
         """The leader as the first server that answers knows it; any server if there is none."""
         by_address = {f"{server.host.cluster_address}:8300": server for server in self.servers}
@@ -147,7 +150,7 @@ class Datacenter:
             is_excused = machine.has_run_out_of_space or machine.is_damaged or not self.runs_current(machine)
             self.record.note("exit", machine.name, status=machine.agent.process.returncode, excused=is_excused)
             # Consul does not sync all of its files, and does not start with those that a power loss has left empty.
-            if machine.is_damaged or machine.agent.binary == self.binaries.other and self.plan.members == Members.CONSUL:
+            if machine.is_damaged or self.runs_consul(machine):
                 machine.wipe()
             machine.kill()
             machine.start()

@@ -96,7 +96,9 @@ class Catalog(Workload):
     def start(self) -> None:
         datacenter = self.datacenter
         datacenter.insist("PUT", "/v1/catalog/register", {**EXTERNAL_NODE, "Service": {"Service": discovery.SERVICE, **definition(ALWAYS)}})
-        self.owners = [Owner(self, machine, number + 1) for number, machine in enumerate(datacenter.clients)]
+        # Consul may lose a registration with its power.
+        machines = [machine for machine in datacenter.clients if not datacenter.runs_consul(machine)]
+        self.owners = [Owner(self, machine, number + 1) for number, machine in enumerate(machines)]
         self.observers = list(self.create_observers())
         datacenter.settle()
         for owner in self.owners:
