@@ -16,6 +16,8 @@ package struct QueryOptions: Sendable, Equatable {
   package var consistency = Consistency.leaseBased
   /// Block until the result's index exceeds this; 0 does not block.
   package var minIndex: UInt64 = 0
+  /// `ReadPosition.accessIndex` of the result that the caller holds; nil if it does not keep the result current.
+  package var heldAccessIndex: UInt64?
   /// The maximum wait: 5 minutes if zero, at most 10 minutes. Jitter of up to 1/16 is added.
   package var maxTime = GoDuration.zero
   package var maxStale = GoDuration.zero
@@ -30,6 +32,8 @@ package struct Answer<Reply: Sendable>: Sendable {
   package var value: Reply
   /// Never 0.
   package var index: UInt64
+  /// See `ReadPosition`; 0 unless the query had a `heldAccessIndex`.
+  package var accessIndex: UInt64 = 0
   /// Milliseconds since the responding server's last contact with the leader; 0 on the leader.
   package var lastContactMilliseconds: UInt64 = 0
   package var knownLeader = true

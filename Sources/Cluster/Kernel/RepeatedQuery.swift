@@ -8,7 +8,7 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
   package typealias Receiver = @Sendable (Answer<Query.Reply>, _ done: @escaping @Sendable (Bool) -> Void) -> Void
 
   private struct Progress {
-    var index: UInt64
+    var position: ReadPosition
     var failures = 0
     var pending: (any PendingQuery)?
     var isCancelled = false
@@ -40,7 +40,7 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
     self.backoff = backoff
     self.token = token
     self.take = take
-    progress = Mutex(Progress(index: index))
+    progress = Mutex(Progress(position: ReadPosition(index: index, accessIndex: 0)))
   }
 
   /// Never queries in the same turn of the event loop: responses from memory would recurse.
@@ -59,15 +59,14 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
 
   private func ask() {
     if isCancelled { return }
-    let (index, failures) = progress.withLock { ($0.index, $0.failures) }
+    let (position, failures) = progress.withLock { ($0.position, $0.failures) }
     var options = QueryOptions()
     options.token = token()
-    options.consistency = beginsAtLeader && index == 0 && failures == 0 ? .leaseBased : .stale
-    options.minIndex = index
-    options.maxTime = BlockingTime.maximumWait
+    options.consistency = beginsAtLeader && position.index == 0 && failures == 0 ? .leaseBased : .stale
+    options.follow(after: position)
     let pending = backend.query(query, options, on: loop) { [self] result in
       guard case .success(let answer) = result else { return retry() }
-      take(answer) { [self] isDone in if isDone { proceed(after: answer.index) } else { retry() } }
+      take(answer) { [self] isDone in if isDone { proceed(after: answer.position) } else { retry() } }
     }
     let isOver = progress.withLock { progress in
       progress.pending = progress.isCancelled ? nil : pending
@@ -76,11 +75,11 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
     if isOver { pending?.cancel() }
   }
 
-  private func proceed(after index: UInt64) {
+  private func proceed(after position: ReadPosition) {
     if isCancelled { return }
     progress.withLock { progress in
       // An index that went backwards means that the servers lost their state.
-      progress.index = index < progress.index ? 0 : index
+      progress.position = position.index < progress.position.index ? .start : position
       progress.failures = 0
     }
     start()
@@ -89,7 +88,7 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
   private func retry() {
     if isCancelled { return }
     let failures = progress.withLock { progress in
-      progress.index = 0
+      progress.position = .start
       progress.failures += 1
       return progress.failures
     }

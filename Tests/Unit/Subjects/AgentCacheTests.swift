@@ -63,8 +63,8 @@ private final class CacheBench {
     change(&freshness)
     options.cache = freshness
     let reading = Reading()
-    let pending = cache.read(question, mode: mode, options, on: loop) { [servers] index, loop, completion in
-      servers.fetch(index, loop, completion)
+    let pending = cache.read(question, mode: mode, options, on: loop) { [servers] position, loop, completion in
+      servers.fetch(position.index, loop, completion)
     } completion: { result in
       reading.result.withLock { $0 = result }
     }

@@ -1,4 +1,4 @@
-"""What a server answers between its start and the moment when it has the state of the others."""
+"""What an agent answers while it catches up with the others, and afterwards."""
 import os
 import subprocess
 
@@ -6,7 +6,7 @@ import dns.message
 import dns.query
 import pytest
 from harness import Agent, Cluster, program, wait_until
-from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token
+from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token, https_cluster
 from operations.faults import cut
 
 
@@ -89,3 +89,26 @@ def test_a_stream_that_moves_to_a_server_that_is_behind_does_not_go_back(own_net
             with cut(client, others):
                 wait_until("the client uses the server that is behind", lambda: port_at(client, "stale") == [1])
                 assert port_at(client, f"index={index}&wait=2s") == port_at(client, "cached") == [2]
+
+
+@pytest.mark.duration(15)
+def test_a_cache_notices_a_policy_that_was_narrowed_while_its_agent_had_no_server(binary, tmp_path):
+    with https_cluster(binary, tmp_path, "127.1") as cluster:
+        server, client = cluster.wait_for_leader(), cluster.clients[0]
+        server.put("/v1/catalog/register", {"Node": "hosted", "Address": "192.0.2.1", "Service": {"Service": "web"}})
+        token = create_token(server, 'service "web" { policy = "read" } node_prefix "" { policy = "read" }')
+        policy = server.call("GET", "/v1/acl/token/self", token=token)["Policies"][0]
+
+        def instances():
+            # The first is kept current by blocking queries, and the second by a stream.
+            answers = [client.request("GET", f"/v1/{kind}/service/web?cached", token=token) for kind in ("catalog", "health")]
+            return [answer.text.count('"192.0.2.1"') if answer.status == 200 else None for answer in answers]
+
+        wait_until("both are cached", lambda: instances() == [1, 1])
+        client.pause()
+        server.kill()
+        server.start().wait_until_ready()
+        wait_until("it leads again", lambda: server.ask("/v1/status/leader"))
+        server.put(f"/v1/acl/policy/{policy['ID']}", {"Name": policy["Name"], "Rules": ""})
+        client.resume()
+        wait_until("both are empty", lambda: instances() == [0, 0])

@@ -101,14 +101,13 @@ package final class AgentCache: Sendable {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
-    read(query, mode: Query.cacheMode, options, on: loop) { [backend] minIndex, loop, answer in
+    read(query, mode: Query.cacheMode, options, on: loop) { [backend] position, loop, answer in
       var fetch = QueryOptions()
       fetch.datacenter = options.datacenter
       fetch.token = options.token
       // Cached responses may be stale anyway, so any server will do.
       fetch.consistency = .stale
-      fetch.minIndex = minIndex
-      fetch.maxTime = BlockingTime.maximumWait
+      fetch.follow(after: position)
       return query.fetch(from: backend, fetch, on: loop, answer)
     } completion: {
       completion($0)
@@ -141,7 +140,7 @@ package final class AgentCache: Sendable {
     on loop: any EventLoop, keeps: @escaping @Sendable (Reply) -> Bool = { _ in true },
     fetch:
       @escaping @Sendable (
-        _ minIndex: UInt64, _ loop: any EventLoop,
+        _ position: ReadPosition, _ loop: any EventLoop,
         _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
       ) -> (any PendingQuery)?,
     completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void

@@ -2,10 +2,10 @@ import Model
 import NIOCore
 import Synchronization
 
-/// Fetches a response with a blocking query; `minIndex` is 0 for an immediate response.
+/// Fetches a response with a blocking query; the position is `start` for an immediate response.
 typealias CacheFetch<Reply: Sendable> =
   @Sendable (
-    _ minIndex: UInt64, _ loop: any EventLoop,
+    _ position: ReadPosition, _ loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)?
 
@@ -80,14 +80,14 @@ final class CacheEntry<Reply: Sendable>: SweptEntry {
   // MARK: fetching
 
   private func fetchNow(on loop: any EventLoop, _ fetch: CacheFetch<Reply>) {
-    let minIndex: UInt64? = state.withLock { state in
+    let position: ReadPosition? = state.withLock { state in
       state.pause?.cancel()
       state.pause = nil
       if state.isOver { return nil }
-      return mode == .followed ? state.core.answer?.index ?? 0 : 0
+      return mode == .followed ? state.core.answer?.position ?? .start : .start
     }
-    guard let minIndex else { return }
-    let pending = fetch(minIndex, loop) { [weak self] result in self?.fetched(result, after: minIndex) }
+    guard let position else { return }
+    let pending = fetch(position, loop) { [weak self] result in self?.fetched(result, after: position.index) }
     let isOver = state.withLock { state in
       if let pending, state.core.isFetching, state.pending == nil { state.pending = pending }
       return state.isOver

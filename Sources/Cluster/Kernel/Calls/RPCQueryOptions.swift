@@ -19,10 +19,14 @@ package struct RPCQueryOptions: Record {
   package var mustRevalidate = false
   package var staleIfError = GoDuration.zero
   package var allowNotModified = false
-  /// Asks for the digest of the result. This field and the next are sent to Proconsul's servers only.
+  /// Asks for the digest of the result. This field and those below are sent to Proconsul's servers only.
   package var wantsDigest = false
   /// The digest of the result that the caller holds. If that is still the result, the response has only metadata.
   package var heldDigest = Bytes()
+  /// Asks for `ReadPosition.accessIndex`.
+  package var wantsAccessIndex = false
+  /// That of the result that the caller holds. The query does not wait if the token's permissions have changed since.
+  package var heldAccessIndex: UInt64 = 0
 
   package init() {}
 
@@ -41,6 +45,8 @@ package struct RPCQueryOptions: Record {
     $0.field("AllowNotModifiedResponse", \.allowNotModified)
     $0.field("WantsDigest", \.wantsDigest, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("HeldDigest", \.heldDigest, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("WantsAccessIndex", \.wantsAccessIndex, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("HeldAccessIndex", \.heldAccessIndex, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 
@@ -58,6 +64,8 @@ package struct RPCQueryMeta: Record {
   package var isFiltered = false
   /// Identifies the result, if the request asked for that.
   package var digest = Bytes()
+  /// `ReadPosition.accessIndex`, if the request asked for it.
+  package var accessIndex: UInt64 = 0
 
   package init() {}
 
@@ -70,6 +78,7 @@ package struct RPCQueryMeta: Record {
     $0.field("Backend", \.backend)
     $0.field("ResultsFilteredByACLs", \.isFiltered)
     $0.field("Digest", \.digest, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("AccessIndex", \.accessIndex, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 
@@ -90,6 +99,7 @@ extension RPCQueryOptions {
     options.datacenter = datacenter
     options.token = token
     options.minIndex = minIndex
+    options.heldAccessIndex = wantsAccessIndex ? heldAccessIndex : nil
     options.maxTime = maxTime
     options.maxStale = maxStale
     options.consistency = requireConsistent ? .consistent : allowStale ? .stale : .leaseBased
@@ -105,6 +115,7 @@ extension RPCQueryMeta {
     lastContact = GoDuration(nanoseconds: Int64(clamping: answer.lastContactMilliseconds.multipliedClamping(1_000_000)))
     knownLeader = answer.knownLeader
     isFiltered = answer.isFiltered
+    accessIndex = answer.accessIndex
   }
 }
 

@@ -63,6 +63,7 @@ extension Answer {
     self.init(value: reply, index: max(meta.index, 1))
     knownLeader = meta.knownLeader
     isFiltered = meta.isFiltered
+    accessIndex = meta.accessIndex
     lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
   }
 }

@@ -243,8 +243,7 @@ extension ClusterBackend: Backend {
     if Query.usesGRPC, let query = query as? any GRPCQuery {
       return routed(overGRPC: query, requirements.continuing(options), on: loop) { completion($0.flatMap(Self.typed)) }
     }
-    // Consul's servers are sent no field that they do not know.
-    let offer = servers.includesConsul || !isOwn(options.datacenter) ? nil : replies.offer(for: query)
+    let offer = knowsOwnFields(options.datacenter) ? replies.offer(for: query) : nil
     return route(
       requirements, on: loop,
       { [replies] (result: Result<ReadOutcome, RouteError>) in
@@ -271,6 +270,9 @@ extension ClusterBackend: Backend {
       })
   }
 
+  /// Consul's servers are sent no field that they do not know.
+  private func knowsOwnFields(_ datacenter: String) -> Bool { !servers.includesConsul && isOwn(datacenter) }
+
   /// The result of a routed read. It is not generic, so that routing needs no type metadata at run time.
   private enum ReadOutcome: Sendable {
     case received(ByteBuffer)
@@ -286,6 +288,10 @@ extension ClusterBackend: Backend {
     sent.filter = request.options.filter
     sent.wantsDigest = offer != nil
     if let held = offer?.held { sent.heldDigest = held.digest }
+    if let held = options.heldAccessIndex, knowsOwnFields(options.datacenter) {
+      sent.wantsAccessIndex = true
+      sent.heldAccessIndex = held
+    }
     if request.datacenter.isEmpty || !isOwn(options.datacenter) { request.datacenter = options.datacenter }
     if !isOwn(request.datacenter) { sent.token = tokenForOtherDatacenter(options.token) }
     request.options = sent

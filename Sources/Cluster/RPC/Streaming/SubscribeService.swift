@@ -13,6 +13,8 @@ package struct SubscribeService: Sendable {
   /// What subscribers send. Consul names its gRPC library here; agents of Proconsul 0.3 send nothing, and know named ports by
   /// other field numbers (wire/protobuf.md).
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
+  /// The metadata for `ReadPosition.accessIndex`: in a request that of the subscriber's view, in a response that of the stream.
+  static let accessIndexName = "proconsul-access-index"
   /// The subscriber keeps its view, and tries another server.
   private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
 
@@ -36,7 +38,7 @@ package struct SubscribeService: Sendable {
   package func register(in grpc: inout GRPCServer) {
     grpc.serverStreaming(Self.path) { [self] request, message, call in
       do throws(GRPCStatus) {
-        return try begin(message, call, formerNumbers: !request.metadata.contains(name: "user-agent"))
+        return try begin(message, request.metadata, call)
       } catch {
         call.finish(error)
         return nil
@@ -44,9 +46,15 @@ package struct SubscribeService: Sendable {
     }
   }
 
-  private func begin(_ message: ByteBuffer, _ call: GRPCServerCall, formerNumbers: Bool) throws(GRPCStatus)
+  static func accessIndex(in metadata: HPACKHeaders) -> UInt64? {
+    metadata.first(name: accessIndexName).flatMap { UInt64($0) }
+  }
+
+  private func begin(_ message: ByteBuffer, _ metadata: HPACKHeaders, _ call: GRPCServerCall) throws(GRPCStatus)
     -> any GRPCCallHandler
   {
+    let formerNumbers = !metadata.contains(name: "user-agent")
+    let heldAccessIndex = Self.accessIndex(in: metadata)
     let request: SubscribeRequest
     do throws(ProtobufError) {
       request = try SubscribeRequest(message)
@@ -60,9 +68,13 @@ package struct SubscribeService: Sendable {
     // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
     guard server.answersStaleReads else { throw Self.notCurrent }
     let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
+      // Taken before the token is resolved, so that its access index is not ahead of the permissions.
+      let state = server.store.current
       let subscription = Subscription(
-        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers)
-      subscription.start(subject, seen: request.index)
+        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers,
+        metadata: heldAccessIndex == nil ? [:] : [Self.accessIndexName: String(state.accessIndex)])
+      let isOutdated = state.permissions(of: request.token, mayDifferSince: heldAccessIndex ?? 0)
+      subscription.start(subject, seen: request.index, mayResume: !isOutdated)
       return subscription
     }
     let isTokenKnown = server.access?.knows(request.token) ?? true

@@ -1,4 +1,5 @@
 import NIOCore
+import NIOHPACK
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
@@ -15,8 +16,8 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   /// The first events of a subscription.
   enum Start: Sendable {
     case resumed([PublishedEvent])
-    /// The complete content; `isUnexpected` if the subscriber tried to resume from an index that is no longer available.
-    case snapshot(UInt64, [TopicUpdate], [ByteBuffer], isUnexpected: Bool)
+    /// The complete content.
+    case snapshot(UInt64, [TopicUpdate], [ByteBuffer])
   }
 
   /// The token's permissions when the subscription started.
@@ -39,8 +40,11 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   private let store: StateStore
   private let permissions: Permissions?
   private let usesFormerNumbers: Bool
+  private let metadata: HPACKHeaders
   private var topic: Topic?
   private var hasBegun = false
+  /// Whether the subscriber has to be told that a snapshot replaces what it knows.
+  private var hasView = false
   private var waiting = CircularBuffer<ByteBuffer>()
   /// Bytes of the events in `waiting`, not counting the initial snapshot.
   private var waitingBytes = 0
@@ -50,10 +54,12 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   /// - Parameters:
   ///   - permissions: nil without ACLs.
   ///   - formerNumbers: whether the subscriber is an agent of Proconsul 0.3 or earlier.
+  ///   - metadata: that of the response.
   init(
     _ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?,
-    formerNumbers: Bool
+    formerNumbers: Bool, metadata: HPACKHeaders
   ) {
+    self.metadata = metadata
     usesFormerNumbers = formerNumbers
     self.call = call
     self.publisher = publisher
@@ -62,9 +68,12 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     loop = call.loop
   }
 
-  /// - Parameter seen: the last index that the subscriber knows.
-  func start(_ subject: TopicSubject, seen: UInt64) {
-    topic = publisher.subscribe(self, subject, seen: seen)
+  /// - Parameters:
+  ///   - seen: the last index that the subscriber knows.
+  ///   - mayResume: false if what it knows was filtered by other permissions.
+  func start(_ subject: TopicSubject, seen: UInt64, mayResume: Bool) {
+    hasView = seen > 0
+    topic = publisher.subscribe(self, subject, seen: mayResume ? seen : 0)
     watchPermissions()
     if let nanoseconds = permissions?.audience.lifetime() {
       expiry = loop.scheduleTask(in: .nanoseconds(max(nanoseconds, 0))) { [weak self] in self?.finish(Self.reset) }
@@ -115,11 +124,11 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     loop.assertInEventLoop()
     guard call.isOpen, !hasBegun else { return }
     hasBegun = true
-    call.sendHead()
+    call.sendHead(metadata)
     switch start {
     case .resumed(let events): for event in events { if let frame = frame(event) { send(frame) } }
-    case .snapshot(let index, let updates, let frames, let isUnexpected):
-      if isUnexpected { send(StreamFrames.newSnapshot) }
+    case .snapshot(let index, let updates, let frames):
+      if hasView { send(StreamFrames.newSnapshot) }
       let own = ownVersion(of: updates).map { StreamFrames.snapshot(index, $0.updates, isFiltered: $0.isFiltered) }
       for frame in own ?? frames { send(frame) }
     }

@@ -52,7 +52,7 @@ final class Topic: @unchecked Sendable {
       start = .resumed(Array(events))
     } else {
       let ready = snapshot()
-      start = .snapshot(buffer.index, ready.updates, ready.frames, isUnexpected: seen > 0)
+      start = .snapshot(buffer.index, ready.updates, ready.frames)
     }
     subscriber.loop.execute { subscriber.begin(start) }
   }

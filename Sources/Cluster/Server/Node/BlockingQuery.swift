@@ -15,6 +15,8 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private let query: Query
   private let store: StateStore
   private let minIndex: UInt64
+  /// See `QueryOptions`.
+  private let heldAccessIndex: UInt64?
   /// The permissions of the request; nil without ACLs.
   private let access: RequestAuthorization?
   /// The identity of the permissions when the query started.
@@ -25,12 +27,14 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private var deadline: WaitTimer?
 
   init(
-    _ query: Query, store: StateStore, minIndex: UInt64, access: RequestAuthorization? = nil, on loop: any EventLoop,
+    _ query: Query, store: StateStore, minIndex: UInt64, heldAccessIndex: UInt64? = nil,
+    access: RequestAuthorization? = nil, on loop: any EventLoop,
     completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) {
     self.query = query
     self.store = store
     self.minIndex = minIndex
+    self.heldAccessIndex = heldAccessIndex
     self.access = access
     self.loop = loop
     self.completion = completion
@@ -53,7 +57,9 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
       do throws(ServerError) {
         let reader = try access?.reader()
         found = try query.answer(snapshot, for: reader)
-        if max(found.result.index, 1) > minIndex || hasChanged(reader) { return finish(found) }
+        if max(found.result.index, 1) > minIndex || hasChanged(reader, in: snapshot) {
+          return finish(found, of: snapshot)
+        }
       } catch {
         return finish(.failure(error))
       }
@@ -66,12 +72,12 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     }
   }
 
-  /// Whether the token's permissions have changed since the query started.
-  private func hasChanged(_ reader: Reader?) -> Bool {
-    guard let identity = reader?.identity else { return false }
+  /// Whether the token's permissions have changed since the caller's last answer, or since the query started.
+  private func hasChanged(_ reader: Reader?, in snapshot: StateSnapshot) -> Bool {
+    guard let reader, let identity = reader.identity else { return false }
     guard let initialIdentity else {
       initialIdentity = identity
-      return false
+      return snapshot.permissions(of: reader.token, mayDifferSince: heldAccessIndex ?? 0)
     }
     return initialIdentity != identity
   }
@@ -84,16 +90,17 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
 
   private func answerNow() {
     guard completion != nil else { return }
+    let snapshot = store.current
     do throws(ServerError) {
-      finish(try query.answer(store.current, for: try access?.reader()))
+      finish(try query.answer(snapshot, for: try access?.reader()), of: snapshot)
     } catch {
       finish(.failure(error))
     }
   }
 
-  private func finish(_ found: LimitedResult<Query.Reply>) {
+  private func finish(_ found: LimitedResult<Query.Reply>, of snapshot: StateSnapshot) {
     query.count(found.result.value)
-    finish(.success(Answer(found)))
+    finish(.success(Answer(found, of: snapshot, isFollowed: heldAccessIndex != nil)))
   }
 
   private func finish(_ result: Result<Answer<Query.Reply>, ServerError>) {

@@ -4,6 +4,7 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulRaft
+import ProconsulStore
 import ProconsulTelemetry
 import Synchronization
 
@@ -123,10 +124,11 @@ extension ServerNode: Backend {
     guard options.minIndex == 0 else { return block(query, options, access: access, on: loop, completion) }
     do throws(ServerError) {
       let start = Query.duration == nil ? 0 : MetricClock.now
-      let found = try query.answer(store.current, for: try access?.reader())
+      let snapshot = store.current
+      let found = try query.answer(snapshot, for: try access?.reader())
       Query.duration?.record(since: start)
       query.count(found.result.value)
-      completion(.success(withMetadata(Answer(found))))
+      completion(.success(withMetadata(Answer(found, of: snapshot, isFollowed: options.heldAccessIndex != nil))))
     } catch {
       completion(.failure(error))
     }
@@ -148,7 +150,8 @@ extension ServerNode: Backend {
       completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
     }
     let blocking = BlockingQuery(
-      query, store: store, minIndex: options.minIndex, access: access, on: loop, completion: woken)
+      query, store: store, minIndex: options.minIndex, heldAccessIndex: options.heldAccessIndex, access: access,
+      on: loop, completion: woken)
     let timeout = BlockingTime.timeout(options.maxTime)
     if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
     return blocking
@@ -323,10 +326,12 @@ extension AuthorizerResolver {
 }
 
 extension Answer {
-  init(_ found: LimitedResult<Reply>) {
+  /// - Parameter snapshot: taken before the token was resolved, so that its access index is not ahead of the permissions.
+  init(_ found: LimitedResult<Reply>, of snapshot: StateSnapshot, isFollowed: Bool) {
     self.init(value: found.result.value, index: found.includesMetadata ? max(found.result.index, 1) : 1)
     isFiltered = found.isFiltered
     knownLeader = found.includesMetadata
+    if isFollowed { accessIndex = snapshot.accessIndex }
   }
 }
 

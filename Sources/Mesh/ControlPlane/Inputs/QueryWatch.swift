@@ -23,10 +23,10 @@ protocol AnyQueryWatch: AnyObject, Sendable {
 
 /// Keeps the latest result of one query for all its dependents.
 final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
-  /// Runs the query once. With an index, it blocks until the result has a later one.
+  /// Runs the query once. It blocks until the result has moved past the position.
   typealias Fetch =
     @Sendable (
-      _ minIndex: UInt64, _ loop: any EventLoop,
+      _ position: ReadPosition, _ loop: any EventLoop,
       _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
     ) -> (any PendingQuery)?
 
@@ -100,14 +100,14 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
   }
 
   private func runQuery() {
-    let minIndex: UInt64? = state.withLock { state in
+    let position: ReadPosition? = state.withLock { state in
       state.pause = nil
       state.dueAt = loop.now + .nanoseconds(BlockingTime.maximumWait.nanoseconds)
       if state.isStopped { return nil }
-      return waits ? state.answer?.index ?? 0 : 0
+      return waits ? state.answer?.position ?? .start : .start
     }
-    guard let minIndex else { return }
-    let pending = fetch(minIndex, loop) { [weak self] in self?.received($0) }
+    guard let position else { return }
+    let pending = fetch(position, loop) { [weak self] in self?.received($0) }
     let isStopped = state.withLock { state in
       // A cached result completes before the query returns, in which case the next query is already scheduled.
       if !state.isStopped, state.pause == nil { state.pending = pending }
@@ -121,7 +121,7 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
       state.pending = nil
       switch result {
       case .success(let answer):
-        let isLater = answer.index != state.answer?.index
+        let isLater = answer.position != state.answer?.position
         // An early return with the same index is a change too: the token's permissions are different.
         let mayBeNew = isLater || !waits || loop.now < state.dueAt
         // Many results share an index, so a later one need not mean another value.

@@ -50,15 +50,14 @@ final class QueryWatches: Sendable {
   private func makeWatch<Query: CacheableQuery, Value>(
     _ query: Query, in datacenter: String, token: String, _ reduce: @escaping @Sendable (Query.Reply) -> Value
   ) -> QueryWatch<Value> {
-    QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { [cache] minIndex, loop, completion in
+    QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { [cache] position, loop, completion in
       var options = QueryOptions()
       options.datacenter = datacenter
       options.token = token
       options.consistency = .stale
-      options.minIndex = minIndex
-      options.maxTime = BlockingTime.maximumWait
+      options.follow(after: position)
       return cache.follow(query, options, on: loop) { result in
-        completion(result.map { Answer(value: reduce($0.answer.value), index: $0.answer.index) })
+        completion(result.map { Answer(value: reduce($0.answer.value), at: $0.answer.position) })
       }
     }
   }
@@ -69,9 +68,10 @@ final class QueryWatches: Sendable {
   ) -> WatchedResult<IssuedCertificate> {
     read(CacheKey(query: LeafQuery(service: service, hosts: hosts), datacenter: "", token: token), for: dependent) {
       [leaves, loop] in
-      QueryWatch("ConnectCA.Sign", on: loop, waits: true) { minIndex, loop, completion in
+      QueryWatch("ConnectCA.Sign", on: loop, waits: true) { position, loop, completion in
         leaves.certificate(
-          for: service, hosts: hosts, token: token, minIndex: minIndex, maxTime: BlockingTime.maximumWait, on: loop,
+          for: service, hosts: hosts, token: token, minIndex: position.index, maxTime: BlockingTime.maximumWait,
+          on: loop,
           completion)
       }
     }

@@ -9,7 +9,7 @@ extension StateSnapshot {
   ///
   /// - Parameter token: the secret in a request; "" for the anonymous token.
   package func accessWatch(of token: String) -> [WatchPoint] {
-    let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
+    let secret = Self.secret(in: token)
     // It may be a token of the primary datacenter that links to replicated policies and roles.
     guard let row = aclTokenRow(secret: secret) else { return Self.accessWatch }
     let roles = row.value.roles
@@ -19,6 +19,31 @@ extension StateSnapshot {
     }
     return [.aclToken(secret)] + roles.map { .aclRole($0.id) } + policies.map { .aclPolicy($0.id) }
   }
+
+  /// The index of the last change to any token, policy or role. It is the same for all readers, so they can share a response.
+  package var accessIndex: UInt64 {
+    max(
+      tables.index(of: IndexName.aclTokens), tables.index(of: IndexName.aclPolicies),
+      tables.index(of: IndexName.aclRoles))
+  }
+
+  /// Whether a token may have other permissions than it had at an earlier `accessIndex`. False if that is 0, for unknown.
+  package func permissions(of token: String, mayDifferSince earlier: UInt64) -> Bool {
+    guard earlier > 0, earlier < accessIndex else { return false }
+    // What is missing may have been deleted by the last change to its table.
+    let lastOfRoles = tables.index(of: IndexName.aclRoles)
+    let lastOfPolicies = tables.index(of: IndexName.aclPolicies)
+    guard let token = aclTokenRow(secret: Self.secret(in: token))?.value else {
+      return max(lastOfRoles, lastOfPolicies) > earlier
+    }
+    let roles = token.roles.map { tables.aclRoles[.of($0.id)]?.value }
+    let policies = (token.policies + roles.flatMap { $0?.policies ?? [] }).map { tables.aclPolicies[.of($0.id)]?.value }
+    return token.modifyIndex > earlier
+      || roles.contains { $0?.modifyIndex ?? lastOfRoles > earlier }
+      || policies.contains { $0?.modifyIndex ?? lastOfPolicies > earlier }
+  }
+
+  private static func secret(in token: String) -> Secret { token.isEmpty ? ACLToken.anonymousSecret : Secret(token) }
 }
 
 extension WatchPoint {

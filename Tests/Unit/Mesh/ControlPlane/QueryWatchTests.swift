@@ -44,8 +44,8 @@ import Testing
 
   @Test func answersAreFollowedAndOnlyNewsIsTold() {
     let (loop, server, listener) = (EmbeddedEventLoop(), Server(), Listener())
-    let watch = QueryWatch<String>("test", on: loop, waits: true) { minIndex, _, completion in
-      server.ask(minIndex, completion)
+    let watch = QueryWatch<String>("test", on: loop, waits: true) { position, _, completion in
+      server.ask(position.index, completion)
       return nil
     }
     #expect(!watch.read(for: listener).isAnswered)
@@ -82,8 +82,8 @@ import Testing
 
   @Test func aLaterIndexWithTheSameValueIsNoNews() {
     let (loop, server, listener) = (EmbeddedEventLoop(), Server(), Listener())
-    let watch = QueryWatch<String>("test", on: loop, waits: true) { minIndex, _, completion in
-      server.ask(minIndex, completion)
+    let watch = QueryWatch<String>("test", on: loop, waits: true) { position, _, completion in
+      server.ask(position.index, completion)
       return nil
     }
     _ = watch.read(for: listener)

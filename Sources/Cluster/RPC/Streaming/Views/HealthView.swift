@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 import ProconsulSubjects
 
 /// The instances of a service, built from a stream of events. A value without connections or readers.
@@ -7,6 +8,10 @@ struct HealthView: Sendable {
   private(set) var instances: [ServiceInstance] = []
   /// The index of `instances`; 0 until the first snapshot is complete.
   private(set) var index: UInt64 = 0
+  /// See `ReadPosition`.
+  private var accessIndex: UInt64 = 0
+  /// That of the current stream. It holds for `instances` only once the stream has replaced or changed them.
+  var accessIndexOfStream: UInt64 = 0
   /// Whether ACLs have hidden instances.
   private(set) var isFiltered = false
   /// The received part of an incomplete snapshot; nil while single events arrive.
@@ -14,6 +19,8 @@ struct HealthView: Sendable {
 
   /// Whether a first snapshot has arrived.
   var isComplete: Bool { index > 0 }
+
+  var position: ReadPosition { ReadPosition(index: index, accessIndex: accessIndex) }
 
   /// The index for the next subscription; 0 requests a snapshot.
   private(set) var resumeIndex: UInt64 = 0
@@ -60,6 +67,7 @@ struct HealthView: Sendable {
   private mutating func show(_ index: UInt64) {
     self.index = max(index, 1)
     resumeIndex = self.index
+    accessIndex = accessIndexOfStream
   }
 
   private static func apply(

@@ -92,11 +92,11 @@ package final class HealthViews: HealthStreams {
       datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
       token: options.token)
     let service = services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
-    if let view = service.result(after: options.minIndex) {
+    if let view = service.result(after: options.position) {
       completion(.success(query.answer(view)))
       return nil
     }
-    let waiter = ViewWaiter(query, after: options.minIndex, on: loop, fallback: fallback, completion)
+    let waiter = ViewWaiter(query, after: options.position, on: loop, fallback: fallback, completion)
     waiter.start(service, atMost: options.minIndex > 0 ? BlockingTime.timeout(options.maxTime) : settings.answerTimeout)
     return waiter
   }
@@ -138,7 +138,7 @@ extension HealthServiceNodes {
   }
 
   func answer(_ result: ViewResult) -> CachedAnswer<[ServiceInstance]> {
-    var answer = Answer(value: select(result.instances), index: result.index)
+    var answer = Answer(value: select(result.instances), at: result.position)
     answer.isStreamed = true
     answer.isFiltered = result.isFiltered
     return CachedAnswer(answer: answer, age: result.age)
@@ -148,7 +148,7 @@ extension HealthServiceNodes {
 /// The content of a view at one time.
 struct ViewResult: Sendable {
   var instances: [ServiceInstance]
-  var index: UInt64
+  var position: ReadPosition
   var isFiltered = false
   /// Seconds since the stream was lost, during which the view may be stale; nil for a result that was waited for.
   var age: UInt64?
@@ -156,7 +156,7 @@ struct ViewResult: Sendable {
 
 extension ViewResult {
   init(_ view: HealthView, age: UInt64? = nil) {
-    self.init(instances: view.instances, index: view.index, isFiltered: view.isFiltered, age: age)
+    self.init(instances: view.instances, position: view.position, isFiltered: view.isFiltered, age: age)
   }
 }
 
@@ -172,18 +172,18 @@ final class ViewWaiter: PendingQuery, Sendable {
   }
 
   let loop: any EventLoop
-  let minIndex: UInt64
+  let position: ReadPosition
   private let query: HealthServiceNodes
   private let fallback: @Sendable () -> (any PendingQuery)?
   private let state: Mutex<State>
 
   init(
-    _ query: HealthServiceNodes, after minIndex: UInt64, on loop: any EventLoop,
+    _ query: HealthServiceNodes, after position: ReadPosition, on loop: any EventLoop,
     fallback: @escaping @Sendable () -> (any PendingQuery)?,
     _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
   ) {
     self.query = query
-    self.minIndex = minIndex
+    self.position = position
     self.loop = loop
     self.fallback = fallback
     state = Mutex(State(completion: completion))
@@ -195,7 +195,8 @@ final class ViewWaiter: PendingQuery, Sendable {
       guard let self, let service else { return }
       service.forget(self)
       // Without any result this is an error; otherwise the current result is returned unchanged.
-      finish(service.result(after: 0).map { .success($0) } ?? .failure(.rejected("rpc error making call: timeout")))
+      finish(
+        service.result(after: .start).map { .success($0) } ?? .failure(.rejected("rpc error making call: timeout")))
     }
     let isOver = state.withLock { state in
       if state.completion != nil { state.deadline = deadline }

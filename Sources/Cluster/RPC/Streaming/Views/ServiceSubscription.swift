@@ -31,7 +31,11 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     }
 
     func begun(_ metadata: HPACKHeaders) {
-      subscription.state.withLock { if $0.attempt == attempt { $0.disconnectedAt = nil } }
+      subscription.state.withLock { state in
+        guard state.attempt == attempt else { return }
+        state.disconnectedAt = nil
+        state.view.accessIndexOfStream = SubscribeService.accessIndex(in: metadata) ?? 0
+      }
     }
     func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
     func ended(_ status: GRPCStatus) { subscription.ended(status, attempt: attempt) }
@@ -61,10 +65,10 @@ final class ServiceSubscription: ServerUser, SweptEntry {
 
   // MARK: Readers
 
-  /// The current view, if its index is greater than `minIndex`.
-  func result(after minIndex: UInt64) -> ViewResult? {
+  /// The current view, if it has moved past the position.
+  func result(after position: ReadPosition) -> ViewResult? {
     state.withLock { state in
-      guard state.view.isComplete, state.view.index > minIndex else { return nil }
+      guard state.view.isComplete, position.isBehind(state.view.position) else { return nil }
       let lost = state.disconnectedAt.map { UInt64(clamping: max((.now() - $0).nanoseconds, 0) / 1_000_000_000) }
       return ViewResult(state.view, age: lost ?? 0)
     }
@@ -76,7 +80,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     let step: Step = state.withLock { state in
       if case .over = state.phase { return .useFallback }
       // The view may have changed in the meantime.
-      if state.view.isComplete, state.view.index > waiter.minIndex {
+      if state.view.isComplete, waiter.position.isBehind(state.view.position) {
         return .answer(ViewResult(state.view))
       }
       state.waiters[ObjectIdentifier(waiter)] = waiter
@@ -142,15 +146,16 @@ final class ServiceSubscription: ServerUser, SweptEntry {
 
   /// Runs on the connection's loop, so that nothing arrives before it is done.
   private func subscribe(on connection: GRPCConnection, _ address: String, attempt: Int) {
-    let seen: UInt64? = state.withLock { state -> UInt64? in
+    let seen: ReadPosition? = state.withLock { state -> ReadPosition? in
       guard state.attempt == attempt, case .connecting = state.phase else { return nil }
       state.view.subscribed()
-      return state.view.resumeIndex
+      return ReadPosition(index: state.view.resumeIndex, accessIndex: state.view.position.accessIndex)
     }
     guard let seen else { return }
+    var metadata = SubscribeService.metadata
+    metadata.add(name: SubscribeService.accessIndexName, value: String(seen.accessIndex))
     let call = connection.call(
-      SubscribeService.path, request(seen: seen), metadata: SubscribeService.metadata, Responses(self, attempt: attempt)
-    )
+      SubscribeService.path, request(seen: seen.index), metadata: metadata, Responses(self, attempt: attempt))
     let isOver = state.withLock { state in
       guard state.attempt == attempt else { return true }
       switch state.phase {
@@ -218,7 +223,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       let before = state.view.index
       let earlier = event.endOfSnapshot ? state.view.instances : nil
       guard state.attempt == attempt, state.view.receive(event, share: { views.rows.share($0, on: loop) }) else {
-        return ([ViewWaiter](), ViewResult(instances: [], index: 0))
+        return ([ViewWaiter](), ViewResult(instances: [], position: .start))
       }
       state.failures = 0
       state.disconnectedAt = nil
@@ -226,7 +231,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       // After a restore the index may be lower. Then all queries are answered.
       // So they are if the same index comes with other instances, because the token's permissions have changed.
       let isReplaced = index < before || (index == before && earlier.map { $0 != state.view.instances } == true)
-      let waiters = Self.takeWaiters(&state) { index > $0.minIndex || isReplaced }
+      let waiters = Self.takeWaiters(&state) { index > $0.position.index || isReplaced }
       return (waiters, ViewResult(state.view))
     }
     if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }

@@ -73,6 +73,19 @@ import Testing
     #expect(ViewResult(view).isFiltered)
   }
 
+  @Test func theAccessIndexOfAStreamCountsOnceItsSnapshotIsWhole() {
+    view.subscribed()
+    view.accessIndexOfStream = 3
+    _ = view.receive(Self.end(5))
+    let before = view.position
+    view.subscribed()
+    view.accessIndexOfStream = 8
+    _ = view.receive(Self.newSnapshot)
+    #expect(view.position == ReadPosition(index: 5, accessIndex: 3))
+    _ = view.receive(Self.end(5))
+    #expect(view.position == ReadPosition(index: 5, accessIndex: 8) && before.isBehind(view.position))
+  }
+
   @Test func eventsReplaceAndRemoveInstances() {
     view.subscribed()
     _ = view.receive(Self.end(5))

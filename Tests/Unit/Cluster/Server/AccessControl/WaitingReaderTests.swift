@@ -39,10 +39,11 @@ import Testing
     write("a")
   }
 
-  private func makeToken(expires: Timestamp? = nil) {
+  private func makeToken(expires: Timestamp? = nil, roles: [ACLLink] = []) {
     var token = ACLToken()
     (token.accessorID, token.secretID, token.expirationTime) = ("accessor", Secret("t"), expires)
     token.policies = [ACLLink(id: "p")]
+    token.roles = roles
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token]
     apply(.accessControl(.setTokens(request)))
@@ -56,9 +57,15 @@ import Testing
     store.apply(index: next, command)
   }
 
-  private func rules(_ text: String) {
+  private func makeRole(_ name: String, policies: [String]) {
+    var role = ACLRole()
+    (role.id, role.name, role.policies) = (name, name, policies.map { ACLLink(id: $0) })
+    apply(.accessControl(.setRoles(ACLRoleBatchSetRequest([role]))))
+  }
+
+  private func rules(_ text: String, of name: String = "p") {
     var policy = ACLPolicy()
-    (policy.id, policy.name, policy.rules) = ("p", "p", text)
+    (policy.id, policy.name, policy.rules) = (name, name, text)
     apply(.accessControl(.setPolicies(ACLPolicyBatchSetRequest([policy]))))
   }
 
@@ -123,6 +130,46 @@ import Testing
     let answer = try #require(outcome.withLock { $0 }).get()
     #expect(answer.value.isEmpty && answer.isFiltered)
     waiting.cancel()
+  }
+
+  enum Change: CaseIterable {
+    case token, policy, deletedPolicy, role, deletedRole, policyOfRole, otherPolicy, otherRole
+  }
+
+  private func make(_ change: Change) {
+    switch change {
+    case .token: makeToken()
+    case .policy: rules("")
+    case .deletedPolicy: apply(.accessControl(.deletePolicies(ACLPolicyBatchDeleteRequest(["p"]))))
+    case .role: makeRole("r", policies: [])
+    case .deletedRole: apply(.accessControl(.deleteRoles(ACLRoleBatchDeleteRequest(["r"]))))
+    case .policyOfRole: rules("", of: "q")
+    case .otherPolicy: rules("", of: "other")
+    case .otherRole: makeRole("other", policies: [])
+    }
+  }
+
+  /// The answer, unless the query has to wait.
+  private func answer(after position: ReadPosition) throws -> Answer<KVList.Reply>? {
+    outcome.withLock { $0 = nil }
+    let query = BlockingQuery(
+      KVList(prefix: "a"), store: store, minIndex: position.index, heldAccessIndex: position.accessIndex,
+      access: RequestAuthorization("t", resolver), on: loop
+    ) { [self] result in outcome.withLock { $0 = result } }
+    query.start(timeout: .minutes(5))
+    query.cancel()
+    return try outcome.withLock { $0 }?.get()
+  }
+
+  @Test(arguments: Change.allCases) func aChangeOfPermissionsBetweenTwoQueriesIsToldOnce(change: Change) throws {
+    rules("key_prefix \"c\" { policy = \"read\" }", of: "q")
+    makeRole("r", policies: ["q"])
+    makeToken(roles: [ACLLink(id: "r")])
+    let first = try #require(try answer(after: .start))
+    make(change)
+    let second = try answer(after: first.position)
+    #expect((second == nil) == [.otherPolicy, .otherRole].contains(change))
+    #expect(try answer(after: (second ?? first).position) == nil)
   }
 
   @Test func aTokenThatIsDeletedEndsTheWait() {
