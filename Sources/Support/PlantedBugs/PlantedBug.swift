@@ -12,7 +12,7 @@ package enum PlantedBug: String, Sendable {
   case stolenLock = "stolen-lock"
   /// The history of keys lacks some changes.
   case skippedChange = "skipped-change"
-  /// Subscribers miss some events.
+  /// Subscribers miss the events that remove an instance.
   case lostStreamEvent = "lost-stream-event"
   /// A client agent never asks for a token again.
   case staleToken = "stale-token"

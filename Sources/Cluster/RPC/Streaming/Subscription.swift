@@ -3,7 +3,6 @@ import NIOHPACK
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
-import ProconsulPlantedBugs
 import ProconsulServer
 import ProconsulStore
 
@@ -138,7 +137,6 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
     loop.assertInEventLoop()
     guard call.isOpen, hasBegun else { return }
     if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
-    if PlantedBug.lostStreamEvent.isActive, event.index.isMultiple(of: 3) { return }
     guard let frame = frame(event) else { return }
     if send(frame) { return }
     waitingBytes += frame.readableBytes

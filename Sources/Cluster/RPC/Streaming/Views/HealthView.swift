@@ -1,5 +1,6 @@
 import Model
 import ProconsulKernel
+import ProconsulPlantedBugs
 import ProconsulSubjects
 
 /// The instances of a service, built from a stream of events. A value without connections or readers.
@@ -88,7 +89,7 @@ struct HealthView: Sendable {
     let index = lowerBound(of: position, in: instances)
     let exists = index < instances.count && InstancePosition(instances[index]) == position
     if update.op == CatalogOp.deregister {
-      if exists { instances.remove(at: index) }
+      if exists, !PlantedBug.lostStreamEvent.isActive { instances.remove(at: index) }
     } else if exists {
       instances[index] = share(instance)
     } else {
