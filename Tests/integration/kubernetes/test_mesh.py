@@ -250,7 +250,9 @@ class TestMesh:
             wait_until("the new servers", has_rolled, PATIENCE)
             kubernetes.await_installation()
         assert min(ready) == 2
-        wait_until("three healthy voters", lambda: servers.get("/v1/operator/autopilot/health")["FailureTolerance"] == 1)
+        # The status is 429 while any server is unhealthy.
+        health = wait_until_passes("healthy servers", lambda: servers.get("/v1/operator/autopilot/health"))
+        assert health["FailureTolerance"] == 1
 
     def test_replacing_the_release_keeps_the_secrets_and_a_server_without_them_waits(self, kubernetes, servers):
         kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --server-side=false --force-replace")
