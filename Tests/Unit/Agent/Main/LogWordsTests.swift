@@ -47,6 +47,12 @@ import Testing
     for index in 1...3 {
       _ = try await folder.until { contains(lines(folder, "n\(index)"), "INFO", "New leader elected") ? true : nil }
     }
+    // A heartbeat can tell it of a leader before it has the configuration, and before gossip has told it of the others.
+    let client = try AgentFolder.client(hosts[0])
+    _ = try await folder.until {
+      let counts = [try await client.status.peers().count, try await client.agent.members().count]
+      return counts == [3, 3] ? true : nil
+    }
     folder.stop(agents[1])
     folder.stop(agents[2])
     _ = try await folder.until {

@@ -79,7 +79,8 @@ final class AgentFolder {
     while true {
       for agent in agents { try agent.requireAlive() }
       if let value = try? await attempt() { return value }
-      try await Task.sleep(for: .milliseconds(20))
+      try? await Task.sleep(for: .milliseconds(20))
+      if Task.isCancelled { throw AgentFailure("the time is over:\n\(agents.map(\.output).joined(separator: "\n\n"))") }
     }
   }
 
