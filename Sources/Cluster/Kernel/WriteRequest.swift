@@ -24,6 +24,8 @@ package protocol WriteRequest: Sendable {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply>
   /// In a secondary datacenter, whether the primary executes it.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
+  /// If there is one and its epoch is stale, the command is not logged, and its result is a `StaleEpoch`.
+  var fence: WriteFence? { get }
 
   /// Whether this is a `GRPCWrite`, which is cheaper to ask than a cast.
   static var usesGRPC: Bool { get }
@@ -40,6 +42,7 @@ extension WriteRequest {
   package static var duration: MetricSample? { nil }
   package static var authorizesItself: Bool { false }
   package static var usesGRPC: Bool { false }
+  package var fence: WriteFence? { nil }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
 }
 

@@ -12,7 +12,7 @@ enum CatalogSubject: Subject {
     HealthServiceChecks.self, HealthNodeChecks.self, HealthChecksInState.self, NodeDetailsList.self,
     NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self, HealthProblems.self,
   ]
-  static let writes: [any WriteRequest.Type] = [CatalogRegister.self, CatalogDeregister.self]
+  static let writes: [any WriteRequest.Type] = [Fenced<CatalogRegister>.self, Fenced<CatalogDeregister>.self]
   static let endpoints = Endpoints.catalog + Endpoints.health
 
   static let snapshotSections = [

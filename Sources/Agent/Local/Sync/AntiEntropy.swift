@@ -33,6 +33,8 @@ final class AntiEntropy: Sendable {
     var isNodeRefused = false
     /// Whether the last response about the node was a rejection.
     var wasNodeRefused = false
+    /// Whether a write has failed since the last full sync that may still reach the catalog.
+    var hasUncertainWrite = false
   }
 
   let state: Mutex<State>
@@ -100,7 +102,16 @@ final class AntiEntropy: Sendable {
   }
 
   private func compareAll(periodic: Bool) {
-    state.withLock { $0.counters.comparisons += 1 }
+    let isUncertain = state.withLock { state in
+      state.counters.comparisons += 1
+      return exchange(&state.hasUncertainWrite, with: false)
+    }
+    guard isUncertain else { return reconcile(periodic: periodic) }
+    // Otherwise the catalog could agree with the agent now, and the late write would stay until the next full sync.
+    perform(.updateNode) { [self] _ in reconcile(periodic: periodic) }
+  }
+
+  private func reconcile(periodic: Bool) {
     view { [self] result in
       switch result {
       case .success(let view):
@@ -223,7 +234,10 @@ final class AntiEntropy: Sendable {
       denied(action, reason: MatchedPhrase.aclNotFound)
     case .failure(let error):
       logger.warning("failed to sync changes", metadata: ["action": "\(action)", "error": "\(error)"])
-      state.withLock { $0.counters.failures += 1 }
+      state.withLock { state in
+        state.counters.failures += 1
+        if error.leavesWriteUncertain { state.hasUncertainWrite = true }
+      }
       return false
     }
     serversAnswered()

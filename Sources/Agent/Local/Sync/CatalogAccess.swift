@@ -20,7 +20,13 @@ protocol CatalogAccess: Sendable {
 
 /// The catalog behind a `Backend`.
 struct BackendCatalog: CatalogAccess {
-  let backend: any Backend
+  private let backend: any Backend
+  private let writer: FencedWriter
+
+  init(backend: any Backend) {
+    self.backend = backend
+    writer = FencedWriter(BackendWriter(backend: backend))
+  }
 
   func view(
     node: String, token: String, on loop: any EventLoop,
@@ -49,14 +55,14 @@ struct BackendCatalog: CatalogAccess {
     _ request: RegisterRequest, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) {
-    backend.write(CatalogRegister(request), datacenter: backend.datacenter, token: token, on: loop, completion)
+    writer.write(CatalogRegister(request), token: token, on: loop, completion)
   }
 
   func deregister(
     _ request: DeregisterRequest, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) {
-    backend.write(CatalogDeregister(request), datacenter: backend.datacenter, token: token, on: loop, completion)
+    writer.write(CatalogDeregister(request), token: token, on: loop, completion)
   }
 }
 

@@ -22,6 +22,12 @@ final class Leadership: Sendable {
   /// Whether the last reported change was gaining leadership. The lease may have expired since.
   var wasAcquired: Bool { term.load(ordering: .acquiring) != 0 }
 
+  /// Nil unless `wasAcquired`.
+  var currentTerm: Term? {
+    let term = term.load(ordering: .acquiring)
+    return term == 0 ? nil : term
+  }
+
   func acquired(term gained: Term) {
     let observers = observers.withLock { observers in
       term.store(gained, ordering: .releasing)

@@ -206,15 +206,6 @@ extension ServerNode: Backend {
     return true
   }
 
-  /// Waits for an index that a caller has seen at another server, so that this one does not take it back in time.
-  ///
-  /// - Parameter done: runs on any thread; with false if this server is still behind. An index beyond the leader's log is from
-  ///   another cluster, and counts as reached.
-  package func whenCurrent(with index: UInt64, _ done: @escaping @Sendable (Bool) -> Void) {
-    if index <= raft.appliedIndex || isLeader { return done(true) }
-    catchUp.run { [raft] leadersLastIndex in done(index <= raft.appliedIndex || index > leadersLastIndex ?? .max) }
-  }
-
   /// A linearizable read: a quorum confirms this server's leadership before the state is read (Raft paper, section 8).
   private func readVerified<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
@@ -245,7 +236,7 @@ extension ServerNode: Backend {
     whenResolved(token, on: loop) { [self] in
       let start = MetricClock.now
       do throws(ServerError) {
-        execute(Request.self, try request.authorized(writeContext(token: token)), since: start, on: loop, completion)
+        execute(request, try request.authorized(writeContext(token: token)), since: start, on: loop, completion)
       } catch {
         completion(.failure(error))
       }
@@ -253,7 +244,7 @@ extension ServerNode: Backend {
   }
 
   private func execute<Request: WriteRequest>(
-    _ type: Request.Type, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
+    _ request: Request, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
     on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     switch prepared {
@@ -266,7 +257,7 @@ extension ServerNode: Backend {
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
       ServerMetrics.apply.increment()
       let span = Tracer.shared.step("raft.apply", .internal)
-      propose(command) { result in
+      propose(command, behind: request.fence) { result in
         if let admitted { overload?.writeFinished(admitted) }
         span?.end(["rpc.method": Request.method, "raft.index": String((try? result.get())?.index ?? 0)], with: result)
         Request.duration?.record(since: start)
@@ -277,7 +268,7 @@ extension ServerNode: Backend {
       begin { [self] result in
         loop.execute {
           switch result {
-          case .success(let prepared): self.execute(type, prepared, since: start, on: loop, completion)
+          case .success(let prepared): self.execute(request, prepared, since: start, on: loop, completion)
           case .failure(let error): completion(.failure(error))
           }
         }

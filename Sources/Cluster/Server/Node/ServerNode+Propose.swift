@@ -1,8 +1,19 @@
 import ProconsulKernel
 import ProconsulRaft
 import ProconsulSubjects
+import Synchronization
 
 extension ServerNode {
+  /// - Parameter completion: must not propose before it returns.
+  func propose(_ command: Command, behind fence: WriteFence?, _ completion: @escaping ProposalCompletion) {
+    guard let fence else { return propose(command, completion) }
+    fences.withLock { fences in
+      guard let term = leadership.currentTerm else { return completion(.failure(.notLeader(leader: nil))) }
+      guard let stale = fences.refusal(of: fence, in: term) else { return propose(command, completion) }
+      completion(.success(Applied(index: raft.appliedIndex, result: CommandResult.value(stale))))
+    }
+  }
+
   /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
   func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
     // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.

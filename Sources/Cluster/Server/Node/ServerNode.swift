@@ -70,6 +70,7 @@ package final class ServerNode: Sendable {
   /// The members of this agent's gossip pools.
   package let members: MemberTable
   let leadership: Leadership
+  let fences = Mutex(WriteFences())
   let hasMesh: Bool
   /// Set once this server has caught up with a leader, or was one.
   let hasCaughtUp = Latch()

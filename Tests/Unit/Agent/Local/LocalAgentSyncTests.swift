@@ -50,6 +50,22 @@ import Testing
     test.agent.stop()
   }
 
+  @Test("after a write with an unknown outcome, a full sync begins with a write that fences it off")
+  func uncertainWrite() async throws {
+    let test = TestAgent()
+    test.agent.start()
+    await test.catalog.until { view, _ in view.node != nil }
+    test.catalog.fail(with: .rejected("no response"))
+    try await test.register(#"{"Name": "web"}"#)
+    await TestAgent.settled()
+    test.catalog.fail(with: nil)
+    test.agent.serversAvailable()
+    await test.catalog.until { view, _ in view.services.count == 1 }
+    let services = test.catalog.writes.map { if case .register(let request) = $0 { request.service?.id } else { "?" } }
+    #expect(services == [nil, nil, "web"])
+    test.agent.stop()
+  }
+
   @Test("many registrations are synced in one round")
   func many() async throws {
     let test = TestAgent()

@@ -81,6 +81,29 @@ import Testing
     await cluster.stopAll()
   }
 
+  @Test func aWriteThatItsAgentHasGivenUpOnDoesNotOvertakeALaterOne() async throws {
+    let cluster = try await Cluster.running(41)
+    let follower = await cluster.followers()[0]
+    func register(_ address: String, epoch: UInt64?) async throws -> UInt64 {
+      var request = RegisterRequest()
+      request.node = "agent"
+      request.address = address
+      return try await follower.backend.write(Fenced(CatalogRegister(request), epoch: epoch), on: follower.loop)
+        .retryWithEpoch
+    }
+    func address() async throws -> String? {
+      try await follower.query(CatalogNodeServices(node: "agent")).value?.node.value.address
+    }
+    let (old, new) = (try await register("192.0.2.1", epoch: 0), try await register("192.0.2.1", epoch: 0))
+    #expect(try await address() == nil)
+    #expect(try await register("192.0.2.2", epoch: new) == 0)
+    #expect(try await register("192.0.2.1", epoch: old) > new)
+    #expect(try await address() == "192.0.2.2")
+    #expect(try await register("192.0.2.3", epoch: nil) == 0)
+    #expect(try await address() == "192.0.2.3")
+    await cluster.stopAll()
+  }
+
   @Test func staleReadsAreAnsweredByTheFollowerItself() async throws {
     let cluster = try await Cluster.running(2)
     let leader = await cluster.leader()

@@ -55,24 +55,33 @@ class Owner:
         self.permanent = next(self.addresses)
         self.stages: dict[str, int] = {}
         self.process = machine.agent.process
+        # Of earlier releases, which may lose a removal with their power: the last stage of each instance.
+        self.unsynced: dict[str, int] = {}
         workload.datacenter.insist("PUT", "/v1/agent/service/register", {"Name": discovery.SERVICE, **definition(self.permanent)}, machine)
 
-    def send_heartbeats(self, actor: Actor) -> None:
+    def repeat_after_start(self, actor: Actor) -> None:
         """An agent that starts may have lost the last status of a TTL check."""
         while self.process is not self.machine.agent.process:
             self.process = self.machine.agent.process
-            for address in filter(has_ttl_check, self.stages):
-                request = self.heartbeat(address, self.stages[address])
-                self.workload.insist(functools.partial(actor.send, self.machine, "heartbeat", {"instance": address}, request, patience=120))
+            requests = [(address, self.heartbeat(address, self.stages[address])) for address in filter(has_ttl_check, self.stages)]
+            requests += [(address, self.request(address, stage)[0]) for address, stage in self.unsynced.items() if stage > 2]
+            for address, request in requests:
+                self.workload.insist(functools.partial(actor.send, self.machine, "heartbeat", {"instance": address}, request,
+                                                       statuses=(200,) if address in self.stages else (200, 404), patience=120))
+        if self.workload.datacenter.runs_current(self.machine):
+            self.unsynced = {}
 
     def turn(self, actor: Actor) -> None:
-        self.send_heartbeats(actor)
+        self.repeat_after_start(actor)
         address = next(self.addresses) if len(self.stages) < 3 else actor.random.choice(list(self.stages))
         stage = self.stages.pop(address, 0) + 1
         request, body = self.request(address, stage)
+        is_former = not self.workload.datacenter.runs_current(self.machine)
         # It waits for as long as the agent runs, so that no request can take effect after the next one.
         self.workload.insist(lambda: actor.send(self.machine, "change", {"instance": address, "stage": stage}, request, body,
                                                 statuses=(200, 404) if stage == 4 else (200,), patience=120))
+        if is_former:
+            self.unsynced[address] = stage
         if stage < 4:
             self.stages[address] = stage
 
@@ -123,7 +132,7 @@ class Catalog(Workload):
         """Records what each observer believes in the end, and which instances the built-in proxy reaches."""
         instances: View = {ALWAYS: True}
         for owner in self.owners:
-            owner.send_heartbeats(actor)
+            owner.repeat_after_start(actor)
             instances |= {owner.permanent: True} | {address: bool(STAGES[stage]) for address, stage in owner.stages.items()}
         healthy = {address: True for address, is_healthy in instances.items() if is_healthy}
 
@@ -135,7 +144,6 @@ class Catalog(Workload):
         start = self.record.now()
         for observer in self.observers:
             expected = instances if observer.shows == "all" else healthy
-            # That is also time enough for a late write to arrive and be corrected.
             backoff = ENVOY_BACKOFF if self.datacenter.plan.faults else 0
             seconds = start + CONVERGENCE_TIME + backoff - self.record.now()
             self.wait_for(functools.partial(lambda it, view: belief(it) == view, observer, expected), seconds)
@@ -162,9 +170,9 @@ class Model:
         for address, changes in self.changes.items():
             self.asked[address] = [attempts[0].invoked for attempts in grouped(changes, lambda it: it["stage"]).values()]
             self.due[address] = [history.after_calm(it.returned, CONVERGENCE_TIME) for it in changes if it.is_answered]
-        # An agent gives up on a write that gets no answer, and that write may still reach the leader after later ones.
+        # Consul and earlier releases let a write that an agent has given up on overtake later ones.
         self.overtaken = {address for address, changes in self.changes.items()
-                          if any(any_overlaps(history.disturbances, it.invoked, it.returned) for it in changes)}
+                          if any(it.invoked < history.mixed_until and any_overlaps(history.disturbances, it.invoked, it.returned) for it in changes)}
         self.restores = history.after_restores(CONVERGENCE_TIME)
         # For each agent, the times from its restarts until its heartbeats have certainly reached every observer.
         starts = grouped(history.of(RIG, "start"), lambda it: it.agent)

@@ -1,0 +1,80 @@
+import NIOCore
+import ProconsulKernel
+import ProconsulSubjects
+import Synchronization
+
+/// Carries a write to the leader of the agent's datacenter.
+protocol CatalogWriter: Sendable {
+  func write<Write: NodeWrite>(
+    _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void)
+}
+
+struct BackendWriter: CatalogWriter {
+  let backend: any Backend
+
+  func write<Write: NodeWrite>(
+    _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void
+  ) { backend.write(request, datacenter: backend.datacenter, token: token, on: loop, completion) }
+}
+
+/// Sends the agent's writes under an epoch, and gives the epoch up when the outcome of a write is unknown. The leader then refuses
+/// that write if it arrives after a later one (`WriteFences`).
+final class FencedWriter: Sendable {
+  typealias Completion = @Sendable (Result<Bool, ServerError>) -> Void
+
+  private struct Epoch: Equatable {
+    /// 0 asks the leader for one.
+    var number: UInt64 = 0
+    /// Counts the changes of `number`. A response to a request from before a change may carry an older epoch.
+    var version = 0
+  }
+
+  /// A second attempt is normal after an election. More are needed only if other writes fail meanwhile.
+  private static let attemptsMax = 4
+
+  private let servers: any CatalogWriter
+  private let epoch = Mutex(Epoch())
+
+  init(_ servers: any CatalogWriter) { self.servers = servers }
+
+  func write<Write: NodeWrite>(
+    _ write: Write, token: String, attempt: Int = 1, isFenced: Bool = true, on loop: any EventLoop,
+    _ completion: @escaping Completion
+  ) {
+    let sent = epoch.withLock { $0 }
+    let request = Fenced(write, epoch: isFenced ? sent.number : nil)
+    servers.write(request, token: token, on: loop) { [self] result in
+      switch result {
+      case .success(let receipt) where receipt.retryWithEpoch == 0: completion(.success(true))
+      case .success(let receipt):
+        replace(sent, by: receipt.retryWithEpoch)
+        guard attempt < Self.attemptsMax else {
+          return completion(.failure(.rejected("the leader keeps refusing the epoch of this agent's writes")))
+        }
+        self.write(write, token: token, attempt: attempt + 1, on: loop, completion)
+      // During an upgrade, the server that forwards the write may not know the field.
+      case .failure(.rejected(let text)) where isFenced && text.contains(Fenced<Write>.epochField):
+        self.write(write, token: token, attempt: attempt, isFenced: false, on: loop, completion)
+      case .failure(let error):
+        if error.leavesWriteUncertain { epoch.withLock { $0 = Epoch(number: 0, version: $0.version + 1) } }
+        completion(.failure(error))
+      }
+    }
+  }
+
+  private func replace(_ sent: Epoch, by number: UInt64) {
+    epoch.withLock { if $0 == sent { $0 = Epoch(number: number, version: sent.version + 1) } }
+  }
+}
+
+extension ServerError {
+  /// Whether the write may still be carried out. Broken connections and timeouts are among the rejections.
+  var leavesWriteUncertain: Bool {
+    switch self {
+    case .rejected, .storage, .shuttingDown: true
+    default: false
+    }
+  }
+}
