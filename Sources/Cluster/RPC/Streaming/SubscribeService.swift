@@ -1,7 +1,6 @@
 import Model
 import NIOCore
 import NIOHPACK
-import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
 import ProconsulServer
@@ -15,11 +14,11 @@ package struct SubscribeService: Sendable {
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
   /// The metadata for `ReadPosition.accessIndex`: in a request that of the subscriber's view, in a response that of the stream.
   static let accessIndexName = "proconsul-access-index"
-  /// The subscriber keeps its view, and tries another server.
-  private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
+  /// The metadata for the index of the subscriber's view, which it keeps also when it asks for a snapshot.
+  static let viewIndexName = "proconsul-view-index"
 
   private let server: ServerNode
-  private let publisher: EventPublisher
+  private let local: LocalSubscriptions
   private let connections: StreamConnections
   private let remoteServers: ServerList
 
@@ -32,7 +31,7 @@ package struct SubscribeService: Sendable {
     remoteServers = servers
     self.server = server
     self.connections = connections
-    publisher = EventPublisher(server.store, group: group)
+    local = LocalSubscriptions(server, group: group)
   }
 
   package func register(in grpc: inout GRPCServer) {
@@ -46,6 +45,8 @@ package struct SubscribeService: Sendable {
     }
   }
 
+  static func usesFormerNumbers(_ metadata: HPACKHeaders) -> Bool { !metadata.contains(name: "user-agent") }
+
   static func accessIndex(in metadata: HPACKHeaders) -> UInt64? {
     metadata.first(name: accessIndexName).flatMap { UInt64($0) }
   }
@@ -53,8 +54,6 @@ package struct SubscribeService: Sendable {
   private func begin(_ message: ByteBuffer, _ metadata: HPACKHeaders, _ call: GRPCServerCall) throws(GRPCStatus)
     -> any GRPCCallHandler
   {
-    let formerNumbers = !metadata.contains(name: "user-agent")
-    let heldAccessIndex = Self.accessIndex(in: metadata)
     let request: SubscribeRequest
     do throws(ProtobufError) {
       request = try SubscribeRequest(message)
@@ -62,42 +61,11 @@ package struct SubscribeService: Sendable {
       throw GRPCStatus(.internal, "grpc: error unmarshalling request: \(error)")
     }
     if !request.datacenter.isEmpty, request.datacenter != server.datacenter {
-      return try forward(message, to: request.datacenter, call, metadata: formerNumbers ? [:] : Self.metadata)
+      var forwarded = Self.usesFormerNumbers(metadata) ? [:] : Self.metadata
+      forwarded.add(contentsOf: metadata[Self.viewIndexName].map { (Self.viewIndexName, $0) })
+      return try forward(message, to: request.datacenter, call, metadata: forwarded)
     }
-    let subject = try Self.subject(request)
-    // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
-    guard server.answersStaleReads else { throw Self.notCurrent }
-    let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
-      // Taken before the token is resolved, so that its access index is not ahead of the permissions.
-      let state = server.store.current
-      let subscription = Subscription(
-        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers,
-        metadata: heldAccessIndex == nil ? [:] : [Self.accessIndexName: String(state.accessIndex)])
-      let isOutdated = state.permissions(of: request.token, mayDifferSince: heldAccessIndex ?? 0)
-      subscription.start(subject, seen: request.index, mayResume: !isOutdated)
-      return subscription
-    }
-    let isTokenKnown = server.access?.knows(request.token) ?? true
-    if isTokenKnown, request.index <= server.raft.appliedIndex { return try subscribe() }
-    let awaited = PendingSubscription(call)
-    server.whenCurrent(with: request.index) { [server, token = request.token] isCurrent in
-      guard isCurrent else { return awaited.begin { () throws(GRPCStatus) in throw Self.notCurrent } }
-      guard let access = server.access, !access.knows(token) else { return awaited.begin(subscribe) }
-      access.find(token) { awaited.begin(subscribe) }
-    }
-    return awaited
-  }
-
-  private func permissions(_ token: String) throws(GRPCStatus) -> Subscription.Permissions? {
-    guard let resolver = server.access else { return nil }
-    do throws(AccessControlError) {
-      let authorizer = try resolver.authorizer(for: token)
-      return Subscription.Permissions(
-        authorizer: authorizer, audience: StreamAuthorization(token, authorizer, resolver),
-        isAnonymous: token.isEmpty || token == ACLToken.anonymousSecret.revealed)
-    } catch {
-      throw GRPCStatus(.permissionDenied, ServerError.tokenNotFound.description)
-    }
+    return try local.begin(request, metadata, call)
   }
 
   /// The subject of a request.

@@ -122,6 +122,8 @@ final class Subscription: GRPCCallHandler, @unchecked Sendable {
   func begin(_ start: Start) {
     loop.assertInEventLoop()
     guard call.isOpen, !hasBegun else { return }
+    // The content was read after the permissions.
+    if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
     hasBegun = true
     call.sendHead(metadata)
     switch start {

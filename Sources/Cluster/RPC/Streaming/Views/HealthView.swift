@@ -1,4 +1,6 @@
 import Model
+import NIOHPACK
+import ProconsulGRPC
 import ProconsulKernel
 import ProconsulPlantedBugs
 import ProconsulSubjects
@@ -12,7 +14,7 @@ struct HealthView: Sendable {
   /// See `ReadPosition`.
   private var accessIndex: UInt64 = 0
   /// That of the current stream. It holds for `instances` only once the stream has replaced or changed them.
-  var accessIndexOfStream: UInt64 = 0
+  private var accessIndexOfStream: UInt64 = 0
   /// Whether ACLs have hidden instances.
   private(set) var isFiltered = false
   /// The received part of an incomplete snapshot; nil while single events arrive.
@@ -26,14 +28,33 @@ struct HealthView: Sendable {
   /// The index for the next subscription; 0 requests a snapshot.
   private(set) var resumeIndex: UInt64 = 0
 
-  /// A new subscription was made, from `resumeIndex`.
-  mutating func subscribed() { incoming = resumeIndex == 0 ? [] : nil }
+  /// Prepares for a new subscription from `resumeIndex`.
+  ///
+  /// - Returns: the metadata of its request.
+  @discardableResult
+  mutating func subscribed() -> HPACKHeaders {
+    incoming = resumeIndex == 0 ? [] : nil
+    var metadata = SubscribeService.metadata
+    metadata.add(name: SubscribeService.accessIndexName, value: String(accessIndex))
+    metadata.add(name: SubscribeService.viewIndexName, value: String(index))
+    return metadata
+  }
+
+  /// - Parameter metadata: that of the response.
+  mutating func streamBegan(_ metadata: HPACKHeaders) {
+    accessIndexOfStream = SubscribeService.accessIndex(in: metadata) ?? 0
+  }
+
+  mutating func streamEnded(_ status: GRPCStatus) {
+    switch status.code {
+    case .aborted: requireSnapshot()
+    case .permissionDenied, .unauthenticated: self = HealthView()
+    default: break
+    }
+  }
 
   /// Makes the next subscription request a snapshot. The old content stays visible until then.
   mutating func requireSnapshot() { resumeIndex = 0 }
-
-  /// Discards everything, after the token has lost its permissions.
-  mutating func clear() { self = HealthView() }
 
   /// Applies an event. Returns whether the visible content has changed.
   ///

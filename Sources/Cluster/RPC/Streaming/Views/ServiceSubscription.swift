@@ -34,7 +34,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       subscription.state.withLock { state in
         guard state.attempt == attempt else { return }
         state.disconnectedAt = nil
-        state.view.accessIndexOfStream = SubscribeService.accessIndex(in: metadata) ?? 0
+        state.view.streamBegan(metadata)
       }
     }
     func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
@@ -146,16 +146,13 @@ final class ServiceSubscription: ServerUser, SweptEntry {
 
   /// Runs on the connection's loop, so that nothing arrives before it is done.
   private func subscribe(on connection: GRPCConnection, _ address: String, attempt: Int) {
-    let seen: ReadPosition? = state.withLock { state -> ReadPosition? in
+    let start = state.withLock { state -> (seen: UInt64, metadata: HPACKHeaders)? in
       guard state.attempt == attempt, case .connecting = state.phase else { return nil }
-      state.view.subscribed()
-      return ReadPosition(index: state.view.resumeIndex, accessIndex: state.view.position.accessIndex)
+      return (state.view.resumeIndex, state.view.subscribed())
     }
-    guard let seen else { return }
-    var metadata = SubscribeService.metadata
-    metadata.add(name: SubscribeService.accessIndexName, value: String(seen.accessIndex))
+    guard let start else { return }
     let call = connection.call(
-      SubscribeService.path, request(seen: seen.index), metadata: metadata, Responses(self, attempt: attempt))
+      SubscribeService.path, request(seen: start.seen), metadata: start.metadata, Responses(self, attempt: attempt))
     let isOver = state.withLock { state in
       guard state.attempt == attempt else { return true }
       switch state.phase {
@@ -257,11 +254,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     let error = error ?? ServerError(status)
     let waiters: [ViewWaiter] = state.withLock { state in
       if case .over = state.phase { return [] }
-      switch status.code {
-      case .aborted: state.view.requireSnapshot()
-      case .permissionDenied, .unauthenticated: state.view.clear()
-      default: break
-      }
+      state.view.streamEnded(status)
       if state.disconnectedAt == nil { state.disconnectedAt = .now() }
       state.failures += 1
       let pause = loop.scheduleTask(in: pause(after: state.failures)) { [weak self] () -> Void in

@@ -1,4 +1,5 @@
 import Model
+import ProconsulGRPC
 import Testing
 
 @testable import ProconsulKernel
@@ -75,11 +76,11 @@ import Testing
 
   @Test func theAccessIndexOfAStreamCountsOnceItsSnapshotIsWhole() {
     view.subscribed()
-    view.accessIndexOfStream = 3
+    view.streamBegan([SubscribeService.accessIndexName: "3"])
     _ = view.receive(Self.end(5))
     let before = view.position
     view.subscribed()
-    view.accessIndexOfStream = 8
+    view.streamBegan([SubscribeService.accessIndexName: "8"])
     _ = view.receive(Self.newSnapshot)
     #expect(view.position == ReadPosition(index: 5, accessIndex: 3))
     _ = view.receive(Self.end(5))
@@ -140,7 +141,7 @@ import Testing
     view.requireSnapshot()
     #expect(view.resumeIndex == 0)
     #expect(shown == ["b/web@6"])
-    view.clear()
+    view.streamEnded(GRPCStatus(.permissionDenied, ""))
     #expect(!view.isComplete)
   }
 
