@@ -395,9 +395,9 @@ let testSupport: [Target] = [
   module(
     "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGossip", "ProconsulKernel", "ProconsulRPC",
-      "ProconsulRaft", "ProconsulServer", "ProconsulSimulation", "ProconsulStore", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "ProconsulAuthorization",
+      "ProconsulGRPC", "ProconsulGossip", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulServer", "ProconsulSimulation", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
     ]),
 ]
 
@@ -468,10 +468,10 @@ let unitTests: [Target] = [
   tests(
     "ProconsulRPCTests", at: "Tests/Unit/Cluster/RPC",
     [
-      "Basics", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
-      "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
-      "ProconsulTestSupport", "TransportSecurity",
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL",
+      "ProconsulAuthorization", "ProconsulGRPC", "ProconsulKernel", "ProconsulRPC", "ProconsulRPCFraming",
+      "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",

@@ -20,6 +20,7 @@ package final class ACLLeaderTasks: LeaderTask {
   private let settings: AccessControlSettings?
   private let store: StateStore
   private let loop: any EventLoop
+  private let now: @Sendable () -> Timestamp
   private let creation: PersistentDuty
   private let deletion: PersistentDuty
   /// Nil in the primary datacenter.
@@ -28,8 +29,9 @@ package final class ACLLeaderTasks: LeaderTask {
 
   init(
     _ settings: AccessControlSettings?, replicator: Replicator? = nil, store: StateStore, loop: any EventLoop,
-    proposals: LeaderProposals
+    proposals: LeaderProposals, now: @escaping @Sendable () -> Timestamp = WallClock.now
   ) {
+    self.now = now
     self.replicator = replicator
     self.settings = settings
     self.store = store
@@ -43,7 +45,7 @@ package final class ACLLeaderTasks: LeaderTask {
     if let replicator {
       replicator.startLeading()
     } else {
-      creation.perform { [store] in Self.initialCommands(settings, store.current, now: WallClock.now()) }
+      creation.perform { [store, now] in Self.initialCommands(settings, store.current, now: now()) }
     }
     schedule()
   }
@@ -120,7 +122,7 @@ package final class ACLLeaderTasks: LeaderTask {
       expiry.task = nil
       expiry.deadline = next
       guard let next else { return }
-      let delay = max(next.since(WallClock.now()).nanoseconds, 0)
+      let delay = max(next.since(now()).nanoseconds, 0)
       // The system clock may be adjusted, so expiry is checked at least once a day.
       expiry.task = loop.scheduleTask(in: .nanoseconds(min(delay, 86_400_000_000_000))) { [weak self] in self?.reap() }
     }
@@ -137,7 +139,7 @@ package final class ACLLeaderTasks: LeaderTask {
   }
 
   private func deletions() -> [Command] {
-    let expired = store.current.expiredTokens(at: WallClock.now(), limit: Self.batchSize)
+    let expired = store.current.expiredTokens(at: now(), limit: Self.batchSize)
     // The deletion changes tokens and so triggers the next check.
     if !expired.isEmpty { return [Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest(expired)))] }
     schedule()

@@ -71,7 +71,9 @@ enum ACLSubject: Subject {
     }
     let settings = leader.components[AccessControlSettings.self]
     leader.add(
-      ACLLeaderTasks(settings, replicator: replicator, store: leader.store, loop: leader.loop, proposals: proposals))
+      ACLLeaderTasks(
+        settings, replicator: replicator, store: leader.store, loop: leader.loop, proposals: proposals,
+        now: leader.wallClock))
   }
 }
 

@@ -22,6 +22,10 @@ struct ChangeReader {
   /// The committed commands up to `index`.
   private var reference = StateStore { 0 }
 
+  /// The snapshots whose history was read, and how many of them reached back before the snapshot.
+  private var audited: [ServerID: LogIndex] = [:]
+  private(set) var inherited = 0
+
   init(seed: UInt64, losesChanges: Bool) {
     random = SeededRandom(seed: seed)
     self.losesChanges = losesChanges
@@ -31,14 +35,34 @@ struct ChangeReader {
     guard let server = servers.randomElement(using: &random) else { return }
     let state = server.machine.store.current
     guard oversight.isCommitted(state) else { return }
+    if server.machine.inheritedAt > audited[server.id] ?? 0 { audit(server, oversight) }
+    guard !readPage(at: server, oversight) else { return }
+    // Mostly another server still has the changes.
+    if Int.random(in: 0..<8, using: &random) == 0 { list(at: state.keysIndex, oversight) }
+  }
+
+  /// Reads all the history of a server that has received it from another.
+  private mutating func audit(_ server: DatacenterSimulation.Server, _ oversight: Oversight) {
+    let snapshotIndex = server.machine.inheritedAt
+    audited[server.id] = snapshotIndex
+    var reader = self
+    reader.list(at: server.machine.store.current.tables.keyHistory.logs[0].oldestIndex, oversight)
+    if reader.index < snapshotIndex { inherited += 1 }
+    while case let before = reader.index, before < snapshotIndex {
+      guard reader.readPage(at: server, oversight) else {
+        return oversight.checker.report("\(server.id): the history that it has received has a gap after \(before)")
+      }
+      if reader.index == before { return }
+    }
+  }
+
+  /// - Returns: false if the server does not have the next changes.
+  private mutating func readPage(at server: DatacenterSimulation.Server, _ oversight: Oversight) -> Bool {
+    let state = server.machine.store.current
     let page = KVListChanges(prefix: "", after: index, count: .random(in: 1...20, using: &random)).evaluate(state).value
       .page
-    if page.refusal != nil {
-      // Mostly another server still has the changes.
-      if Int.random(in: 0..<8, using: &random) == 0 { list(state, oversight) }
-      return
-    }
-    if state.restoredAt > index { return oversight.checker.report("\(server.id): the changes of keys hide a restore") }
+    guard page.refusal == nil else { return false }
+    if state.restoredAt > index { oversight.checker.report("\(server.id): the changes of keys hide a restore") }
     var changes = page.changes[...]
     if losesChanges { changes = changes.dropLast() }
     while index < page.index {
@@ -48,15 +72,17 @@ struct ChangeReader {
         mirror[change.key] = changes.removeFirst().entry?.value
       }
       guard mirror == Self.keys(of: reference.current) else {
-        return oversight.checker.report("\(server.id): the changes of keys do not lead to the keys at \(index)")
+        oversight.checker.report("\(server.id): the changes of keys do not lead to the keys at \(index)")
+        break
       }
     }
+    return true
   }
 
-  private mutating func list(_ state: StateSnapshot, _ oversight: Oversight) {
-    index = state.keysIndex
-    mirror = Self.keys(of: state)
+  private mutating func list(at index: LogIndex, _ oversight: Oversight) {
+    self.index = index
     reference = oversight.store(at: index)
+    mirror = Self.keys(of: reference.current)
   }
 
   private static func keys(of state: StateSnapshot) -> [String: KVEntry] {

@@ -13,6 +13,8 @@ extension DatacenterSimulation {
   func mend() throws {
     isLoadOver = true
     cluster.mend()
+    // Beyond every TTL that any clock has set.
+    if plan.hasExpiringKeys, !wallClocksAgree { for clock in wallClocks { clock.set(4_100_000_000) } }
     let deadline = cluster.now + 120_000_000_000
     let stepsMax = cluster.step + 500_000
     let marker = Marker()
@@ -28,10 +30,10 @@ extension DatacenterSimulation {
         write(KVApply(.set, entry)) { outcome in if case .answered(true) = outcome { marker.index = 1 } }
       }
       guard marker.index != nil, openCount <= watchers.count, isSettled else { continue }
-      if disagreementWithPeer == nil { return try checkAgreement() }
+      if disagreement == nil { return try checkAgreement() }
       peer?.keepPeered(self)
     }
-    if let disagreementWithPeer { throw cluster.violation(disagreementWithPeer) }
+    if let disagreement { throw cluster.violation(disagreement) }
     throw cluster.violation("not settled two minutes after all faults were healed: \(cluster.summary)")
   }
 
@@ -52,8 +54,9 @@ extension DatacenterSimulation {
       && members.allSatisfy { $0.machine.lastIndex == leader.replica?.core.log.lastIndex }
   }
 
-  private var disagreementWithPeer: String? {
-    cluster.leaders.first.flatMap { peer?.disagreement(with: $0.machine.store.current) }
+  private var disagreement: String? {
+    guard let state = cluster.leaders.first?.machine.store.current else { return nil }
+    return clients.lazy.compactMap { $0.disagreement(with: state, self) }.first
   }
 
   private func checkAgreement() throws {

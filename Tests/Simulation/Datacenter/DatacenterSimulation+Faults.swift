@@ -55,7 +55,9 @@ extension DatacenterSimulation {
       guard let name = cluster.servers.randomElement(using: &random)?.name else { return }
       cluster.network.slow[name] = UInt64.random(in: 20_000_000...400_000_000, using: &random)
     case 68: cluster.losePowerEverywhere()
-    case 69: wallClocks.randomElement(using: &random)?.set(Int64.random(in: 0...4_000_000_000, using: &random))
+    case 69:
+      wallClocksAgree = false
+      wallClocks.randomElement(using: &random)?.set(Int64.random(in: 0...4_000_000_000, using: &random))
     case 70..<74: cluster.transfer { _ in }
     case 74..<78: cluster.takeSnapshot()
     case 78..<80: cluster.replaceState()

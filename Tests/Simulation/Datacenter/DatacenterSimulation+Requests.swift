@@ -20,7 +20,7 @@ extension DatacenterSimulation {
 
   /// Schedules the next operation of a client.
   func resume(_ client: any SimulatedClient) {
-    guard !isLoadOver || client is WatchingClient else { return }
+    guard !isLoadOver || client.onlyReads else { return }
     later(UInt64.random(in: plan.pause, using: &random)) { client.turn(self) }
   }
 
@@ -42,17 +42,26 @@ extension DatacenterSimulation {
     }
   }
 
+  /// - Parameter token: nil is not checked.
   func write<Request: WriteRequest>(
-    _ request: Request, _ done: @escaping (Outcome<Request.Reply>) -> Void
+    _ request: Request, token: String? = nil, _ done: @escaping (Outcome<Request.Reply>) -> Void
   ) {
     send(done) { [self] server, answer in
       guard answersAsLeader(server) else {
         return answer(.failure(.noLeader))
       }
       do throws(ServerError) {
-        switch try request.authorized(context(of: server.machine)) {
+        var context = context(of: server.machine)
+        if let token, let access = server.machine.access, plan.lie != .uncheckedWrites {
+          context.access = RequestAuthorization(token, access)
+        }
+        switch try request.authorized(context) {
         case .immediate(let reply): answer(.success(reply))
-        case .command(let command, let reply): log(command, at: server, reply, answer)
+        case .command(let command, let reply):
+          guard let fence = request.fence, plan.lie != .unfencedWrites,
+            let stale = server.machine.fences.refusal(of: fence, in: server.machine.leaderTerm)
+          else { return log(command, at: server, reply, answer) }
+          answer(.success(try reply(.value(stale))))
         // There are no simulated identity providers.
         case .asynchronous: answer(.failure(.invalid("nobody outside the cluster can be asked here")))
         }
@@ -60,6 +69,36 @@ extension DatacenterSimulation {
         answer(.failure(error))
       }
     }
+  }
+
+  /// Logs a command as it is. The result is its index.
+  func propose(_ command: Command, _ done: @escaping (Outcome<LogIndex>) -> Void) {
+    send(done) { [self] server, answer in
+      server.propose([command.encode()], now: cluster.now) { answer($0.map(\.index).mapError { ServerError($0) }) }
+    }
+  }
+
+  /// The same without a network and without a result.
+  func proposeAtLeader(_ commands: [Command]) {
+    guard let leader = cluster.leaders.first, leader.pausedUntil <= cluster.now else { return }
+    for command in commands {
+      guard let bytes = try? LoggableCommand(command).bytes else { return report("a command cannot be logged") }
+      leader.propose([bytes], now: cluster.now) { _ in }
+    }
+    cluster.route(leader)
+  }
+
+  /// Lets a server ask the leader for its last index.
+  func connectCatchUp(of node: SimulatedNode) {
+    let indexes = CatchUp.Indexes(applied: { [weak node] in node?.lastIndex ?? 0 }) { [weak self] done in
+      self?.send(
+        { (outcome: Outcome<LogIndex>) in if case .answered(let index) = outcome { done(index) } else { done(nil) } },
+        { server, answer in
+          guard server.machine.isLeader, let log = server.replica?.core.log else { return answer(.failure(.noLeader)) }
+          answer(.success(log.lastIndex))
+        })
+    }
+    node.catchUp.connect(indexes)
   }
 
   /// Like a `SessionCreate`, but with a deterministic id.
@@ -151,10 +190,12 @@ extension DatacenterSimulation {
 
   private func context(of node: SimulatedNode) -> WriteContext {
     let now = node.now
-    return WriteContext(
+    var context = WriteContext(
       state: node.store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(1),
       isLockDelayed: { node.store.isLockDelayed($0, now: now) },
       renewSession: { node.leaderTasks.components.required(SessionLeaderTask.self).timers.arm($0) })
+    context.now = node.wallClock.timestamp
+    return context
   }
 
   /// The state of one request.

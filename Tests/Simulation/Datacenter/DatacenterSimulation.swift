@@ -24,6 +24,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     var disks = SimulatedDisk.Faults()
     /// Duration of the run in nanoseconds, instead of a number of steps.
     var duration: UInt64?
+    /// With a duration: milliseconds between two faults.
+    var calm: ClosedRange<UInt64> = 300...5000
     /// Delay between two requests of a client in nanoseconds.
     var pause: ClosedRange<UInt64> = 500_000...8_000_000
     /// The multiplier of the Raft timeouts.
@@ -38,6 +40,12 @@ final class DatacenterSimulation: @unchecked Sendable {
     var restores = false
     /// Whether another cluster is peered with this one.
     var isPeered = false
+    /// Whether each two servers are a redundancy zone.
+    var hasZones = false
+    /// Whether there are ACLs, agents that register instances, and tenants that watch them.
+    var hasTenants = false
+    /// Whether a client writes keys with a TTL.
+    var hasExpiringKeys = false
     /// A fault that the checkers have to notice.
     var lie: Lie?
   }
@@ -65,6 +73,18 @@ final class DatacenterSimulation: @unchecked Sendable {
     case partialExports
     /// Pages of changes lack their last one.
     case incompleteChanges
+    /// Keys get a shorter TTL than their writer asks for.
+    case shortTTLs
+    /// The leader logs the writes of agents whatever their epoch.
+    case unfencedWrites
+    /// The leader does not look at the token of a write.
+    case uncheckedWrites
+    /// Subscribers miss events.
+    case lostEvents
+    /// Those who watch a service do not say which permissions their result was filtered by.
+    case forgottenAccessIndex
+    /// Two zones are given the same name.
+    case mergedZones
   }
 
   typealias Server = SimulatedServer<SimulatedNode>
@@ -76,10 +96,14 @@ final class DatacenterSimulation: @unchecked Sendable {
   let locks = LockBook()
   private(set) var clients: [any SimulatedClient] = []
   private(set) var watchers: [WatchingClient] = []
-  var wallClocks: [SimulatedWallClock] = []
+  let wallClocks: [SimulatedWallClock]
+  /// False once a wall clock was set.
+  var wallClocksAgree = true
+  /// Every committed state, for the checkers of tenants and of keys with a TTL.
+  let timeline: Timeline
   var pool: SimulatedPool?
   private(set) var peer: SimulatedPeer?
-  private var changeReader: ChangeReader
+  private(set) var changeReader: ChangeReader
   let roamer = RoamingAgent()
   let judge = ElectorateJudge()
   /// Client agents, and until when stopped ones stay down.
@@ -120,12 +144,14 @@ final class DatacenterSimulation: @unchecked Sendable {
     if hasPool { layout.address = SimulatedPool.serverAddress }
     let (clock, oversight) = (clock, oversight)
     clock.set(1_000_000_000)
+    let wallClocks = (0..<plan.founders + plan.spares).map { _ in SimulatedWallClock(clock) }
+    self.wallClocks = wallClocks
+    timeline = Timeline(oversight)
     cluster = SimulatedCluster(seed: seed, layout: layout, checker: oversight.checker) { name, id, local in
       SimulatedNode(
-        id, member: hasPool ? SimulatedPool.member(name, id: id, number: places.number(of: name)) : nil, clock: clock,
-        local: local, oversight: oversight)
+        id, member: hasPool ? SimulatedPool.member(name, id: id, number: places.number(of: name)) : nil, plan: plan,
+        clock: clock, local: local, wallClock: wallClocks[Places.ownNumber(of: name)], oversight: oversight)
     }
-    wallClocks = cluster.servers.map { _ in SimulatedWallClock(clock) }
     for number in 0..<4 { clients.append(RegisterClient(number: number, book: registers)) }
     for number in 4..<6 { clients.append(LockClient(number: number, book: locks)) }
     watchers = [
@@ -138,6 +164,8 @@ final class DatacenterSimulation: @unchecked Sendable {
       self.peer = peer
       clients.append(peer)
     }
+    if plan.hasExpiringKeys { clients.append(ExpiringKeyClient(number: clients.count, self)) }
+    if plan.hasTenants { clients += tenantClients(from: clients.count) }
     if hasPool {
       pool = SimulatedPool(servers: cluster.servers.map(\.name), clients: agents, carriage: self, seed: seed ^ 0x5e4f)
     }
@@ -162,13 +190,14 @@ final class DatacenterSimulation: @unchecked Sendable {
     for client in clients { resume(client) }
     for agent in agents { startAgent(agent) }
     probeServers()
+    if plan.hasZones { announceZones() }
     if let duration = plan.duration {
       var next = clock.now
       while clock.now < duration {
         try step()
         guard clock.now >= next else { continue }
-        next = clock.now + UInt64.random(in: 300...5000, using: &random) * 1_000_000
-        if pool == nil { disturbServers() } else { try disturbAgents() }
+        next = clock.now + UInt64.random(in: plan.calm, using: &random) * 1_000_000
+        if pool != nil { try disturbAgents() } else if plan.hasTenants { try disturb() } else { disturbServers() }
       }
     } else {
       while cluster.step < plan.steps {
@@ -178,7 +207,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     }
     try mend()
     if pool != nil {
-      try checkMembers()
+      if plan.hasZones { try checkZones() } else { try checkMembers() }
       try mend()
     }
     try checkClients()
@@ -191,6 +220,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     takeAnswers()
     endAgents()
     if cluster.step % 64 == 0 { changeReader.turn(cluster.running, oversight) }
+    if plan.hasTenants || plan.hasExpiringKeys { timeline.advance() }
     peer?.advance(to: clock.now)
     while let next = agenda.first, next.at <= clock.now {
       agenda.removeFirst()
@@ -199,6 +229,9 @@ final class DatacenterSimulation: @unchecked Sendable {
     for server in cluster.servers where server.isRunning && server.pausedUntil <= cluster.now {
       if isLater { server.machine.advance() }
       if isLater { checkFreshness(server) }
+      if let index = server.replica?.core.lag.firstCaughtUpIndex, index <= server.machine.lastIndex {
+        server.machine.answersStaleReads = true
+      }
       server.machine.checkWatches()
       changeMembers(server)
       guard !server.machine.proposals.isEmpty else { continue }
@@ -216,6 +249,10 @@ final class DatacenterSimulation: @unchecked Sendable {
       let id = judge.indispensable(consensus.currentStatus, ownID: server.id, lease: server.settings.leaderLeaseTimeout)
     {
       consensus.change(.removeServer(id: id)) { _ in }
+    }
+    for transfer in consensus.takeTransfers() {
+      server.handle(transfer, now: cluster.now)
+      cluster.route(server)
     }
     let requests = consensus.takeRequests()
     guard !requests.isEmpty else { return }
@@ -251,6 +288,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     guard server.isRunning else { return }
     for place in 0..<4 { server.machine.watch("register/\(place)") }
     server.machine.watch(LockBook.counter)
+    connectCatchUp(of: server.machine)
     judge.returned(server.id)
     guard pool != nil, let replica = server.replica else { return }
     server.machine.start(SimulatedConsensus(replica, id: server.id), losesMemberChanges: plan.lie == .forgottenMembers)
@@ -276,6 +314,7 @@ final class Places: @unchecked Sendable {
   private var numbers: [String: Int] = [:]
 
   /// By default, a server has the address with its own number.
-  func number(of server: String) -> Int { numbers[server] ?? Int(server.dropFirst()) ?? 0 }
+  func number(of server: String) -> Int { numbers[server] ?? Self.ownNumber(of: server) }
+  static func ownNumber(of server: String) -> Int { Int(server.dropFirst()) ?? 0 }
   func put(_ server: String, at number: Int) { numbers[server] = number }
 }

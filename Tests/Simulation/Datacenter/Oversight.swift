@@ -13,6 +13,8 @@ final class Oversight: @unchecked Sendable {
 
   let checker = SafetyChecker()
   var watchesAnswered = 0
+  var expiredKeys = 0
+  var views = 0
   private(set) var expiredCount = 0
   /// The highest index returned to any client.
   private(set) var toldIndex: LogIndex = 0

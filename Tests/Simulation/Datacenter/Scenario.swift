@@ -19,6 +19,11 @@ enum Scenario: String, CaseIterable, Sendable {
   case stalls
   /// Another cluster is peered with this one. Servers are added and removed, or snapshots are restored.
   case peering
+  /// Six servers in three redundancy zones, with gossip. Whole zones fail.
+  case zones
+  /// Agents register instances, tenants watch them through streams and blocking queries while their tokens and policies change,
+  /// and keys expire.
+  case tenants
 
   func plan(seed: UInt64) -> DatacenterSimulation.Plan {
     var plan = DatacenterSimulation.Plan()
@@ -41,6 +46,21 @@ enum Scenario: String, CaseIterable, Sendable {
       plan.restores = seed / 16 % 2 == 0
       plan.spares = plan.restores ? 0 : 2
       plan.pause = 5_000_000...100_000_000
+    case .tenants:
+      plan.founders = seed / 16 % 2 == 0 ? 3 : 5
+      plan.hasTenants = true
+      plan.hasExpiringKeys = true
+      plan.duration = 15_000_000_000
+      plan.calm = 50...700
+      plan.pause = 20_000_000...300_000_000
+    case .zones:
+      plan.hasZones = true
+      plan.spares = 3
+      plan.agents = 0
+      plan.raftMultiplier = 5
+      plan.duration = 150_000_000_000
+      plan.calm = 1000...15_000
+      plan.pause = 200_000_000...2_000_000_000
     case .agents, .addresses, .reinstalled:
       plan.moves = self == .addresses
       plan.reinstalls = self == .reinstalled
@@ -65,6 +85,8 @@ enum Scenario: String, CaseIterable, Sendable {
     case 7: self = .restore
     case 8: self = .stalls
     case 9: self = .peering
+    case 10: self = .tenants
+    case 14 where seed / 16 % 3 == 0: self = .zones
     default: self = frequent[Int(seed % 4)]
     }
   }
@@ -91,6 +113,10 @@ struct Figures: Sendable, CustomStringConvertible {
   var reinstalled = 0
   var restored = 0
   var dials = 0
+  var demoted = 0
+  var histories = 0
+  var expiredKeys = 0
+  var views = 0
 
   static func += (sum: inout Figures, figures: Figures) {
     sum.seeds += figures.seeds
@@ -106,13 +132,18 @@ struct Figures: Sendable, CustomStringConvertible {
     sum.reinstalled += figures.reinstalled
     sum.restored += figures.restored
     sum.dials += figures.dials
+    sum.demoted += figures.demoted
+    sum.histories += figures.histories
+    sum.expiredKeys += figures.expiredKeys
+    sum.views += figures.views
   }
 
   var description: String {
     "\(seeds) seeds: \(answered) requests answered, \(silent) not, \(counts) counts behind a lock, "
       + "\(watches) watches answered, \(expired) sessions expired, \(snapshots) snapshots installed, "
       + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
-      + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer"
+      + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer, "
+      + "\(demoted) votes taken away, \(histories) histories transferred, \(expiredKeys) keys expired, \(views) views of tenants"
   }
 }
 
@@ -122,6 +153,7 @@ extension DatacenterSimulation {
       seeds: 1, answered: answered, silent: silent, counts: locks.counts.count, watches: oversight.watchesAnswered,
       expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
       removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count,
-      dials: peer?.dials ?? 0)
+      dials: peer?.dials ?? 0, demoted: judge.demoted, histories: changeReader.inherited,
+      expiredKeys: oversight.expiredKeys, views: oversight.views)
   }
 }

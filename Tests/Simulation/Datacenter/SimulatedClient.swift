@@ -11,6 +11,15 @@ protocol SimulatedClient: AnyObject {
   var number: Int { get }
   /// Starts the next operation; calls `DatacenterSimulation.resume` at its end.
   func turn(_ simulation: DatacenterSimulation)
+  /// Whether it goes on after all faults are healed.
+  var onlyReads: Bool { get }
+  /// What is wrong with its view of the final state; nil for nothing.
+  func disagreement(with state: StateSnapshot, _ simulation: DatacenterSimulation) -> String?
+}
+
+extension SimulatedClient {
+  var onlyReads: Bool { false }
+  func disagreement(with state: StateSnapshot, _ simulation: DatacenterSimulation) -> String? { nil }
 }
 
 /// The outcome of a request for the client.

@@ -16,6 +16,7 @@ final class SimulatedConsensus: RaftControl, @unchecked Sendable {
   let ownID: ServerID
   private let replica: Replica
   private(set) var requests: [Request] = []
+  private var transfers: [ReplicaInput] = []
 
   init(_ replica: Replica, id: ServerID) {
     self.replica = replica
@@ -29,10 +30,11 @@ final class SimulatedConsensus: RaftControl, @unchecked Sendable {
     requests.append(Request(change: change, completion: completion))
   }
 
-  /// Only read replicas, zones and upgrades lead to a transfer, and simulated servers have none of them.
   func transferLeadership(to target: ServerID?, completion: @escaping @Sendable (Result<Void, RaftError>) -> Void) {
-    preconditionFailure("autopilot transfers leadership among equal servers")
+    transfers.append(.transferLeadership(to: target, completion: completion))
   }
+
+  func takeTransfers() -> [ReplicaInput] { exchange(&transfers, with: []) }
 
   func takeRequests() -> [Request] {
     defer { requests = [] }
@@ -46,6 +48,7 @@ final class ElectorateJudge: @unchecked Sendable {
 
   private(set) var promoted = 0
   private(set) var removed = 0
+  private(set) var demoted = 0
   /// Servers that leave voluntarily: their removal is correct.
   var departing: Set<ServerID> = []
   /// Requested changes without a result: they may still be carried out.
@@ -59,7 +62,15 @@ final class ElectorateJudge: @unchecked Sendable {
 
   /// A change was carried out or rejected.
   func settled(_ change: ConfigurationChange, by ownID: ServerID) {
-    if case .removeServer(let id) = change { removing[ownID]?.remove(id) }
+    if let id = Self.loser(of: change) { removing[ownID]?.remove(id) }
+  }
+
+  /// The server that has no vote afterwards.
+  private static func loser(of change: ConfigurationChange) -> ServerID? {
+    switch change {
+    case .removeServer(let id), .demoteVoter(let id): id
+    default: nil
+    }
   }
 
   /// Why a change is wrong: the reachable servers are a majority now, but would not be afterwards.
@@ -67,11 +78,11 @@ final class ElectorateJudge: @unchecked Sendable {
     to change: ConfigurationChange, by status: RaftStatus, ownID: ServerID, lease: Duration
   ) -> String? {
     let voters = Set(status.latestConfiguration.servers.filter { $0.suffrage == .voter }.map(\.id))
-    guard case .removeServer(let id) = change else {
+    guard let id = Self.loser(of: change) else {
       if case .addVoter = change { promoted += 1 }
       return nil
     }
-    removed += 1
+    if case .demoteVoter = change { demoted += 1 } else { removed += 1 }
     guard voters.contains(id), !departing.contains(id) else { return nil }
     let gone = removing[ownID, default: []].intersection(voters).union([id])
     removing[ownID] = gone

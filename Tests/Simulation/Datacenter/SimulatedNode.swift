@@ -2,10 +2,12 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulAuthorization
 import ProconsulSubjectTestSupport
 import Synchronization
 
 @testable import ProconsulKernel
+@testable import ProconsulRPC
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
@@ -21,7 +23,7 @@ final class VirtualClock: Sendable {
 
 /// The parts of a simulated server besides its replica, created at each start: the production state store, command applier,
 /// leader duties and blocking queries, on an event loop in virtual time.
-final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
+final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   // Sendable: a simulation has one thread.
 
   struct Proposal {
@@ -42,6 +44,16 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
   private let memberReconciler: MemberReconciler?
   private(set) var consensus: SimulatedConsensus?
   private(set) var lastIndex: LogIndex = 0
+  /// The index of the last snapshot that came with the history of keys.
+  private(set) var inheritedAt: LogIndex = 0
+  private var attachedAt: LogIndex = 0
+  private let historyFile: HistoryFile
+  let wallClock: SimulatedWallClock
+  let access: (any AuthorizerResolver)?
+  let catchUp: CatchUp
+  var answersStaleReads = false
+  var fences = WriteFences()
+  private(set) lazy var subscriptions = LocalSubscriptions(self, group: loop)
   /// Commands proposed by the duties.
   private(set) var proposals: [Proposal] = []
   private let applier: CommandApplier
@@ -74,7 +86,11 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
   }
 
   /// - Parameter member: this server as a gossip member; nil without gossip.
-  init(_ id: ServerID, member: ClusterMember?, clock: VirtualClock, local: ServerClock, oversight: Oversight) {
+  init(
+    _ id: ServerID, member: ClusterMember?, plan: DatacenterSimulation.Plan, clock: VirtualClock, local: ServerClock,
+    wallClock: SimulatedWallClock, oversight: Oversight
+  ) {
+    self.wallClock = wallClock
     self.id = id
     self.clock = clock
     self.local = local
@@ -84,11 +100,23 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     let leadership = ProconsulServer.Leadership(now: now)
     self.leadership = leadership
     let log = LeaderProposals(logger: Self.quiet)
-    let settings = ServerNode.Settings(
+    var settings = ServerNode.Settings(
       datacenter: "dc1", member: member ?? ClusterMember(name: id, address: "127.0.0.1", port: 8301, tags: [:]),
       logger: Self.quiet)
+    if plan.hasZones { settings.autopilot.redundancyZoneTag = DatacenterSimulation.zoneTag }
+    if plan.hasTenants { settings.accessControl = AccessControlSettings(nodeName: id) }
+    let catchUp = CatchUp(on: loop)
+    self.catchUp = catchUp
+    access = settings.accessControl.map { [store] settings in
+      let deadline: @Sendable () -> NIODeadline = { .uptimeNanoseconds(now()) }
+      let own = TokenResolver(settings, datacenter: "dc1", clock: deadline, now: { wallClock.timestamp }) {
+        store.current
+      }
+      return CatchUpTokenResolver(own, or: own, catchUp, clock: deadline) { !leadership.isLeading }
+    }
     let leaderTasks = LeaderTasks(
-      settings: settings, store: store, proposals: log, loop: loop, now: now, holdsLease: { leadership.isLeading })
+      settings: settings, store: store, proposals: log, loop: loop, now: now, wallClock: { wallClock.timestamp },
+      holdsLease: { leadership.isLeading })
     self.leaderTasks = leaderTasks
     members = member.map { _ in MemberTable(datacenter: "dc1") }
     if let member, let members {
@@ -99,8 +127,8 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     } else {
       memberReconciler = nil
     }
-    let file = HistoryFile(dataDirectory: "/data", disk: oversight.historyDisk(of: id), logger: Self.quiet)
-    let history = HistoryKeeper(store, rules: ChangeReader.rules, file: file)
+    historyFile = HistoryFile(dataDirectory: "/data", disk: oversight.historyDisk(of: id), logger: Self.quiet)
+    let history = HistoryKeeper(store, rules: ChangeReader.rules, file: historyFile)
     applier = CommandApplier(store: store, history: history, logger: Self.quiet, stop: { fatalError($0) }) { batch in
       oversight.ended(batch.destroyedSessions, at: clock.now)
       leaderTasks.applied(batch)
@@ -133,10 +161,33 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws {
     try applier.restore(from: reader, prepared: prepared)
     lastIndex = reader.metadata.index
+    if attachedAt == lastIndex { inheritedAt = lastIndex }
     hasChanged = true
     if store.current.bytes != oversight.state(at: lastIndex, term: reader.metadata.term) {
       oversight.checker.report("\(id): the snapshot at \(lastIndex) differs from the committed state")
     }
+  }
+
+  var appliedIndex: UInt64 { lastIndex }
+  var isLeader: Bool { leadership.isLeading }
+
+  func toSend(_ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID)
+    -> (request: InstallSnapshotRequest, content: any SnapshotContent)
+  {
+    // Without gossip, nothing else tells of the other server's release.
+    var receiver = SimulatedPool.member(id, id: id, number: 0)
+    receiver.tags["build"] = Release.build
+    let members = MemberTable(datacenter: "dc1")
+    members.put(receiver)
+    return HistoryTransfer(historyFile, members: members).toSend(request, content, to: id)
+  }
+
+  func toStore(_ request: RaftRequest, _ content: (any SnapshotContent)?)
+    -> (request: RaftRequest, content: (any SnapshotContent)?)
+  {
+    guard case .installSnapshot(let install) = request else { return (request, content) }
+    if install.attachmentSize > 0 { attachedAt = install.lastLogIndex }
+    return HistoryTransfer(historyFile, members: MemberTable(datacenter: "dc1")).toStore(request, content)
   }
 
   func address(of server: ServerID) -> ServerAddress? { members?.server(id: server)?.rpcAddress }
@@ -145,6 +196,7 @@ final class SimulatedNode: SimulatedMachine, @unchecked Sendable {
     switch change {
     case .gained(let term):
       leaderTerm = term
+      answersStaleReads = true
       oversight.tookOver(term: term, at: clock.now)
       leaderTasks.startLeading()
       memberReconciler?.startLeading()

@@ -50,7 +50,7 @@ final class SimulatedPeer: SimulatedClient {
     switch Int.random(in: 0..<40, using: &simulation.random) {
     case 0: for link in cluster.links { link.cut() }
     case 1..<20: cluster.apply(Self.anyChange(simulation))
-    default: Self.propose([Self.anyChange(simulation)], simulation)
+    default: simulation.proposeAtLeader([Self.anyChange(simulation)])
     }
     simulation.resume(self)
   }
@@ -60,11 +60,11 @@ final class SimulatedPeer: SimulatedClient {
     guard let state = simulation.cluster.leaders.first?.machine.store.current,
       state.tables.peering(named: "west") == nil
     else { return }
-    Self.propose([.export(["*"], to: "west"), .peering("west", dials: false)], simulation)
+    simulation.proposeAtLeader([.export(["*"], to: "west"), .peering("west", dials: false)])
   }
 
   /// Nil if each cluster has imported exactly the instances of the other.
-  func disagreement(with state: StateSnapshot) -> String? {
+  func disagreement(with state: StateSnapshot, _ simulation: DatacenterSimulation) -> String? {
     let pairs = [
       (cluster.instances(peer: "east"), state.instanceLines()),
       (state.instanceLines(peer: "west"), cluster.instances()),
@@ -87,16 +87,5 @@ final class SimulatedPeer: SimulatedClient {
     return .instance(
       of: any("a", "b", "c"), id: any("i1", "i2", "i3"), node: node, address: any("192.0.2.1", "192.0.2.2"),
       status: any("passing", "critical"))
-  }
-
-  private static func propose(_ commands: [Command], _ simulation: DatacenterSimulation) {
-    guard let leader = simulation.cluster.leaders.first, leader.pausedUntil <= simulation.cluster.now else { return }
-    for command in commands {
-      guard let bytes = try? LoggableCommand(command).bytes else {
-        return simulation.report("a command cannot be logged")
-      }
-      leader.propose([bytes], now: simulation.cluster.now) { _ in }
-    }
-    simulation.cluster.route(leader)
   }
 }

@@ -1,3 +1,4 @@
+import Model
 import Synchronization
 
 @testable import ProconsulRaft
@@ -17,4 +18,6 @@ final class SimulatedWallClock: Sendable {
       seconds: offset.withLock { $0 } + Int64(clock.now / 1_000_000_000), nanoseconds: UInt32(clock.now % 1_000_000_000)
     )
   }
+
+  var timestamp: Timestamp { Timestamp(unixSeconds: now.seconds, nanoseconds: Int32(now.nanoseconds)) }
 }

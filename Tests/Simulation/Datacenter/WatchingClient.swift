@@ -8,6 +8,7 @@ import Model
 final class WatchingClient: SimulatedClient {
   let number: Int
   let key: String
+  let onlyReads = true
   private var index: UInt64 = 0
   private var seen: UInt64?
 

@@ -101,6 +101,7 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
       case .request(let request, let to, let context):
         send(request, from: header, server, to: to, context)
       case .snapshot(let request, let reader, let to, let context):
+        let (request, reader) = server.machine.toSend(request, reader, to: to.id)
         var content: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 4096)
         while let count = try? buffer.withUnsafeMutableBytes({ try reader.read(into: $0) }), count > 0 {
@@ -136,10 +137,8 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
       server.peers.heard(from.id, at: from.address)
       nextToken += 1
       tokens[nextToken] = message.exchange
-      server.handle(
-        .request(
-          request, from: from, token: nextToken, content: content.map { BytesContent($0.bytes, isCut: $0.isCut) }),
-        now: now)
+      let stored = server.machine.toStore(request, content.map { BytesContent($0.bytes, isCut: $0.isCut) })
+      server.handle(.request(stored.request, from: from, token: nextToken, content: stored.content), now: now)
     case .response(let result):
       guard server.life == exchange.life else { return }
       if case .failure(.unreachable) = result {

@@ -10,11 +10,25 @@ protocol SimulatedMachine: StateMachine {
   /// The address of another server in gossip; nil if unknown.
   func address(of server: ServerID) -> ServerAddress?
   var lease: LeaderLease? { get }
+  /// Adds what travels with a snapshot.
+  func toSend(_ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID)
+    -> (request: InstallSnapshotRequest, content: any SnapshotContent)
+  /// Takes it off again.
+  func toStore(_ request: RaftRequest, _ content: (any SnapshotContent)?)
+    -> (request: RaftRequest, content: (any SnapshotContent)?)
 }
 
 extension SimulatedMachine {
   func address(of server: ServerID) -> ServerAddress? { nil }
   var lease: LeaderLease? { nil }
+
+  func toSend(_ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID)
+    -> (request: InstallSnapshotRequest, content: any SnapshotContent)
+  { (request, content) }
+
+  func toStore(_ request: RaftRequest, _ content: (any SnapshotContent)?)
+    -> (request: RaftRequest, content: (any SnapshotContent)?)
+  { (request, content) }
 }
 
 /// One server of a simulation: the production replica on a simulated disk, driven step by step.

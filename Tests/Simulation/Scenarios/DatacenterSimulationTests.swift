@@ -77,6 +77,38 @@ import Testing
     #expect(violation?.what.contains("imports differ") == true)
   }
 
+  @Test func zonesKeepOneVoterEach() throws {
+    let figures = try run(.zones, defaultCount: 8)
+    #expect(figures.demoted > 0)
+  }
+
+  @Test func tenantsSeeWhatTheyMayAndKeysExpireOnTime() throws {
+    let figures = try run(.tenants, defaultCount: 40)
+    #expect(figures.views > 0 && figures.expiredKeys > 0 && figures.histories > 0)
+  }
+
+  @Test(arguments: [
+    (Scenario.zones, DatacenterSimulation.Lie.mergedZones, "condition not reached"),
+    (.tenants, .shortTTLs, "before its time"),
+    (.tenants, .unfencedWrites, "has overtaken"), (.tenants, .uncheckedWrites, "without the permission"),
+    (.tenants, .lostEvents, "a tenant sees"), (.tenants, .forgottenAccessIndex, "a blocking query has"),
+  ])
+  func faultsOfZonesAndTenantsAreDetected(_ scenario: Scenario, _ lie: DatacenterSimulation.Lie, complaint: String)
+    throws
+  {
+    let isCaught = try (UInt64(0)..<200).contains { seed in
+      var plan = scenario.plan(seed: seed)
+      plan.lie = lie
+      do {
+        try DatacenterSimulation(seed: seed, plan: plan).run()
+        return false
+      } catch let violation as Violation {
+        return violation.what.contains(complaint)
+      }
+    }
+    #expect(isCaught)
+  }
+
   @Test func aBatchOfSeedsHasEveryScenario() {
     #expect(Set((UInt64(0)..<48).map { Scenario(seed: $0) }) == Set(Scenario.allCases))
   }
@@ -89,6 +121,7 @@ import Testing
 
   @Test(arguments: [
     (Scenario.membership, UInt64(8)), (.disks, 4), (.agents, 3), (.restore, 8), (.reinstalled, 2), (.peering, 2),
+    (.zones, 1), (.tenants, 4),
   ])
   func aSeedReplaysExactly(_ scenario: Scenario, count: UInt64) throws {
     for seed in 0..<count {

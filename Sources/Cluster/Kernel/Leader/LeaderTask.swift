@@ -1,4 +1,6 @@
+import Basics
 import Logging
+import Model
 import NIOCore
 import ProconsulStore
 
@@ -56,6 +58,8 @@ package struct LeaderContext {
   package let logger: Logger
   /// The clock of `loop`, in nanoseconds.
   package let now: @Sendable () -> UInt64
+  /// Decides when keys and tokens expire.
+  package var wallClock: @Sendable () -> Timestamp = WallClock.now
   /// Whether this server may answer as the leader at this moment.
   package let holdsLease: @Sendable () -> Bool
   /// The settings of the subjects. What subjects add here reaches their writes as `WriteContext.components`.

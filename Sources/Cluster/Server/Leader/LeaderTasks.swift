@@ -22,12 +22,14 @@ final class LeaderTasks: Sendable {
   init(
     settings: ServerNode.Settings, store: StateStore, secondary: SecondaryDatacenter? = nil, proposals: LeaderProposals,
     loop: any EventLoop, now: @escaping @Sendable () -> UInt64 = MonotonicClock.now,
+    wallClock: @escaping @Sendable () -> Timestamp = WallClock.now,
     holdsLease: @escaping @Sendable () -> Bool = { true }, datacenters: FederatedDatacenters? = nil,
     comparer: (any StateComparing)? = nil
   ) {
     var context = LeaderContext(
       datacenter: settings.datacenter, store: store, proposals: proposals, secondary: secondary, loop: loop,
       logger: settings.logger, now: now, holdsLease: holdsLease, components: settings.makeComponents())
+    context.wallClock = wallClock
     context.components[FederatedDatacenters.self] = datacenters
     context.components[(any StateComparing).self] = comparer
     for subject in Subjects.all { subject.addLeaderTasks(to: &context) }

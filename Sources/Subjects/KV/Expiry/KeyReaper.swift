@@ -1,4 +1,3 @@
-import Basics
 import Model
 import NIOCore
 import ProconsulKernel
@@ -29,12 +28,12 @@ final class KeyReaper: LeaderTask {
   private let now: @Sendable () -> Timestamp
   private let state = Mutex(State())
 
-  init(_ leader: LeaderContext, now: @escaping @Sendable () -> Timestamp = WallClock.now) {
+  init(_ leader: LeaderContext) {
     datacenter = leader.datacenter
     store = leader.store
     proposals = leader.proposals
     loop = leader.loop
-    self.now = now
+    now = leader.wallClock
   }
 
   func startLeading() {

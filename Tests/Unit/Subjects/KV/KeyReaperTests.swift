@@ -25,10 +25,11 @@ import Testing
     let proposals = LeaderProposals(logger: logger)
     proposals.start { [proposed] command, completion in proposed.commands.withLock { $0.append((command, completion)) }
     }
-    let context = LeaderContext(
+    var context = LeaderContext(
       datacenter: "dc1", store: catalog.store, proposals: proposals, secondary: nil, loop: loop, logger: logger,
       now: { 0 }, holdsLease: { true }, components: Components())
-    reaper = KeyReaper(context) { [loop] in Timestamp(unixNanoseconds: Int64(loop.now.uptimeNanoseconds)) }
+    context.wallClock = { [loop] in Timestamp(unixNanoseconds: Int64(loop.now.uptimeNanoseconds)) }
+    reaper = KeyReaper(context)
     reaper.startLeading()
   }
 
