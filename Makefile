@@ -131,8 +131,8 @@ integration-tests: programs
 $(SUITES): build programs
 	$(PYTEST) -m $@
 
-# Some of its tests plant bugs, which only the unoptimised build has.
-cluster: quick
+# Some of their tests plant bugs, which only the unoptimised build has.
+cluster ui: quick
 
 # A real datacenter under faults, against models: docs/internals/rig.md. RIG_ARGUMENTS=--help lists the options.
 rig: build programs

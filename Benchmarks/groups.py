@@ -99,6 +99,7 @@ GROUPS = {
         beside_consul("agent_watchers", "2,000 watchers of a service on a client agent", watchers.at_a_client_agent),
         beside_consul("churn", "memory, file descriptors and data directories under constant churn", churn.datacenter, rounds=1),
         beside_consul("forwarded", "writes through a follower, 64 connections", replication.forwarded_writes),
+        Measure("comparison", "what comparing the states of three servers costs", replication.comparison, rounds=1),
         beside_consul("production", "three servers and a client agent with TLS, gossip encryption and ACLs", production.datacenter),
     ],
 }

@@ -1,11 +1,12 @@
-"""Three servers: the loss of their leader, and writes that a follower forwards."""
+"""Three servers: the loss of their leader, writes that a follower forwards, and the comparison of their states."""
 import statistics
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import DEADLINE, Agent, NoAnswer
 
 from .agents import cluster
-from .data import KEY
+from .data import KEY, set_key, transact
 from .load import Load, writes, wrk
 from .measure import Figures, Run, medians
 
@@ -51,4 +52,29 @@ def forwarded_writes(run: Run) -> Figures:
             direct = write(leader, run.seconds(4))
             forwarded = write(follower, run.seconds(4))
             turns.append(direct.figures("leader_") | forwarded.figures() | {"per_s_x_leader": forwarded.per_s / direct.per_s})
+    return medians(turns)
+
+
+def comparison(run: Run) -> Figures:
+    """The worst case: one comparison follows the other, while by default there is one in five minutes."""
+    script = writes("bench", 1000, 16)
+    turns = []
+    with cluster(run) as datacenter, ThreadPoolExecutor() as pool:
+        leader = datacenter.wait_for_leader()
+        transact(leader, run.size(200_000), lambda number: set_key(f"app/{number}"))
+
+        def compare() -> float:
+            began = time.monotonic()
+            statuses = {it["Status"] for it in leader.put("/v1/operator/state/compare")["Servers"]}
+            assert statuses == {"equal"}, statuses
+            return time.monotonic() - began
+
+        for _ in range(run.repeats(3)):
+            without = wrk(leader.url, run.seconds(4), script=script)
+            seconds = compare()
+            writing = pool.submit(wrk, leader.url, run.seconds(4), script=script)
+            while not writing.done():
+                compare()
+            load = writing.result()
+            turns.append({"s": seconds, "per_s_x_without": load.per_s / without.per_s} | without.figures("without_") | load.figures())
     return medians(turns)

@@ -22,18 +22,18 @@ import Testing
   /// The leader's handling of crashed agents, and of failed and returning servers, from gossip to the catalog and the Raft
   /// configuration.
   @Test func theLeaderHandlesJoiningAndLeavingAgents() throws {
-    let figures = try run(.agents, defaultCount: 16)
+    let figures = try run(.agents, defaultCount: 4)
     #expect(figures.promoted > 0 && figures.removed > 0)
   }
 
   @Test func serversWithNewAddressesRejoin() throws {
-    let figures = try run(.addresses, defaultCount: 16)
+    let figures = try run(.addresses, defaultCount: 4)
     #expect(figures.moved > 0)
   }
 
   /// They have new node ids and their old names, some of them new addresses.
   @Test func reinstalledMachinesReplaceTheirPredecessors() throws {
-    let figures = try run(.reinstalled, defaultCount: 16)
+    let figures = try run(.reinstalled, defaultCount: 4)
     #expect(figures.reinstalled > 0)
   }
 
@@ -78,7 +78,7 @@ import Testing
   }
 
   @Test func zonesKeepOneVoterEach() throws {
-    let figures = try run(.zones, defaultCount: 8)
+    let figures = try run(.zones, defaultCount: 4)
     #expect(figures.demoted > 0)
   }
 

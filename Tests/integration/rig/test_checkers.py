@@ -106,6 +106,9 @@ RECORDS = {
     "an instance that returns": (
         [*(change(stage, stage) for stage in (1, 2, 3, 4)), view(4.5, PERMANENT | {INSTANCE: False}), view(5, PERMANENT),
          view(6, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
+    "an instance that returns after a fault": (
+        [*(change(stage, stage) for stage in (1, 2, 3, 4)), *fault(2.5, 4.2), view(4.5, PERMANENT | {INSTANCE: False}), view(5, PERMANENT),
+         view(6, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
     "an instance that DNS lacks for long": ([change(1, 1), view(20, PERMANENT, "dns")], "discovery converges"),
     "an instance whose node has failed": ([change(1, 1), view(20, {catalog.ALWAYS: True}, "dns")], None),
     "a token that outlasts a partition": ([op("access", "revoke", 1, token="t"), *fault(2, 20), attempt(19, True)], None),

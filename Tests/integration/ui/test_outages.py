@@ -69,6 +69,22 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
                 browser.sees("dc1 has no leader")
 
 
+@pytest.mark.duration(15)
+def test_a_server_whose_state_differs_is_on_the_overview(chromium, binary, unoptimised):
+    config = {"acl": CONFIG["acl"], "ui_config": {"enabled": True}, "state_comparison_interval": "2s"}
+    cluster = Cluster(binary, "127.79", config, clients=1, token=MANAGEMENT)
+    wrong, client = cluster.servers[0], cluster.clients[0]
+    wrong.binary = unoptimised
+    wrong.environment["PROCONSUL_PLANTED_BUG"] = "lost-write"
+    with cluster, Browser(chromium, client.url) as browser:
+        client.put("/v1/kv/lost/key", "value")
+        wait_until("it is suspended", lambda: "answers no requests" in wrong.log.read_text())
+        cluster.wait_for_leader()
+        browser.open("overview", f"The state of {wrong.name} differs from that of the majority in: KVS")
+        browser.sees("consul operator state repair", "[aria-label=Findings]")
+        browser.pictures("differing-state")
+
+
 def test_the_interface_works_under_a_prefix_and_names_what_a_proxy_does(browser, dc):
     agent, page, front = dc.agent, browser.page, f"http://{IP}:8080"
     settings = NGINX.replace("IP", IP).replace("FOLDER", str(agent.folder)).replace("AGENT", dc.url)
