@@ -55,6 +55,9 @@ extension DatacenterSimulation {
   }
 
   private var disagreement: String? {
+    if let server = cluster.running.first(where: { $0.proposalsWithoutResult != 0 }) {
+      return "a proposal at \(server.id) never gets its result"
+    }
     guard let state = cluster.leaders.first?.machine.store.current else { return nil }
     return clients.lazy.compactMap { $0.disagreement(with: state, self) }.first
   }

@@ -59,6 +59,7 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   private var applyWork: [ApplyWork] = []
   private var jobs: [@Sendable () -> Void] = []
   private let observed = Observed()
+  private var unanswered = Counter()
   /// Until then the process is paused, or its disk is blocked.
   var pausedUntil = MonotonicInstant(nanoseconds: 0)
   var diskBusyUntil = MonotonicInstant(nanoseconds: 0)
@@ -74,6 +75,10 @@ final class SimulatedServer<Machine: SimulatedMachine> {
 
   private final class Mailbox: Sendable {
     let inputs = Mutex<[ReplicaInput]>([])
+  }
+
+  private final class Counter: Sendable {
+    let count = Atomic(0)
   }
 
   private final class Observed: Sendable {
@@ -98,6 +103,8 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   }
 
   var isRunning: Bool { replica != nil }
+  /// Since its last start.
+  var proposalsWithoutResult: Int { unanswered.count.load(ordering: .relaxed) }
 
   /// Starts, or restarts after a crash.
   func start(
@@ -115,6 +122,7 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     inbox = []
     progress = ApplyProgress()
     posted = Mailbox()
+    unanswered = Counter()
     applyWork = []
     jobs = []
     let storage: RaftStorage
@@ -183,7 +191,12 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   }
 
   func propose(_ commands: [[UInt8]], now: MonotonicInstant, completion: @escaping ProposalCompletion) {
-    let proposals = commands.map { Proposal(kind: .command, data: $0, extensions: [], completion: completion) }
+    unanswered.count.add(commands.count, ordering: .relaxed)
+    let counted: ProposalCompletion = { [unanswered] result in
+      unanswered.count.subtract(1, ordering: .relaxed)
+      completion(result)
+    }
+    let proposals = commands.map { Proposal(kind: .command, data: $0, extensions: [], completion: counted) }
     onConsensusThread(now: now) { [clock] in $0.handle(proposals: proposals[...], now: clock.local($1)) }
   }
 

@@ -85,12 +85,15 @@ struct EntryCache {
   }
 
   /// Drops entries from `index` on.
-  mutating func truncate(from index: LogIndex) {
+  ///
+  /// - Returns: their completions, which the caller has to fail.
+  mutating func truncate(from index: LogIndex) -> [ProposalCompletion] {
+    let completions = takeCompletions(after: index - 1)
     while head < batches.count, let first = batches.last?.entries.first, first.index >= index {
       if let removed = batches.popLast() { bytes -= removed.cost }
     }
     guard head < batches.count, var batch = batches.last, let last = batch.entries.last, last.index >= index else {
-      return
+      return completions
     }
     let count = Int(last.index - index) + 1
     bytes -= batch.cost
@@ -99,12 +102,7 @@ struct EntryCache {
     batch.cost = batch.entries.reduce(0) { $0 + $1.cost }
     bytes += batch.cost
     batches[batches.count - 1] = batch
-  }
-
-  mutating func removeAll() {
-    batches.removeAll()
-    head = 0
-    bytes = 0
+    return completions
   }
 
   /// Drops the oldest batches up to `index` while more than `bytesMax` bytes are cached.

@@ -9,11 +9,11 @@ extension Replica {
       completionsOfProposal = []
       logQueue.append(.append(entries[...]))
     case .truncate(let index):
-      cache.truncate(from: index)
+      discardCache(from: index)
       logQueue.append(.truncate(from: index, previousTerm: core.log.term(at: index - 1) ?? 0))
     case .withdraw(let index): withdraw(from: index)
     case .reset(let next):
-      cache.removeAll()
+      discardCache(from: 1)
       submittedIndex = next - 1
       logQueue.append(.reset(next: next, previousTerm: core.log.baseTerm))
     case .compact(let through): logQueue.append(.compact(through: through))
@@ -48,6 +48,13 @@ extension Replica {
       }
     case .refused(let error): refusal = error
     }
+  }
+
+  /// The message that deposes a leader can also replace its entries and raise its commit index beyond them, so that
+  /// `lostLeadership` takes them for committed.
+  private func discardCache(from index: LogIndex) {
+    let completions = cache.truncate(from: index)
+    if !completions.isEmpty { emit(.fail(completions, .leadershipLost)) }
   }
 
   func lostLeadership(term: Term) {

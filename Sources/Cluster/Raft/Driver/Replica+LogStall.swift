@@ -47,9 +47,8 @@ extension Replica {
 
   /// Fails the proposals of these entries: they will never be part of the log.
   func withdraw(from index: LogIndex) {
-    let completions = cache.takeCompletions(after: index - 1)
-    cache.truncate(from: index)
+    let completions = cache.truncate(from: index)
     logQueue.withdrawEntries()
-    if let stall = logStall { emit(.fail(completions, .storage(stall.error))) }
+    emit(.fail(completions, logStall.map { .storage($0.error) } ?? .leadershipLost))
   }
 }

@@ -16,7 +16,7 @@ import Testing
     #expect(cache.entries(first: 2, last: 9).map { $0.index } == [2, 3])
     #expect(cache.entries(first: 6, last: 7).map { $0.index } == [6, 7])
     #expect(cache.entries(first: 10, last: 12).isEmpty)
-    cache.truncate(from: 7)
+    _ = cache.truncate(from: 7)
     #expect(cache.entries(first: 5, last: 9).map { $0.index } == [5, 6])
     cache.trim(through: 4, bytesMax: 0)
     #expect(cache.firstIndex == 5)
