@@ -45,10 +45,13 @@ struct EventBuffer: Sendable {
   /// Records that nothing has changed up to this index.
   mutating func advance(to index: UInt64) { self.index = max(self.index, index) }
 
-  /// The events after `seen`; nil if some of them are no longer stored.
+  /// The events after `seen`; nil unless this buffer has had the content of that index, and still has all that followed.
+  ///
+  /// An event is the difference between two readings of the state, which can be several commits apart. It would not undo what a
+  /// subscriber has seen in between at another server.
   func events(after seen: UInt64) -> ArraySlice<PublishedEvent>? {
-    guard seen >= base, seen <= index else { return nil }
-    let place = events.firstIndex { $0.index > seen } ?? events.endIndex
-    return events[place...]
+    if seen == index { return [] }
+    if seen == base { return events[...] }
+    return events.lastIndex { $0.index == seen }.map { events[($0 + 1)...] }
   }
 }

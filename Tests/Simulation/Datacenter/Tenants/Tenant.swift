@@ -57,8 +57,11 @@ final class Tenant: SimulatedClient {
     if Self.lines(instances) != expected {
       simulation.report("a tenant sees \(Self.lines(instances)) at \(position), instead of \(expected ?? ["a denial"])")
     }
-    guard position.index > position.accessIndex else { return }
-    if !instances.allSatisfy({ allowedNodes(in: state)?.contains($0.node.value.node) == true }) {
+    // A server that applies several entries at once does not notice a token that is deleted and created again.
+    let later = timeline.states[Int(position.index)...].lazy.compactMap(allowedNodes)
+    if !later.contains(where: { allowed in instances.allSatisfy { allowed.contains($0.node.value.node) } }),
+      position.index > position.accessIndex
+    {
       simulation.report("a tenant sees \(Self.lines(instances)) at \(position), when it had lost the permission")
     }
   }

@@ -140,9 +140,9 @@ extension RegisterRequest {
 
   @Test(
     arguments: [
-      (5, [7, 9, 12]), (6, [7, 9, 12]), (7, [9, 12]), (11, [12]), (12, []), (15, []), (4, nil), (16, nil), (1, nil),
+      (5, [7, 9, 12]), (6, nil), (7, [9, 12]), (11, nil), (12, []), (15, []), (4, nil), (16, nil), (1, nil),
     ] as [(UInt64, [UInt64]?)])
-  func aReturningSubscriberResumesOrGetsASnapshot(seen: UInt64, expected: [UInt64]?) throws {
+  func aSubscriberResumesOnlyFromAnIndexThatThisServerHasPublished(seen: UInt64, expected: [UInt64]?) throws {
     var buffer = EventBuffer(at: 5)
     for index in [7, 9, 12] as [UInt64] { buffer.append(try event(index)) }
     buffer.advance(to: 15)
