@@ -11,6 +11,7 @@ import base64
 import itertools
 import json
 import os
+import shutil
 import threading
 import time
 import types
@@ -213,3 +214,21 @@ def test_a_datacenter_moves_from_consul_and_back_while_clients_use_it(binary, co
                         raise application.failure
         finally:
             everybody.is_over.set()
+
+
+@pytest.mark.duration(25)
+def test_a_reinstalled_server_of_consul_replaces_its_predecessor(binary, consul):
+    cluster = Cluster(binary, config={"autopilot": {"server_stabilization_time": "1s"}})
+    theirs = cluster.servers[2]
+    theirs.binary = consul
+    with cluster:
+        predecessor = theirs.get("/v1/agent/self")["Config"]["NodeID"]
+        theirs.kill()
+        shutil.rmtree(theirs.data_dir)
+        theirs.start()
+
+        def has_replaced():
+            servers = cluster.servers[0].get("/v1/operator/raft/configuration")["Servers"]
+            assert [server["Voter"] for server in servers] == [True] * 3 and predecessor not in [server["ID"] for server in servers]
+
+        wait_until_passes("the new server votes under its own id", has_replaced)

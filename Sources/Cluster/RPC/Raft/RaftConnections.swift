@@ -77,10 +77,10 @@ package final class RaftConnections: RaftTransport {
       return completion(.failure(.refused(reason)))
     }
     let key = Lane(server: to.id, lane: lane)
-    let told = settings.addressOf(to.id)
+    guard let address = address(of: to) else { return completion(.failure(Self.noAddress(to))) }
     var previous: OutboundRaftConnection?
     let outbound = state.withLock { state -> Outbound? in
-      guard !state.isStopped, let address = state.addresses.address(of: to, told: told) else { return nil }
+      guard !state.isStopped else { return nil }
       if let known = state.outbound[key] {
         if known.address == address { return known }
         previous = known.connection
@@ -90,8 +90,22 @@ package final class RaftConnections: RaftTransport {
       return new
     }
     previous?.close()
-    guard let outbound else { return completion(.failure(.unreachable("no address is known for server \(to.id)"))) }
+    guard let outbound else { return completion(.failure(Self.noAddress(to))) }
     outbound.connection.send(outgoing(request, from: from, to: to.id, at: outbound.address, completion: completion))
+  }
+
+  private func address(of server: RaftServer) -> ServerAddress? {
+    let told = settings.addressOf(server.id)
+    guard let address = state.withLock({ $0.isStopped ? nil : $0.addresses.address(of: server, told: told) }) else {
+      return nil
+    }
+    guard settings.compatibility?.hasSuccessor(server.id, at: address) == true else { return address }
+    state.withLock { $0.addresses.missed(server.id, at: address) }
+    return nil
+  }
+
+  private static func noAddress(_ server: RaftServer) -> PeerFailure {
+    .unreachable("no address is known for server \(server.id)")
   }
 
   /// Wraps a request to record whether the server was reachable at that address.
@@ -135,9 +149,7 @@ package final class RaftConnections: RaftTransport {
     _ request: InstallSnapshotRequest, _ content: any SnapshotContent, from: RaftHeader, to: RaftServer,
     completion: @escaping @Sendable (Result<RaftResponse, PeerFailure>) -> Void
   ) {
-    let told = settings.addressOf(to.id)
-    let address = state.withLock { $0.isStopped ? nil : $0.addresses.address(of: to, told: told) }
-    guard let address else { return completion(.failure(.unreachable("no address is known for server \(to.id)"))) }
+    guard let address = address(of: to) else { return completion(.failure(Self.noAddress(to))) }
     let (request, content) = settings.history?.toSend(request, content, to: to.id) ?? (request, content)
     let connection = OutboundRaftConnection(to: address, on: group.next(), settings)
     connection.send(

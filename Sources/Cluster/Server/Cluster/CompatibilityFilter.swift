@@ -29,6 +29,13 @@ package final class CompatibilityFilter: Sendable {
   /// The server with this id, if it does not support everything that this release writes.
   package func outdatedServer(_ id: ServerID) -> ServerMember? { members.outdatedPeers.first { $0.id == id } }
 
+  /// Whether the address of an absent server now belongs to a server of Consul. That one would answer in its place, since Consul
+  /// does not say who responds: it would get data that is not filtered for it, and keep its predecessor from being removed.
+  package func hasSuccessor(_ id: ServerID, at address: ServerAddress) -> Bool {
+    guard members.hasConsulServers, members.server(id: id)?.status != .alive else { return false }
+    return members.servers.contains { $0.rpcAddress == address && $0.status == .alive && $0.isActiveConsul }
+  }
+
   private func logOnce(_ reason: String, _ server: ServerMember) {
     guard logged.withLock({ $0.insert(reason).inserted }) else { return }
     logger.error(
