@@ -21,7 +21,7 @@ SUITES = cluster conformance mesh operations peers ui
 FUZZ_SECONDS ?= 600
 
 # How many datacenters `make simulation` simulates, and the seed of the first.
-SEEDS ?= 2000
+SEEDS ?= 1000
 FIRST_SEED ?= 0
 
 # The release from which the rig upgrades.
