@@ -35,7 +35,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 .PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
-  programs python system clean speed speed-tests rig rig-tests former
+  lint-prose programs python system clean speed speed-tests rig rig-tests former
 
 # MARK: Building
 
@@ -217,8 +217,12 @@ fleet: system
 format:
 	swift format --in-place --recursive $(SWIFT_FILES)
 	Sources/WebUI/format
+	.ci/wrap_prose.py
 
-lint: lint-swift lint-python lint-ui
+lint: lint-swift lint-python lint-ui lint-prose
+
+lint-prose: system
+	.ci/wrap_prose.py --check
 
 lint-swift: system
 	swift format lint --strict --parallel --recursive $(SWIFT_FILES)
@@ -238,6 +242,7 @@ lint-ui: system
 # The reference pages and the web interface's record types, from the tables and schemas that the agent itself uses.
 docs:
 	WRITE_DOCS=1 $(MAKE) test TEST_ARGUMENTS='--filter ReferencePageTests'
+	.ci/wrap_prose.py
 
 # The plain manifests for Kubernetes, from the chart.
 manifests: programs

@@ -30,8 +30,7 @@ let cold: Set = [
 
 /// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
 let memorySafe: Set = [
-  "Model", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulHCL", "ProconsulJWT", "ProconsulMeshRules",
-  "ProconsulOutbound",
+  "Model", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulJWT", "ProconsulMeshRules", "ProconsulOutbound",
   "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS", "TransportSecurity",
 ]
 
@@ -64,7 +63,9 @@ func compilerFlags(of name: String) -> [String] {
 }
 
 func settings(of name: String) -> [SwiftSetting] {
-  var settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]
+  var settings: [SwiftSetting] = [.swiftLanguageMode(.v6), .enableUpcomingFeature("InternalImportsByDefault")]
+  // The compiler attributes the fields of some C structures to a private module of NIO, which must not be imported.
+  if !["ProconsulSystem", "fleet"].contains(name) { settings.append(.enableUpcomingFeature("MemberImportVisibility")) }
   let flags = compilerFlags(of: name)
   if !flags.isEmpty { settings.append(.unsafeFlags(flags, .when(configuration: .release))) }
   // The next release of the compiler or of a library may warn. That is for CI to notice, and must not break anybody's clone.
@@ -72,7 +73,7 @@ func settings(of name: String) -> [SwiftSetting] {
   return settings
 }
 
-/// The executable carries the Swift runtime and Foundation inside, so that it runs on a machine without a toolchain.
+/// On Linux, the executable carries the Swift runtime and Foundation inside, so that it runs on a machine without a toolchain.
 /// (`--static-swift-stdlib` would do the same for every product, but the test runner needs the dynamic Testing library.)
 let staticRuntime: [LinkerSetting] = [
   .unsafeFlags(
@@ -83,7 +84,8 @@ let staticRuntime: [LinkerSetting] = [
         "_CFXMLInterface", "swiftSynchronization", "swiftObservation", "swiftDistributed",
       ].map { "-l\($0)" }
       // The runtime's flags would export every symbol, and so keep the linker from dropping unused code.
-      + ["-Xlinker", "--end-group", "-Xlinker", "--no-export-dynamic"])
+      + ["-Xlinker", "--end-group", "-Xlinker", "--no-export-dynamic"],
+    .when(platforms: [.linux]))
 ]
 
 // MARK: Declaring targets
@@ -141,35 +143,65 @@ func program(
 
 // MARK: Modules
 
+/// The only module that imports the C library.
+let system: [Target] = [
+  module("ProconsulSystem", at: "Sources/System", ["NIOCore", "SystemPackage"])
+]
+
+// A module map cannot name its library by system, and Apple's linker has no way to ask for an archive by name.
+#if os(Linux)
+  let yamlFolder = "Sources/Support/LibYAML"
+#else
+  let yamlFolder = "Sources/Support/LibYAML/Darwin"
+#endif
+
 /// What knows nothing of Consul's records.
 let support: [Target] = [
-  module("Basics", at: "Sources/Support/Basics", []),
-  module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics"]),
-  module("ProconsulFiles", at: "Sources/Support/Files", ["Basics", "ProconsulCodec", "SystemPackage"]),
+  module("Basics", at: "Sources/Support/Basics", ["NIOCore", "ProconsulSystem"]),
+  module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics", "ProconsulSystem"]),
+  module(
+    "ProconsulFiles", at: "Sources/Support/Files", ["Basics", "ProconsulCodec", "ProconsulSystem", "SystemPackage"]),
   module("ProconsulHCL", at: "Sources/Support/HCL", ["ProconsulCodec"]),
   module(
     "ProconsulTelemetry", at: "Sources/Support/Telemetry",
-    ["Basics", "CoreMetrics", "Logging", "ProconsulCodec", "ProconsulFiles"]),
-  module("ProconsulCertificates", at: "Sources/Support/Certificates", ["Crypto", "CryptoExtras", "SwiftASN1", "X509"]),
+    [
+      "Basics", "CoreMetrics", "Logging", "NIOCore", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem",
+      "SystemPackage",
+    ]),
+  module(
+    "ProconsulCertificates", at: "Sources/Support/Certificates",
+    ["Crypto", "CryptoExtras", "ProconsulSystem", "SwiftASN1", "X509"]),
   module(
     "TransportSecurity", at: "Sources/Support/TransportSecurity",
-    ["Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "SwiftASN1", "X509"]),
-  module("ProconsulJWT", at: "Sources/Support/JWT", ["Crypto", "CryptoExtras", "ProconsulCodec", "X509"]),
-  module("ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors", ["Basics", "Logging", "NIOCore"]),
+    [
+      "Basics", "NIOCore", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "SwiftASN1",
+      "SystemPackage", "X509",
+    ]),
+  module("ProconsulJWT", at: "Sources/Support/JWT", ["Crypto", "CryptoExtras", "ProconsulCodec", "SwiftASN1", "X509"]),
+  module(
+    "ProconsulFileDescriptors", at: "Sources/Support/FileDescriptors",
+    ["Basics", "Logging", "NIOCore", "ProconsulSystem", "SystemPackage"]),
   module(
     "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
     [
       "Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulFileDescriptors",
-      "ProconsulZlib", "TransportSecurity",
+      "ProconsulSystem", "ProconsulZlib", "SystemPackage", "TransportSecurity",
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
-  module("ProconsulPlantedBugs", at: "Sources/Support/PlantedBugs", []),
+  module("ProconsulPlantedBugs", at: "Sources/Support/PlantedBugs", ["ProconsulSystem"]),
   module("ProconsulOutbound", at: "Sources/Support/Outbound", ["Basics", "ProconsulCodec"]),
+  module("ProconsulXML", at: "Sources/Support/XML", []),
+  module(
+    "ProconsulAWS", at: "Sources/Support/AWS",
+    ["Basics", "Crypto", "ProconsulCodec", "ProconsulOutbound", "ProconsulXML"]),
   module(
     "ProconsulProcesses", at: "Sources/Support/Processes",
-    ["Basics", "ProconsulCodec", "ProconsulFileDescriptors", "ProconsulFiles", "Subprocess", "SystemPackage"]),
-  .systemLibrary(name: "ProconsulLibYAML", path: "Sources/Support/LibYAML", providers: [.apt(["libyaml-dev"])]),
+    [
+      "Basics", "ProconsulCodec", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulSystem", "Subprocess",
+      "SystemPackage",
+    ]),
+  .systemLibrary(name: "ProconsulLibYAML", path: yamlFolder, providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
   .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
 ]
 
@@ -178,79 +210,146 @@ let records: [Target] = [
   module("Model", at: "Sources/Records", ["Basics", "ProconsulCodec"])
 ]
 
-/// What makes several agents one datacenter.
-let cluster: [Target] = [
+/// Consensus, gossip, and what subjects are made of.
+let core: [Target] = [
   module(
-    "ProconsulRaft", at: "Sources/Cluster/Raft", ["Basics", "Logging", "ProconsulPlantedBugs", "ProconsulTelemetry"]),
+    "ProconsulRaft", at: "Sources/Core/Raft",
+    ["Basics", "Logging", "ProconsulPlantedBugs", "ProconsulSystem", "ProconsulTelemetry", "SystemPackage"]),
   module(
-    "ProconsulGossip", at: "Sources/Cluster/Gossip",
+    "ProconsulGossip", at: "Sources/Core/Gossip",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulFiles",
-      "ProconsulTelemetry",
+      "ProconsulSystem", "ProconsulTelemetry",
     ]),
-  module("ProconsulRPCFraming", at: "Sources/Cluster/RPCFraming", ["Model", "NIOCore"]),
+  module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model", "NIOCore"]),
   module(
-    "ProconsulSnapshotArchive", at: "Sources/Cluster/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
-  module("ProconsulAuthorization", at: "Sources/Cluster/Authorization", ["Basics", "Model", "ProconsulHCL"]),
+    "ProconsulSnapshotArchive", at: "Sources/Core/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
+  module("ProconsulAuthorization", at: "Sources/Core/Authorization", ["Basics", "Model", "ProconsulHCL"]),
+  module("ProconsulStore", at: "Sources/Core/Store", ["Basics", "Model", "ProconsulCodec", "ProconsulSystem"]),
   module(
-    "ProconsulAuthentication", at: "Sources/Cluster/Authentication",
-    ["Basics", "Crypto", "Model", "ProconsulAuthorization", "ProconsulJWT", "ProconsulOutbound", "X509"]),
-  module("ProconsulStore", at: "Sources/Cluster/Store", ["Basics", "Model", "ProconsulCodec"]),
-  module(
-    "ProconsulKernel", at: "Sources/Cluster/Kernel",
+    "ProconsulKernel", at: "Sources/Core/Kernel",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulRaft", "ProconsulStore",
-      "ProconsulTelemetry",
+      "ProconsulSystem", "ProconsulTelemetry", "SystemPackage",
     ]),
   module(
-    "ProconsulRoutes", at: "Sources/Cluster/Routes",
+    "ProconsulRoutes", at: "Sources/Core/Routes",
     [
       "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulHTTPServer", "ProconsulKernel",
-      "ProconsulStore", "ProconsulTelemetry",
+      "ProconsulStore", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
-    "ProconsulServer", at: "Sources/Cluster/Server",
+    "ProconsulSubjectAPI", at: "Sources/Core/SubjectAPI",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound",
-      "ProconsulRaft", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
-      "TransportSecurity",
+      "Logging", "Model", "NIOCore", "ProconsulKernel", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore",
+      "ProconsulTelemetry",
     ]),
-  module(
-    "ProconsulRPC", at: "Sources/Cluster/RPC",
-    [
-      "Basics", "Crypto", "Logging", "Model", "NIOConcurrencyHelpers", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL",
-      "NIOTLS", "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFileDescriptors", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft",
-      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
-      "TransportSecurity",
-    ]),
+  module("ProconsulMeshRules", at: "Sources/Core/MeshRules", ["Basics", "Model"]),
 ]
 
 /// What a datacenter stores and answers, one folder for each subject.
 let subjects: [Target] = [
   module(
+    "ProconsulAuthentication", at: "Sources/Subjects/Authentication",
+    [
+      "Crypto", "Model", "ProconsulAWS", "ProconsulAuthorization", "ProconsulJWT", "ProconsulOutbound",
+      "ProconsulTelemetry", "SwiftASN1", "X509",
+    ]),
+  module(
+    "ProconsulACL", at: "Sources/Subjects/ACL",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulFiles",
+      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulOutbound", "ProconsulPlantedBugs",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulCA", at: "Sources/Subjects/CA",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulOutbound", "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem",
+      "ProconsulTelemetry", "TransportSecurity",
+    ]),
+  module(
+    "ProconsulBaseSubjects", at: "Sources/Subjects/Base",
+    [
+      "Basics", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulACL", "ProconsulAuthorization", "ProconsulCA",
+      "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules", "ProconsulPlantedBugs",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulComparison", at: "Sources/Subjects/Comparison",
+    [
+      "Model", "ProconsulAuthorization", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulRoutes", "ProconsulStore",
+      "ProconsulSubjectAPI",
+    ]),
+  module(
+    "ProconsulFederation", at: "Sources/Subjects/Federation",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
+      "ProconsulKernel", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulOperator", at: "Sources/Subjects/Operator",
+    [
+      "Model", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulKernel", "ProconsulRaft", "ProconsulStore",
+      "ProconsulSubjectAPI", "ProconsulTelemetry",
+    ]),
+  module(
+    "ProconsulPeering", at: "Sources/Subjects/Peering",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
+      "ProconsulCertificates", "ProconsulGRPC", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulTelemetry",
+    ]),
+  // The list of all subjects, and those that no other module names.
+  module(
     "ProconsulSubjects", at: "Sources/Subjects",
     [
-      "Basics", "Crypto", "HeapModule", "Logging", "Model", "NIOCore", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulFiles", "ProconsulGRPC", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulPlantedBugs", "ProconsulRaft",
-      "ProconsulRoutes", "ProconsulStore", "ProconsulTelemetry", "TransportSecurity",
-    ])
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulComparison", "ProconsulFederation", "ProconsulHTTPServer",
+      "ProconsulKernel", "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRaft",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem", "ProconsulTelemetry",
+    ]),
+]
+
+/// A server, and the calls between agents.
+let server: [Target] = [
+  module(
+    "ProconsulServer", at: "Sources/Server/Node",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulComparison", "ProconsulFederation",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering",
+      "ProconsulRaft", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects",
+      "ProconsulSystem", "ProconsulTelemetry", "TransportSecurity",
+    ]),
+  module(
+    "ProconsulRPC", at: "Sources/Server/RPC",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL",
+      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation",
+      "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator",
+      "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
+      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
+      "ProconsulTelemetry", "SystemPackage", "TransportSecurity",
+    ]),
 ]
 
 /// The service mesh: its rules, the control plane for Envoy, and the built-in proxy.
 let mesh: [Target] = [
   module("ProconsulProxySpec", at: "Sources/Mesh/ProxySpec", ["Basics", "Model", "ProconsulMeshRules"]),
-  module("ProconsulMeshRules", at: "Sources/Mesh/Rules", ["Basics", "Model"]),
   module(
     "ProconsulProxyConfiguration", at: "Sources/Mesh/ProxyConfiguration",
-    ["Basics", "Model", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSubjects"]),
+    [
+      "Basics", "Model", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulFederation", "ProconsulKernel",
+      "ProconsulMeshRules", "ProconsulPeering", "ProconsulProxySpec",
+    ]),
   module(
     "ProconsulAuthorities", at: "Sources/Mesh/Authorities",
     [
-      "Basics", "Crypto", "Logging", "Model", "ProconsulAuthentication", "ProconsulCertificates", "ProconsulFiles",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulSubjects",
+      "Basics", "Crypto", "Logging", "Model", "ProconsulAWS", "ProconsulCA", "ProconsulCertificates", "ProconsulFiles",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulSystem",
     ]),
   module("ProconsulEnvoyMessages", at: "Sources/Mesh/EnvoyMessages", ["Model", "ProconsulEnvoyDescriptors"]),
   module(
@@ -259,15 +358,17 @@ let mesh: [Target] = [
   module(
     "ProconsulControlPlane", at: "Sources/Mesh/ControlPlane",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulGRPC", "ProconsulKernel",
-      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulXDS",
+      "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulGRPC", "ProconsulKernel", "ProconsulProxyConfiguration",
+      "ProconsulProxySpec", "ProconsulTelemetry", "ProconsulXDS",
     ]),
   module(
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
       "NIOTLS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulJWT",
-      "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSystem", "ProconsulTelemetry", "SystemPackage",
+      "TransportSecurity",
     ]),
   .target(
     name: "ProconsulEnvoyDescriptors", path: "Sources/Mesh/EnvoyDescriptors",
@@ -278,51 +379,54 @@ let mesh: [Target] = [
 let agent: [Target] = [
   module(
     "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin",
-    ["Basics", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulLibYAML", "ProconsulOutbound"]),
+    ["Basics", "Model", "ProconsulAWS", "ProconsulJWT", "ProconsulLibYAML", "ProconsulOutbound", "ProconsulXML"]),
   module(
     "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration",
     [
-      "Basics", "Model", "ProconsulCloudJoin", "ProconsulFiles", "ProconsulHCL", "ProconsulMeshRules",
-      "ProconsulTelemetry",
+      "Basics", "Model", "ProconsulCloudJoin", "ProconsulFiles", "ProconsulHCL", "ProconsulKernel",
+      "ProconsulMeshRules", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
-      "NIOSSL", "NIOTLS", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulProcesses", "Subprocess",
-      "SystemPackage", "TransportSecurity",
+      "NIOSSL", "NIOTLS", "ProconsulGRPC", "ProconsulProcesses", "ProconsulSystem", "Subprocess", "SystemPackage",
+      "TransportSecurity",
     ]),
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulChecks", "ProconsulFiles",
-      "ProconsulKernel", "ProconsulSubjects", "ProconsulTelemetry",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulBaseSubjects",
+      "ProconsulChecks", "ProconsulFiles", "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulDNS", at: "Sources/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulKernel",
-      "ProconsulSubjects", "ProconsulTelemetry",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulFileDescriptors",
+      "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulHTTPAPI", at: "Sources/Agent/HTTPAPI",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulMeshRules",
-      "ProconsulOutbound", "ProconsulProxySpec", "ProconsulRoutes", "ProconsulSubjects", "ProconsulTelemetry",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulFederation", "ProconsulHCL", "ProconsulHTTPServer",
+      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound",
+      "ProconsulPeering", "ProconsulProxySpec", "ProconsulRoutes", "ProconsulSubjects", "ProconsulSystem",
+      "ProconsulTelemetry",
     ]),
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
-      "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorities",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
+      "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAgentConfiguration",
+      "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulAuthorization", "ProconsulBaseSubjects",
+      "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
       "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel",
-      "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulProcesses",
+      "ProconsulLocalAgent", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
       "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess",
-      "SystemPackage", "TransportSecurity", "UnixSignals",
+      "ProconsulServer", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
+      "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -332,7 +436,10 @@ let agent: [Target] = [
 let client: [Target] = [
   module(
     "ConsulClient", at: "Sources/Client/ConsulClient",
-    ["Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulFiles"],
+    [
+      "Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulFiles", "ProconsulSystem",
+      "SystemPackage",
+    ],
     optional: dependencies(["NIOSSL", "TransportSecurity"], trait: "TLS")),
   module(
     "ConsulLifecycle", at: "Sources/Client/ConsulLifecycle", ["ConsulClient", "Logging", "Model", "ServiceLifecycle"]),
@@ -340,7 +447,7 @@ let client: [Target] = [
     "ConsulConfiguration", at: "Sources/Client/ConsulConfiguration",
     ["AsyncAlgorithms", "Configuration", "ConsulClient", "Model"]),
   module(
-    "ConsulGRPC", at: "Sources/Client/ConsulGRPC", ["Basics", "ConsulClient"],
+    "ConsulGRPC", at: "Sources/Client/ConsulGRPC", ["Basics", "ConsulClient", "Model"],
     optional: dependencies(["GRPCCore", "GRPCNIOTransportHTTP2Posix"], trait: "GRPC")),
 ]
 
@@ -359,12 +466,13 @@ let commandLine: [Target] = [
   module(
     "ProconsulCLI", at: "Sources/CLI",
     [
-      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOPosix", "ProconsulAgent",
-      "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulCertificates",
-      "ProconsulDataPlane", "ProconsulFiles", "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel",
-      "ProconsulKubernetes", "ProconsulMeshRules", "ProconsulOutbound", "ProconsulProcesses", "ProconsulProxySpec",
-      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSubjects", "ProconsulTelemetry",
-      "Subprocess", "SystemPackage",
+      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAWS",
+      "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCertificates", "ProconsulComparison", "ProconsulDataPlane", "ProconsulFiles",
+      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
+      "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
+      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSystem",
+      "ProconsulTelemetry", "ProconsulXML", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -377,8 +485,8 @@ let testSupport: [Target] = [
   module(
     "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
     [
-      "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulGRPC", "ProconsulKernel", "ProconsulRaft",
-      "ProconsulStore", "ProconsulSubjects",
+      "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBaseSubjects", "ProconsulGRPC",
+      "ProconsulKernel", "ProconsulPeering", "ProconsulRaft", "ProconsulStore", "ProconsulSubjects",
     ]),
   module(
     "ProconsulTestSupport", at: "Tests/Support/Common",
@@ -386,29 +494,35 @@ let testSupport: [Target] = [
   module(
     "ProconsulServerTestSupport", at: "Tests/Support/Server",
     [
-      "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulAuthorization", "ProconsulCertificates",
-      "ProconsulGRPC", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
+      "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation", "ProconsulGRPC",
+      "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulStore",
+      "ProconsulSubjectTestSupport", "ProconsulTestSupport", "TransportSecurity",
     ]),
   module("ProconsulJWTTestSupport", at: "Tests/Support/JWT", ["Crypto", "CryptoExtras", "Model", "ProconsulJWT"]),
   module("ProconsulSimulation", at: "Tests/Simulation/Network", ["Basics", "Logging", "ProconsulRaft"]),
   module(
     "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "ProconsulAuthorization",
-      "ProconsulGRPC", "ProconsulGossip", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulRaft",
-      "ProconsulServer", "ProconsulSimulation", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "ProconsulACL",
+      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulGRPC", "ProconsulGossip", "ProconsulKernel",
+      "ProconsulLocalAgent", "ProconsulPeering", "ProconsulRPC", "ProconsulRaft", "ProconsulServer",
+      "ProconsulSimulation", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects",
     ]),
 ]
 
 /// `Tests/Unit` mirrors `Sources`.
 let unitTests: [Target] = [
+  tests("ProconsulSystemTests", at: "Tests/Unit/System", ["ProconsulSystem", "SystemPackage"]),
   tests("BasicsTests", at: "Tests/Unit/Support/Basics", ["Basics"]),
   tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
-  tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles"]),
+  tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles", "ProconsulSystem"]),
   tests("ProconsulOutboundTests", at: "Tests/Unit/Support/Outbound", ["ProconsulOutbound"]),
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
-  tests("ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry", ["Model", "ProconsulTelemetry"]),
+  tests(
+    "ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry",
+    ["CoreMetrics", "Logging", "Model", "ProconsulSystem", "ProconsulTelemetry"]),
   tests(
     "ProconsulCertificatesTests", at: "Tests/Unit/Support/Certificates",
     ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1", "X509"]),
@@ -423,68 +537,71 @@ let unitTests: [Target] = [
     ["Basics", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOTLS", "ProconsulHTTPServer"]),
   tests(
     "ProconsulJWTTests", at: "Tests/Unit/Support/JWT",
-    ["Basics", "ProconsulCodec", "ProconsulJWT", "ProconsulJWTTestSupport"]),
-  tests("ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC", ["NIOCore", "NIOPosix", "ProconsulGRPC"]),
+    ["Basics", "Crypto", "ProconsulCodec", "ProconsulJWT", "ProconsulJWTTestSupport"]),
+  tests("ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC", ["NIOCore", "NIOHPACK", "NIOPosix", "ProconsulGRPC"]),
   tests("ModelTests", at: "Tests/Unit/Records", ["Model", "ProconsulCodec"]),
   tests(
-    "ProconsulRaftTests", at: "Tests/Unit/Cluster/Raft", ["Basics", "Logging", "ProconsulRaft", "ProconsulSimulation"]),
+    "ProconsulRaftTests", at: "Tests/Unit/Core/Raft",
+    ["Basics", "Logging", "ProconsulRaft", "ProconsulSimulation", "ProconsulSystem"]),
   tests(
-    "ProconsulGossipTests", at: "Tests/Unit/Cluster/Gossip",
+    "ProconsulGossipTests", at: "Tests/Unit/Core/Gossip",
     ["Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulGossip", "ProconsulTestSupport"]),
   tests(
-    "ProconsulRPCFramingTests", at: "Tests/Unit/Cluster/RPCFraming",
+    "ProconsulRPCFramingTests", at: "Tests/Unit/Core/RPCFraming",
     ["Basics", "Model", "NIOCore", "ProconsulRPCFraming", "ProconsulTestSupport"]),
   tests(
-    "ProconsulSnapshotArchiveTests", at: "Tests/Unit/Cluster/SnapshotArchive",
+    "ProconsulSnapshotArchiveTests", at: "Tests/Unit/Core/SnapshotArchive",
     ["Basics", "Model", "ProconsulSnapshotArchive", "ProconsulTestSupport"]),
   tests(
-    "ProconsulAuthorizationTests", at: "Tests/Unit/Cluster/Authorization",
+    "ProconsulAuthorizationTests", at: "Tests/Unit/Core/Authorization",
     ["Basics", "Model", "ProconsulAuthorization", "ProconsulHCL"]),
   tests(
-    "ProconsulAuthenticationTests", at: "Tests/Unit/Cluster/Authentication",
+    "ProconsulAuthenticationTests", at: "Tests/Unit/Subjects/Authentication",
     [
-      "Crypto", "Model", "ProconsulAuthentication", "ProconsulJWT", "ProconsulJWTTestSupport", "ProconsulOutbound",
-      "X509",
+      "Crypto", "CryptoExtras", "Model", "ProconsulAWS", "ProconsulAuthentication", "ProconsulJWT",
+      "ProconsulJWTTestSupport", "ProconsulOutbound", "ProconsulXML", "SwiftASN1", "X509",
     ]),
-  tests("ProconsulStoreTests", at: "Tests/Unit/Cluster/Store", ["Basics", "ProconsulStore"]),
+  tests("ProconsulStoreTests", at: "Tests/Unit/Core/Store", ["Basics", "ProconsulStore"]),
   tests(
-    "ProconsulKernelTests", at: "Tests/Unit/Cluster/Kernel",
-    ["Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulKernel", "ProconsulStore"]),
+    "ProconsulKernelTests", at: "Tests/Unit/Core/Kernel",
+    ["Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulKernel", "ProconsulStore"]),
   tests(
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulCertificates", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOutbound",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation", "ProconsulGRPC",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering",
       "ProconsulRaft", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
-    "ProconsulServerTests", at: "Tests/Unit/Cluster/Server",
+    "ProconsulServerTests", at: "Tests/Unit/Server/Node",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulAuthentication",
-      "ProconsulAuthorization", "ProconsulCertificates", "ProconsulKernel", "ProconsulRPC", "ProconsulRaft",
-      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulSnapshotArchive", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulACL",
+      "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
+      "ProconsulCertificates", "ProconsulComparison", "ProconsulFederation", "ProconsulKernel", "ProconsulOperator",
+      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport",
+      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
-    "ProconsulRPCTests", at: "Tests/Unit/Cluster/RPC",
+    "ProconsulRPCTests", at: "Tests/Unit/Server/RPC",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL",
-      "ProconsulAuthorization", "ProconsulGRPC", "ProconsulKernel", "ProconsulRPC", "ProconsulRPCFraming",
-      "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL",
+      "ProconsulACL", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates",
+      "ProconsulComparison", "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulOperator", "ProconsulPeering", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft",
+      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
       "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",
-    [
-      "Model", "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulMeshRules", "ProconsulOutbound",
-      "ProconsulSubjects",
-    ]),
-  tests("ProconsulMeshRulesTests", at: "Tests/Unit/Mesh/Rules", ["Model", "ProconsulMeshRules"]),
+    ["Model", "ProconsulAuthorities", "ProconsulCA", "ProconsulMeshRules", "ProconsulOutbound"]),
+  tests("ProconsulMeshRulesTests", at: "Tests/Unit/Core/MeshRules", ["Model", "ProconsulMeshRules"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
     [
-      "Model", "ProconsulKernel", "ProconsulMeshRules", "ProconsulProxyConfiguration", "ProconsulProxySpec",
-      "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects",
+      "Model", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulKernel", "ProconsulMeshRules", "ProconsulPeering",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulStore", "ProconsulSubjectTestSupport",
     ]),
   tests(
     "ProconsulEnvoyMessagesTests", at: "Tests/Unit/Mesh/EnvoyMessages",
@@ -495,55 +612,56 @@ let unitTests: [Target] = [
   tests(
     "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulKernel",
-      "ProconsulProxySpec", "ProconsulSubjects", "ProconsulXDS",
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulCA", "ProconsulControlPlane", "ProconsulGRPC",
+      "ProconsulKernel", "ProconsulProxySpec", "ProconsulXDS",
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOSSL", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulJWTTestSupport", "ProconsulMeshRules", "ProconsulProxySpec",
+      "ProconsulJWTTestSupport", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSystem",
     ]),
   tests(
     "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",
     ["Basics", "Model", "ProconsulAgentConfiguration", "ProconsulHCL", "ProconsulTestSupport"]),
   tests(
     "ProconsulCloudJoinTests", at: "Tests/Unit/Agent/CloudJoin",
-    ["Model", "ProconsulAuthentication", "ProconsulCloudJoin", "ProconsulOutbound"]),
+    ["Model", "ProconsulCloudJoin", "ProconsulOutbound"]),
   tests(
     "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix",
-      "NIOSSL", "ProconsulChecks", "ProconsulGRPC",
+      "NIOSSL", "ProconsulChecks", "ProconsulGRPC", "ProconsulSystem",
     ]),
   tests(
     "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects", "ProconsulTestSupport",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulBaseSubjects",
+      "ProconsulChecks", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer",
+      "ProconsulSubjectTestSupport", "ProconsulSystem", "ProconsulTestSupport", "SystemPackage",
     ]),
   tests(
     "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulDNS", "ProconsulKernel",
-      "ProconsulSnapshotArchive", "ProconsulSubjects",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulDNS", "ProconsulKernel",
+      "ProconsulSnapshotArchive",
     ]),
   tests(
     "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulAuthorization", "ProconsulChecks",
-      "ProconsulCodec", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent",
-      "ProconsulProxySpec",
-      "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulChecks", "ProconsulCodec", "ProconsulHTTPAPI",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulOperator", "ProconsulPeering",
+      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
       "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport", "ProconsulZlib",
     ]),
   tests(
     "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS",
-      "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulCertificates", "ProconsulDNS", "ProconsulHTTPAPI",
-      "ProconsulKernel", "ProconsulLocalAgent", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
+      "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
+      "ProconsulCertificates", "ProconsulControlPlane", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulKernel",
+      "ProconsulLocalAgent", "ProconsulOperator", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
       "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
       "ProconsulTestSupport", "TransportSecurity",
     ]),
@@ -557,8 +675,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [
-      "Basics", "ConsulClient", "Model", "ProconsulAgent", "ProconsulAuthentication", "ProconsulCLI",
-      "ProconsulCertificates", "ProconsulProxySpec", "ProconsulSnapshotArchive", "ProconsulTestSupport",
+      "Basics", "ConsulClient", "Model", "ProconsulAWS", "ProconsulAgent", "ProconsulCLI", "ProconsulCertificates",
+      "ProconsulOutbound", "ProconsulProxySpec", "ProconsulSnapshotArchive", "ProconsulTestSupport",
     ]),
 ]
 
@@ -576,9 +694,8 @@ let simulator = program(
 let fleet = program(
   "fleet", at: "Benchmarks/Fleet",
   [
-    "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulChecks", "ProconsulFiles", "ProconsulGossip",
-    "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "ProconsulSubjects",
-    "TransportSecurity",
+    "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulChecks", "ProconsulFiles",
+    "ProconsulGossip", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "TransportSecurity",
   ], linking: staticRuntime)
 
 let fuzzer: [Target] = [
@@ -586,12 +703,12 @@ let fuzzer: [Target] = [
     "fuzz", at: "Tests/Fuzz",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHTTP1", "ProconsulAgentConfiguration",
-      "ProconsulAuthentication",
-      "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnvoyMessages",
-      "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT",
-      "ProconsulKernel", "ProconsulLibFuzzer", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming",
+      "ProconsulAuthentication", "ProconsulBaseSubjects", "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS",
+      "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL",
+      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulLibFuzzer",
+      "ProconsulOutbound", "ProconsulPeering", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming",
       "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulSubjects",
+      "ProconsulSubjectAPI", "ProconsulSubjectTestSupport", "ProconsulSubjects",
     ], exclude: ["Corpus", "LibFuzzer", "corpus.py"],
     linking: [.unsafeFlags(["-use-ld=lld", "-sanitize=address,fuzzer"])]),
   .systemLibrary(name: "ProconsulLibFuzzer", path: "Tests/Fuzz/LibFuzzer"),
@@ -608,19 +725,29 @@ let checks: [Target] =
 
 // MARK: The package
 
-// The agent needs Linux. Elsewhere the package consists of the client library and the modules that it imports.
+// Elsewhere than on Linux, the package consists of the client library and the modules that it imports, unless the agent is asked
+// for. Nobody has compiled the agent there yet, and a mistake in it must not break the library.
 #if os(Linux)
   let hasAgent = Context.environment["PROCONSUL_LIBRARY_ONLY"] == nil
 #else
-  let hasAgent = false
+  let hasAgent = Context.environment["PROCONSUL_AGENT"] != nil
 #endif
 
-/// These may use the C library only through `Platform`, which `.ci/check_imports.py` enforces.
-let portable = Set(client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "TransportSecurity"])
+let libraryModules = Set(
+  client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "TransportSecurity"])
+if !hasAgent { system[0].exclude = ["Agent"] }
 
 let allTargets = [
-  support, records, cluster, subjects, mesh, agent, client, kubernetes, commandLine, testSupport, checks,
+  system, support, records, core, subjects, server, mesh, agent, client, kubernetes, commandLine, testSupport, checks,
 ].joined()
+
+// A target's folder may hold the folders of other targets, also of tests that this kind of build leaves out.
+let folders = Set((allTargets + unitTests).compactMap(\.path)).sorted()
+for target in allTargets {
+  guard let folder = target.path.map({ $0 + "/" }) else { continue }
+  target.exclude += folders.filter { $0.hasPrefix(folder) }.map { String($0.dropFirst(folder.count)) }
+}
+
 let executables: [Product] = hasAgent ? [.executable(name: "proconsul", targets: ["proconsul"])] : []
 
 let package = Package(
@@ -658,4 +785,4 @@ let package = Package(
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
-  targets: allTargets.filter { hasAgent || portable.contains($0.name) })
+  targets: allTargets.filter { hasAgent || libraryModules.contains($0.name) })

@@ -47,6 +47,8 @@ def linters(files: list[str]) -> list[list[str]]:
         commands.append(["make", "--silent", "lint-python"])
     if any(file.startswith("Sources/WebUI/") for file in files):
         commands.append(["make", "--silent", "lint-ui"])
+    if any(file.endswith(".md") for file in files):
+        commands.append(["make", "--silent", "lint-prose"])
     return commands
 
 

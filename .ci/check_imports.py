@@ -1,48 +1,94 @@
 #!/usr/bin/env python3
-"""Fails unless every import of a Swift target is declared in Package.swift, and no import is a private part of a library.
+"""Checks what Swift targets import.
 
-The compiler finds any module that happens to be built already, so a missing declaration would show only in another order of
-building. It also keeps the client library portable, which no build on Linux can show, and raw memory under the sanitizer.
+- Every import is declared in Package.swift. The compiler finds any module that happens to be built already, so a missing
+  declaration would show only in another order of building.
+- Imports point down the layers.
+- Only Sources/System knows the operating system, and the client library needs nothing that only the agent has.
+- Nothing uses a private part of a library, and raw memory is under the sanitizer.
+- Few types are Sendable without the compiler's check, and each says why.
 """
 import re
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 from manifest import ROOT, Target, targets
 
-TOOLCHAIN = {"Dispatch", "Foundation", "FoundationEssentials", "FoundationNetworking", "Glibc", "Synchronization", "Testing"}
-IMPORT = re.compile(r"^\s*(?:@\w+ )*import (?:(?:struct|class|enum|func) )?(\w+)", re.MULTILINE)
+# The folders below Sources, from the top. A module imports only from its own folder and from lower layers.
+LAYERS = [
+    ["proconsul"],
+    ["CLI"],
+    ["Agent", "Kubernetes"],
+    ["Server", "Mesh", "WebUI"],
+    ["Subjects"],
+    ["Core", "Client"],
+    ["Records"],
+    ["Support"],
+    ["System"],
+]
+TOOLCHAIN = {"Foundation", "FoundationEssentials", "FoundationNetworking", "Synchronization", "Testing"}
+IMPORT = re.compile(r"^\s*(?:@\w+ )*(?:package |public )?import (?:(?:struct|class|enum|func) )?(\w+)", re.MULTILINE)
 # Members that begin with an underscore may change in any release of a library.
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
 RAW_MEMORY = re.compile(r"Unsafe|\bunsafe[A-Z]|Unmanaged|\bwith(?:Bytes|UTF8|CString)\b")
-# The one file of the client library that knows the operating system.
-PLATFORM_LAYER = ROOT / "Sources/Support/Basics/Platform/Platform.swift"
-SYSTEM_MODULES = {"Darwin", "FoundationEssentials", "FoundationNetworking", "Glibc", "Musl"}
-SYSTEM_CONDITION = re.compile(r"^\s*#(?:if|elseif) .*\b(?:os|canImport)\(", re.MULTILINE)
+SYSTEM_FOLDER = ROOT / "Sources/System"
+SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl"}
+LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
+UNCHECKED = re.compile(r"((?:^ *///.*\n)*)[^/\n].*(?:\n.*)?@unchecked Sendable", re.MULTILINE)
+UNCHECKED_MAX = 14
+SYSTEM_CONDITION = re.compile(r"^\s*#(?:if|elseif) .*\b(?:os\(|canImport\((?!Foundation))", re.MULTILINE)
 
 
-def portability_problems(library: dict[str, Target], linux_only: set[str]) -> Iterator[str]:
+def layer_problems(everything: dict[str, Target]) -> Iterator[str]:
+    heights = {folder: height for height, layer in enumerate(reversed(LAYERS)) for folder in layer}
+    folders = {name: target.path.split("/")[1] for name, target in everything.items() if target.path.startswith("Sources/")}
+    for name, folder in folders.items():
+        if folder not in heights:
+            yield f"Sources/{folder} belongs to no layer: add it to LAYERS, and to docs/architecture.md"
+            continue
+        for module in everything[name].dependencies & folders.keys():
+            other = folders[module]
+            if other != folder and heights.get(other, 0) >= heights[folder]:
+                yield f"{name} in {folder} imports {module} from {other}, which is not a lower layer"
+
+
+def system_problems(file: Path, text: str) -> Iterator[str]:
+    if file.is_relative_to(SYSTEM_FOLDER):
+        return
+    if SYSTEM_MODULES.intersection(IMPORT.findall(text)) or SYSTEM_CONDITION.search(text) or LINUX_PATH.search(text):
+        yield f"{file.relative_to(ROOT)} depends on the operating system: move that into {SYSTEM_FOLDER.relative_to(ROOT)}"
+
+
+def library_problems(library: dict[str, Target], agent_only: set[str]) -> Iterator[str]:
     """`library` has the targets that the package consists of on a Mac."""
     for name, target in library.items():
-        for module in target.dependencies & linux_only:
-            yield f"{name} is part of the client library, but depends on {module}, which exists only on Linux"
-        for file in set(target.files()) - {PLATFORM_LAYER}:
-            text = file.read_text()
-            if SYSTEM_MODULES.intersection(IMPORT.findall(text)) or SYSTEM_CONDITION.search(text):
-                yield f"{file.relative_to(ROOT)} depends on the operating system: move that into {PLATFORM_LAYER.relative_to(ROOT)}"
+        for module in target.dependencies & agent_only:
+            yield f"{name} is part of the client library, but depends on {module}, which only the agent has"
+
+
+def confinement_problems() -> Iterator[str]:
+    found = [(file, comment) for file in (ROOT / "Sources").rglob("*.swift") for comment in UNCHECKED.findall(file.read_text())]
+    if len(found) > UNCHECKED_MAX:
+        yield f"{len(found)} types are @unchecked Sendable: use a value, a Mutex or NIOLoopBound, as docs/architecture.md says"
+    for file, comment in found:
+        if "Unchecked:" not in comment:
+            yield f'{file.relative_to(ROOT)} has an @unchecked Sendable whose comment lacks a reason after "Unchecked:"'
 
 
 def main() -> int:
     # Only the second has the fuzzer.
     everything = targets() | targets(PROCONSUL_VARIANT="sanitized")
     library = targets(PROCONSUL_LIBRARY_ONLY="1")
-    problems = set(portability_problems(library, everything.keys() - library.keys()))
+    problems = set(library_problems(library, everything.keys() - library.keys()))
+    problems.update(layer_problems(everything), confinement_problems())
     for target in everything.values():
         is_source = target.path.startswith("Sources/")
         for file in target.files():
             text = file.read_text()
-            allowed = TOOLCHAIN | SYSTEM_MODULES if file == PLATFORM_LAYER else TOOLCHAIN
-            for module in set(IMPORT.findall(text)) - target.dependencies - allowed:
+            if is_source:
+                problems.update(system_problems(file, text))
+            for module in set(IMPORT.findall(text)) - target.dependencies - TOOLCHAIN - SYSTEM_MODULES:
                 problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:
                 problems.add(f"{file.relative_to(ROOT)} uses {member}, which is not public API")

@@ -14,9 +14,12 @@ class Target(NamedTuple):
     is_sanitized: bool
     # The names of targets, and of other packages' products.
     dependencies: set[str]
+    # Relative to `path`.
+    excluded: list[str]
 
     def files(self) -> list[Path]:
-        return list((ROOT / self.path).rglob("*.swift"))
+        folder = ROOT / self.path
+        return [file for file in folder.rglob("*.swift") if not any(file.is_relative_to(folder / other) for other in self.excluded)]
 
 
 def targets(**variables: str) -> dict[str, Target]:
@@ -28,6 +31,6 @@ def targets(**variables: str) -> dict[str, Target]:
     return {
         target["name"]: Target(
             target["path"], target["type"] == "test", "-sanitize=address" in json.dumps(target["settings"]),
-            {next(iter(dependency.values()))[0] for dependency in target["dependencies"]})
+            {next(iter(dependency.values()))[0] for dependency in target["dependencies"]}, target["exclude"])
         for target in found
     }

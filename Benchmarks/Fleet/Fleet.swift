@@ -3,8 +3,8 @@ import Glibc
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulBaseSubjects
 import ProconsulLocalAgent
-import ProconsulSubjects
 
 /// All simulated agents. Its methods run on the main thread, and block it.
 final class Fleet {

@@ -1,8 +1,8 @@
 // ProconsulCLI: the commands of the `consul` binary.
 //
 // It owns the command tree, flags, help, output formats, exit codes, and terminal handling (standard streams, interrupts, child
-// processes). Commands that read or change a cluster use the HTTP API through `ConsulClient`; only `agent` and `validate` use
-// `Agent` and `AgentConfiguration` directly. It knows nothing of how an agent stores, replicates or gossips anything.
+// processes). Commands that read or change a cluster use the HTTP API through `ConsulClient`. Those that run an agent, a proxy or
+// a controller, and those that check files without a cluster, use the modules below it directly.
 //
 //     main ─ CommandTree ─ Command(flags, help, run) ─ Invocation(values, arguments, console, environment)
 //
@@ -10,26 +10,19 @@
 // no bundling, parsing stops at the first word that is not a flag. Argument-parsing packages implement the GNU style instead,
 // hence the small `FlagParser`.
 
-import Glibc
 import Model
+import ProconsulSystem
 import ProconsulTelemetry
 
 package enum CommandLineInterface {
   /// Runs the command given on the command line and exits with its exit code.
   package static func main() async -> Never {
     // A closed socket, pipe or log is an error of one write. `Console` decides whether it ends the process.
-    signal(SIGPIPE, SIG_IGN)
-    let code = await run(arguments: words(), environment: .ofProcess(), console: .standard)
+    Signal.brokenPipe.ignore()
+    let code = await run(
+      arguments: CurrentProcess.arguments.map { String(wire: $0) }, environment: .ofProcess(), console: .standard)
     LogOutput.flush()
-    exit(code)
-  }
-
-  /// The arguments as the bytes that were typed: `CommandLine.arguments` would repair invalid UTF-8 in a key or value, and so
-  /// change it.
-  private static func words() -> [String] {
-    UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst().compactMap { word in
-      word.map { String(wire: UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
-    }
+    CurrentProcess.exit(code)
   }
 
   /// Runs one command.

@@ -4,6 +4,6 @@
 // once, in its schema, from which JSON, MessagePack and filters follow. This module performs no I/O.
 
 // Records consist of addresses, durations, timestamps and the like, so `import Model` brings these types, too.
-@_exported import struct Basics.CIDR
-@_exported import struct Basics.IPAddress
-@_exported import ProconsulCodec
+@_exported public import struct Basics.CIDR
+@_exported public import struct Basics.IPAddress
+@_exported public import ProconsulCodec

@@ -1,9 +1,9 @@
 import Basics
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulRPC
-import ProconsulSubjects
 import Synchronization
 
 /// Follows the health of a service as a program on the agent's machine would, with `?stale` and `?index`.

@@ -1,11 +1,11 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulChecks
 import ProconsulGossip
 import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulRPC
-import ProconsulSubjects
 import Synchronization
 
 /// A client agent without listeners, files and a member list. Its registrations, anti-entropy, connections, failover and views

@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 import Synchronization
 
 /// Measures the time from a change of a check at its agent until the last watcher of the service has it. A change is recognised

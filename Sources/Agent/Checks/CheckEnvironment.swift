@@ -1,6 +1,6 @@
-import Logging
-import Model
-import NIOCore
+package import Logging
+package import Model
+package import NIOCore
 
 /// The settings and resources that all checks of an agent share.
 package struct CheckEnvironment: Sendable {

@@ -1,4 +1,5 @@
-import Model
+package import Model
+import ProconsulSystem
 
 /// # Checks
 ///
@@ -99,7 +100,7 @@ func makeProbe(
       container: definition.dockerContainerID, arguments: definition.scriptArgs, daemon: environment.dockerHost,
       timeout: timeout, outputLimit: outputLimit, dialer: dialer)
   case .osService:
-    guard OSServiceProbe.isSupported else { throw .osServicesUnsupported }
+    guard SystemInterface.hasSystemd else { throw .osServicesUnsupported }
     return OSServiceProbe(service: definition.osService, timeout: timeout)
   case .script: return ScriptProbe(arguments: definition.scriptArgs, timeout: timeout, outputLimit: outputLimit)
   case .ttl, .alias: return nil

@@ -1,5 +1,5 @@
 import Model
-import ProconsulHCL
+package import ProconsulHCL
 
 /// Why a configuration cannot be used.
 package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvertible {

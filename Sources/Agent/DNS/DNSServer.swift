@@ -1,8 +1,8 @@
-import Glibc
-import Logging
-import NIOCore
+package import Logging
+package import NIOCore
 import NIOPosix
 import ProconsulFileDescriptors
+import ProconsulSystem
 import Synchronization
 
 /// # DNSServer
@@ -22,7 +22,7 @@ package final class DNSServer: Sendable {
   /// Maximum number of datagrams per system call.
   private static let datagramsPerRead = 32
   /// Maximum size of a UDP query in bytes: far more than one question needs.
-  private static let datagramByteLimit = 4096
+  private static let datagramByteMax = 4096
   /// Requested receive buffer of a socket; the kernel may grant less.
   private static let receiveBufferBytes = 1 << 20
 
@@ -105,7 +105,7 @@ package final class DNSServer: Sendable {
     _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, on loop: any EventLoop,
     _ completion: @escaping ([UInt8]?) -> Void
   ) {
-    guard message.count <= (isDatagram ? Self.datagramByteLimit : Int(UInt16.max)),
+    guard message.count <= (isDatagram ? Self.datagramByteMax : Int(UInt16.max)),
       let engine = state.withLock({ $0.engines[ObjectIdentifier(loop)] })?.value
     else { return completion(nil) }
     let outcome = message.withUnsafeBytes { bytes in
@@ -139,8 +139,9 @@ package final class DNSServer: Sendable {
   private func listen(on address: SocketAddress, _ engines: Engines) async throws {
     // TCP first: it detects another agent on this address, unlike UDP sockets that share a port.
     try await open("tcp", address) { try await streams(on: address, engines) }
-    for engine in engines.values {
-      try await open("udp", address) { try await datagrams(on: address, engine, isShared: engines.count > 1) }
+    let readers = engines.values.prefix(SocketOptions.sharedPort == nil ? 1 : .max)
+    for engine in readers {
+      try await open("udp", address) { try await datagrams(on: address, engine, isShared: readers.count > 1) }
     }
   }
 
@@ -152,7 +153,7 @@ package final class DNSServer: Sendable {
       let host = address.ipAddress ?? "", port = address.port ?? 0
       throw DNSServerError.bind(
         address: host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)", network: network,
-        reason: (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)")
+        reason: systemMessage(of: error))
     }
     let isStopped = state.withLock { state in
       if !state.isStopped { state.channels.append(channel) }
@@ -184,7 +185,7 @@ package final class DNSServer: Sendable {
   private func datagrams(
     on address: SocketAddress, _ engine: NIOLoopBound<QueryEngine>, isShared: Bool
   ) async throws -> any Channel {
-    let buffers = FixedSizeRecvByteBufferAllocator(capacity: Self.datagramsPerRead * Self.datagramByteLimit)
+    let buffers = FixedSizeRecvByteBufferAllocator(capacity: Self.datagramsPerRead * Self.datagramByteMax)
     var bootstrap = DatagramBootstrap(group: engine.eventLoop)
       .channelOption(.datagramVectorReadMessageCount, value: Self.datagramsPerRead)
       .channelOption(.recvAllocator, value: buffers)
@@ -195,8 +196,8 @@ package final class DNSServer: Sendable {
         }
       }
     if address.isUnspecified { bootstrap = bootstrap.channelOption(.receivePacketInfo, value: true) }
-    if isShared {
-      bootstrap = bootstrap.channelOption(.socketOption(NIOBSDSocket.Option(rawValue: SO_REUSEPORT)), value: 1)
+    if isShared, let option = SocketOptions.sharedPort {
+      bootstrap = bootstrap.channelOption(.socketOption(option), value: 1)
     }
     return try await bootstrap.bind(to: address).get()
   }

@@ -1,11 +1,14 @@
-import Logging
+package import Logging
 import NIOPosix
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulLocalAgent
-import ProconsulRoutes
-import ProconsulSubjects
-import ProconsulTelemetry
+import ProconsulACL
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
+package import ProconsulCA
+import ProconsulHTTPServer
+package import ProconsulKernel
+package import ProconsulLocalAgent
+package import ProconsulRoutes
+package import ProconsulTelemetry
 
 /// # HTTPAPI
 ///

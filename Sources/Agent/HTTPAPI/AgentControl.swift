@@ -1,9 +1,11 @@
-import Model
-import NIOCore
-import ProconsulKernel
-import ProconsulProxySpec
+package import Model
+package import NIOCore
+package import ProconsulACL
+package import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulOperator
+package import ProconsulProxySpec
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// What the API needs from the agent: its identity, membership and lifecycle. Supplied by the composition root.
 package protocol AgentControl: ACLServers, DatacenterDirectory {

@@ -1,6 +1,7 @@
-import Model
-import NIOCore
-import ProconsulChecks
+package import Model
+package import NIOCore
+package import ProconsulChecks
+import Synchronization
 
 extension LocalAgent {
   /// Replaces the certificate and the CAs of running and new checks (`enable_agent_tls_for_checks`).

@@ -1,7 +1,10 @@
+import Logging
 import Model
 import NIOCore
+import ProconsulBaseSubjects
+import ProconsulChecks
 import ProconsulKernel
-import ProconsulSubjects
+import Synchronization
 
 // The central configuration that config entries add to the agent's proxies and gateways (`enable_central_service_config`).
 

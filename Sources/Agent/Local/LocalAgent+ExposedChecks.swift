@@ -1,5 +1,7 @@
+import Logging
 import Model
 import ProconsulChecks
+import Synchronization
 
 extension LocalAgent {
   /// Assigns a port to each HTTP and gRPC check whose proxy exposes checks, and runs these checks through the proxy. Called

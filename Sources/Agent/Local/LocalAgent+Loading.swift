@@ -1,5 +1,8 @@
-import Model
+import Logging
+package import Model
 import ProconsulChecks
+import ProconsulSystem
+import Synchronization
 
 extension LocalAgent {
   /// Validates the definitions in configuration files without registering anything.
@@ -154,7 +157,7 @@ private struct LoadPlan {
   /// Adds the persisted registrations. Deletes those that a file defines, and those that are no longer valid.
   mutating func addStored(_ store: RegistrationStore) throws(LocalAgentError) {
     let (services, checks): ([PersistedService], [PersistedCheck])
-    do throws(FileError) {
+    do throws(SystemError) {
       services = try store.loadServices()
       checks = try store.loadChecks()
     } catch {

@@ -1,5 +1,6 @@
+import Logging
 import Model
-import NIOCore
+package import NIOCore
 import ProconsulChecks
 
 extension LocalAgent {

@@ -1,4 +1,5 @@
 import Model
+import Synchronization
 
 extension LocalAgent {
   /// The sidecars that the agent must run, by id, with their tokens.

@@ -1,5 +1,6 @@
-import Model
-import ProconsulKernel
+package import Model
+package import ProconsulKernel
+import Synchronization
 
 /// A local service as the control plane needs it to configure a proxy.
 package struct ObservedRegistration: Sendable, Equatable {

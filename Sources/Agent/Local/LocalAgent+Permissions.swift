@@ -1,6 +1,8 @@
 import Model
-import ProconsulAuthorization
-import ProconsulSubjects
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulKernel
+import Synchronization
 
 // Permissions for changes of the agent's own services and checks: the same as for the catalog, to which they are synced.
 

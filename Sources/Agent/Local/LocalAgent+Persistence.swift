@@ -1,13 +1,15 @@
-import Glibc
+import Basics
+import Logging
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
+import ProconsulSystem
 
 extension LocalAgent {
   /// Seconds since 1970.
-  static var unixTime: Int64 { Int64(time(nil)) }
+  static var unixTime: Int64 { WallClock.seconds }
 
   /// Runs `step` if there is a data directory.
-  private func onDisk(_ step: (Disk) throws(FileError) -> Void) throws(LocalAgentError) {
+  private func onDisk(_ step: (Disk) throws(SystemError) -> Void) throws(LocalAgentError) {
     guard let disk else { return }
     do {
       try step(disk)
@@ -32,7 +34,7 @@ extension LocalAgent {
   }
 
   private func keep(service addition: ServiceAddition) throws(LocalAgentError) {
-    try onDisk { (disk) throws(FileError) in
+    try onDisk { (disk) throws(SystemError) in
       var record = PersistedService()
       record.token = addition.token
       record.service = addition.service
@@ -44,7 +46,7 @@ extension LocalAgent {
   }
 
   func keep(_ addition: CheckAddition) throws(LocalAgentError) {
-    try onDisk { (disk) throws(FileError) in
+    try onDisk { (disk) throws(SystemError) in
       var record = PersistedCheck()
       record.check = addition.check
       record.definition = addition.definition
@@ -55,7 +57,7 @@ extension LocalAgent {
   }
 
   func forget(service id: String) throws(LocalAgentError) {
-    try onDisk { (disk) throws(FileError) in
+    try onDisk { (disk) throws(SystemError) in
       try disk.store.remove(.services, id: id)
       try disk.store.remove(.configurations, id: id)
     }
@@ -63,7 +65,7 @@ extension LocalAgent {
 
   /// Persists the central configuration of a service, so that the agent can start without servers.
   func keep(_ configuration: ServiceConfiguration, ofService id: String) throws(LocalAgentError) {
-    try onDisk { (disk) throws(FileError) in
+    try onDisk { (disk) throws(SystemError) in
       try disk.store.save(PersistedConfiguration(serviceID: id, configuration: configuration))
     }
   }
@@ -85,7 +87,7 @@ extension LocalAgent {
   }
 
   func forget(check id: String) throws(LocalAgentError) {
-    try onDisk { (disk) throws(FileError) in
+    try onDisk { (disk) throws(SystemError) in
       try disk.store.remove(.checks, id: id)
       try disk.states.remove(checkID: id)
     }

@@ -1,5 +1,6 @@
-import Model
-import ProconsulAuthorization
+package import Model
+package import ProconsulAuthorization
+import Synchronization
 
 extension LocalAgent {
   /// The name of the agent's node.

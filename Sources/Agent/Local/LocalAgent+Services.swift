@@ -1,7 +1,9 @@
-import Model
-import NIOCore
+import Logging
+package import Model
+package import NIOCore
+import ProconsulBaseSubjects
 import ProconsulChecks
-import ProconsulSubjects
+import Synchronization
 
 extension LocalAgent {
   /// Validates a definition from the API and fills in defaults, without registering it: see `permissions(for:)` for the

@@ -1,5 +1,7 @@
-import Dispatch
+import Logging
 import Model
+import ProconsulSystem
+import Synchronization
 
 // Keeps the statuses of checks across a restart. TTL checks have a state of their own, which ends with their TTL.
 
@@ -16,9 +18,9 @@ extension LocalAgent {
   }
 
   /// Changes within this time share one write.
-  private static let saveDelay = DispatchTimeInterval.seconds(1)
+  private static let saveDelay = Duration.seconds(1)
   /// Unchanged statuses are written again, or they would be too old after a crash.
-  private static let renewalInterval = DispatchTimeInterval.seconds(120)
+  private static let renewalInterval = Duration.seconds(120)
 
   /// Runs `load`, the first time with the statuses of the previous process at hand.
   func inheritingStatuses(_ load: () throws(LocalAgentError) -> Void) throws(LocalAgentError) {
@@ -33,7 +35,7 @@ extension LocalAgent {
 
   func saveStatusesSoon() {
     guard let disk, core.withLock({ !exchange(&$0.statuses.isSaveDue, with: true) }) else { return }
-    disk.queue.asyncAfter(deadline: .now() + Self.saveDelay) { [weak self] in
+    disk.writer.run(after: Self.saveDelay) { [weak self] in
       guard let self else { return }
       let isStopped = core.withLock { core in
         core.statuses.isSaveDue = false
@@ -44,7 +46,7 @@ extension LocalAgent {
   }
 
   private func scheduleRenewal() {
-    disk?.queue.asyncAfter(deadline: .now() + Self.renewalInterval) { [weak self] in
+    disk?.writer.run(after: Self.renewalInterval) { [weak self] in
       guard let self, core.withLock({ !$0.isStopped }) else { return }
       saveStatuses()
       scheduleRenewal()

@@ -1,10 +1,10 @@
-import Dispatch
-import Logging
+package import Logging
 import Model
-import NIOCore
-import ProconsulChecks
-import ProconsulKernel
-import ProconsulSubjects
+package import NIOCore
+import ProconsulBaseSubjects
+package import ProconsulChecks
+package import ProconsulKernel
+import ProconsulSystem
 import Synchronization
 
 /// # LocalAgent
@@ -48,7 +48,7 @@ package final class LocalAgent: Sendable {
   struct Disk: Sendable {
     let store: RegistrationStore
     let states: StateWriter
-    let queue: DispatchQueue
+    let writer: WorkerThread
   }
 
   let settings: LocalAgentSettings
@@ -94,8 +94,8 @@ package final class LocalAgent: Sendable {
     core = Mutex(Core(state: LocalState(node: settings.node), tokens: settings.tokens))
     disk = settings.dataDirectory.map { directory in
       let store = RegistrationStore(directory: directory, logger: logger)
-      let queue = DispatchQueue(label: "local-agent-disk")
-      return Disk(store: store, states: StateWriter(store, on: queue), queue: queue)
+      let writer = WorkerThread(name: "local-disk")
+      return Disk(store: store, states: StateWriter(store, on: writer), writer: writer)
     }
     parts = Mutex(Parts())
     events = UserEvents(logger: logger)
@@ -146,7 +146,7 @@ package final class LocalAgent: Sendable {
     for waiter in waiters { waiter.cancel() }
     for followed in configurations { followed.cancel() }
     disk?.states.flush()
-    if !wasStopped { disk?.queue.sync { saveStatuses() } }
+    if !wasStopped { disk?.writer.runAndWait { self.saveStatuses() } }
     parts.withLock { $0 = Parts() }
   }
 
@@ -277,7 +277,7 @@ package final class LocalAgent: Sendable {
       case .failure(let error): loop.run { completion(.failure(error)) }
       }
     }
-    if let disk { disk.queue.async { finish(run()) } } else { finish(run()) }
+    if let disk { disk.writer.run { finish(run()) } } else { finish(run()) }
   }
 
   /// Completes on `loop` once the changes of `subjects` are synced to the catalog, or cannot be synced for now.

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulChecks
 
 /// The settings of the local agent.

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A local service with its checks and those of the node.
 package struct ServiceHealth: Sendable, Equatable {

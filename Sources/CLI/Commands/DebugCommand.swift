@@ -1,7 +1,8 @@
+import Basics
 import ConsulClient
-import Glibc
 import Model
 import ProconsulSnapshotArchive
+import ProconsulSystem
 
 /// `consul debug`: collects diagnostic data from an agent.
 enum DebugCommand {
@@ -67,7 +68,7 @@ enum DebugCommand {
     let history = try history(invocation, wanted, agent: client.configuration.address)
     let waits = history == nil || invocation[durationFlag] != nil
     let agent = try await explaining("error querying target agent") { try await client.agent.describe() }
-    let now = Int64(time(nil))
+    let now = WallClock.seconds
     let path = invocation[output].isEmpty ? "consul-debug-\(fileTime(now))" : invocation[output]
     let console = invocation.console
     console.out(
@@ -107,7 +108,7 @@ enum DebugCommand {
       throw CommandFailure(
         "-since reads logs on this machine: run it beside the agent, with an IP address or localhost in -http-addr")
     }
-    return DebugHistory(start: Timestamp(unixSeconds: Int64(time(nil)) - since.nanoseconds / 1_000_000_000))
+    return DebugHistory(start: Timestamp(unixSeconds: WallClock.seconds - since.nanoseconds / 1_000_000_000))
   }
 
   // MARK: - Files
@@ -147,7 +148,7 @@ enum DebugCommand {
       try write(try FileArchive.make(content, modified: time), to: file)
       console.out("Saved debug archive: \(file)")
     } else {
-      guard mkdir(path, 0o755) == 0 else { throw failure(path) }
+      do { try FileSystem.makeDirectory(path, permissions: 0o755) } catch { throw failure(error) }
       for (name, content) in files.all { try write(content, to: "\(path)/\(name)") }
       console.out("Saved debug directory: \(path)")
     }
@@ -155,19 +156,10 @@ enum DebugCommand {
 
   /// Never overwrites a file.
   private static func write(_ bytes: [UInt8], to path: String) throws {
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw failure(path) }
-    defer { close(descriptor) }
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { throw failure(path) }
-      rest = rest.dropFirst(count)
-    }
+    do { try OpenFile(path, .writeNew).write(bytes) } catch { throw failure(error) }
   }
 
-  private static func failure(_ path: String) -> CommandFailure {
-    CommandFailure("Cannot write \(path): \(String(cString: strerror(errno)))")
+  private static func failure(_ error: SystemError) -> CommandFailure {
+    CommandFailure("Cannot write \(error.path): \(error.message)")
   }
 }

@@ -1,9 +1,9 @@
 import Basics
 import ConsulClient
-import Glibc
 import Model
 import ProconsulAgentConfiguration
 import ProconsulFiles
+import ProconsulSystem
 import ProconsulTelemetry
 import Subprocess
 
@@ -47,9 +47,8 @@ struct DebugHistory {
     let rotated = names.ours(try HostEnvironment.thisHost.list(names.directory)).map { "\(names.directory)/\($0)" }
     var filter = RecentLines(since: start, bytesMax: Self.bytesMax)
     for path in rotated + [names.current] {
-      var status = stat()
-      guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
-        Int64(status.st_mtim.tv_sec) >= start.unixSeconds
+      guard let status = try? FileSystem.status(of: path), status.kind == .regular,
+        status.modified.seconds >= start.unixSeconds
       else { continue }
       try Files.forEachPiece(of: path) { filter.add($0) }
       filter.endFile()

@@ -1,5 +1,6 @@
 import ConsulClient
 import Model
+import ProconsulProcesses
 
 /// `consul lock`: runs a program while holding a lock or semaphore.
 enum LockCommand {

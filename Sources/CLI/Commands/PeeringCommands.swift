@@ -1,6 +1,6 @@
 import ConsulClient
 import Model
-import ProconsulSubjects
+import ProconsulPeering
 
 /// `consul peering`
 enum PeeringCommands {

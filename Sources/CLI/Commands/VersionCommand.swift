@@ -1,4 +1,5 @@
 import Model
+import ProconsulAWS
 import ProconsulAgent
 
 /// The version report. Tools parse these lines, so they have Consul's format.

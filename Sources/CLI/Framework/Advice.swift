@@ -1,6 +1,6 @@
 import ConsulClient
-import Glibc
 import Model
+import ProconsulSystem
 
 /// What to do about a failure, for the line after its message. The messages themselves keep the phrases that scripts match.
 struct Advice {
@@ -72,7 +72,7 @@ struct Advice {
   static func fileName(givenAsText text: String) -> String? {
     let endings = [".hcl", ".json", ".pem", ".crt"]
     guard text.utf8.allSatisfy({ $0 > 32 && $0 != UInt8(ascii: "\"") }),
-      endings.contains(where: text.hasSuffix) || access(text, F_OK) == 0
+      endings.contains(where: text.hasSuffix) || FileSystem.exists(text)
     else { return nil }
     return "\(text.goQuoted) is taken as the text itself. To read that file, write @\(text)"
   }

@@ -1,5 +1,5 @@
 import ConsulClient
-import Glibc
+import ProconsulSystem
 
 /// Installs and uninstalls completion in the startup files of shells.
 struct CompletionSetup {
@@ -53,7 +53,7 @@ struct CompletionSetup {
   private func change(_ edit: (String, [String]) -> String) throws -> [String] {
     var changed: [String] = []
     for shell in shells {
-      let exists = access(shell.file, F_OK) == 0
+      let exists = FileSystem.exists(shell.file)
       guard exists || shell.isCreated else { continue }
       let old = exists ? String(decoding: try FileReader.read(shell.file), as: UTF8.self) : ""
       let new = edit(old, shell.lines)
@@ -66,25 +66,11 @@ struct CompletionSetup {
 
   /// Replaces the file atomically, so that it is never left incomplete.
   private static func write(_ text: String, to path: String) throws {
-    var found = stat()
-    let mode = stat(path, &found) == 0 ? found.st_mode & 0o777 : 0o644
-    let temporary = path + ".consul-tmp"
-    let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
-    guard descriptor >= 0 else { throw CommandFailure("\(temporary): \(String(cString: strerror(errno)))") }
-    var rest = Array(text.utf8)[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else {
-        close(descriptor)
-        unlink(temporary)
-        throw CommandFailure("\(temporary): \(String(cString: strerror(errno)))")
-      }
-      rest = rest.dropFirst(count)
-    }
-    close(descriptor)
-    guard rename(temporary, path) == 0 else {
-      throw CommandFailure("\(path): \(String(cString: strerror(errno)))")
+    let mode = (try? FileSystem.status(of: path).permissions) ?? 0o644
+    do {
+      try FileSystem.replace(path, by: Array(text.utf8), through: path + ".consul-tmp", permissions: mode)
+    } catch {
+      throw CommandFailure("\(error.path): \(error.message)")
     }
   }
 }
@@ -116,8 +102,6 @@ enum CompletionCommand {
 
   /// The path of the running program.
   private static var ownPath: String {
-    var buffer = [CChar](repeating: 0, count: Int(PATH_MAX) + 1)
-    let count = readlink("/proc/self/exe", &buffer, buffer.count - 1)
-    return count > 0 ? String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self) : "consul"
+    CurrentProcess.executable.flatMap { try? FileSystem.resolve($0) } ?? "consul"
   }
 }

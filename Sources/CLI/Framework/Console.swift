@@ -1,7 +1,8 @@
 import ConsulClient
-import Glibc
 import Model
+import ProconsulSystem
 import Synchronization
+import SystemPackage
 
 /// The standard streams, or their replacement in tests. Control characters in text are escaped to protect the terminal; bytes
 /// are written unchanged, for scripts.
@@ -17,7 +18,7 @@ struct Console: Sendable {
   let readInput: @Sendable () throws(FileError) -> [UInt8]
 
   static let standard = Console(
-    write: { stream, bytes in writeAll(bytes, to: stream.rawValue) },
+    write: { stream, bytes in writeAll(bytes, to: stream == .out ? .standardOutput : .standardError) },
     readInput: { () throws(FileError) in try FileReader.readAll(descriptor: 0, name: "/dev/stdin") })
 
   /// Writes a line to standard output. Line breaks in interpolated values are escaped.
@@ -38,19 +39,15 @@ struct Console: Sendable {
     write(stream, (text.printable(lineBreaks: true, tabs: true) + "\n").wireBytes)
   }
 
-  private static func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let written = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if written > 0 {
-        rest = rest.dropFirst(written)
-      } else if written < 0 && errno == EAGAIN {
-        var poller = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-        poll(&poller, 1, -1)
-      } else if written < 0 && errno == EPIPE {
-        return Interrupts.outputClosed()
-      } else if written < 0 && errno != EINTR {
-        return
+  private static func writeAll(_ bytes: [UInt8], to file: OpenFile) {
+    var written = 0
+    while written < bytes.count {
+      do {
+        try file.write(bytes, written: &written)
+      } catch {
+        if error.code == .brokenPipe { return Interrupts.outputClosed() }
+        guard error.code == .resourceTemporarilyUnavailable else { return }
+        file.waitUntilWritable()
       }
     }
   }
@@ -101,13 +98,11 @@ struct Environment: Sendable {
   /// The environment of this process.
   static func ofProcess() -> Environment {
     var variables: [String: String] = [:]
-    var entry = environ
-    while let text = entry.pointee {
-      let pair = String(wire: UnsafeRawBufferPointer(start: text, count: strlen(text)))
+    for entry in CurrentProcess.environment {
+      let pair = String(wire: entry)
       if let equals = pair.firstIndex(of: "=") {
         variables[String(pair[..<equals])] = String(pair[pair.index(after: equals)...])
       }
-      entry += 1
     }
     return Environment(variables)
   }

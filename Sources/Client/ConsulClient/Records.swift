@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// The records of the API, shared with the agent. The namespace keeps `Node` or `Session` from clashing with names in
 /// your program.

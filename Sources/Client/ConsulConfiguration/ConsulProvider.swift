@@ -1,6 +1,6 @@
 import AsyncAlgorithms
-import Configuration
-import ConsulClient
+public import Configuration
+public import ConsulClient
 
 /// A provider for swift-configuration that watches the keys below a prefix: with the prefix `web`, the key `web/http/timeout`
 /// is the value of `http.timeout`. The last values are kept while the agent is unreachable.

@@ -1,8 +1,9 @@
 #if GRPC
   import Basics
-  import ConsulClient
-  import GRPCCore
-  import GRPCNIOTransportHTTP2Posix
+  public import ConsulClient
+  public import GRPCCore
+  public import GRPCNIOTransportHTTP2Posix
+  import Model
 
   /// A service in the catalog as the target of a gRPC client.
   ///

@@ -1,7 +1,7 @@
-import ConsulClient
-import Logging
-import Model
-import ServiceLifecycle
+public import ConsulClient
+public import Logging
+public import Model
+public import ServiceLifecycle
 
 /// Keeps an instance registered while the program runs: registers it, passes its TTL check, registers it again at an agent that
 /// has lost it, and deregisters it at the end. Put it last in a `ServiceGroup`, so that it leaves before the server stops.

@@ -35,7 +35,7 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
 
   /// Runs until the task is cancelled.
   func follow(logger: Logger) async {
-    await Repetition("watch \(path)", logger).run(pause: .milliseconds(100)) {
+    await RetryLoop("watch \(path)", logger).run(pause: .milliseconds(100)) {
       // A list and its first watch fail together, so that lists are not repeated without a growing pause.
       if version.withLock({ $0 }) == nil { try await advanceInTime() }
       try await advanceInTime()

@@ -21,6 +21,7 @@ struct CatalogInstance: Sendable, Equatable {
 
   /// The catalog ignores case.
   var key: Key { Key(node: node.lowercased(), id: service.id.lowercased()) }
+  var isReady: Bool { readiness?.isReady == true }
   var isProxy: Bool { service.kind == ServiceKind.connectProxy }
   /// The name under which callers know it.
   var meshName: String { isProxy ? service.proxy.value.destinationServiceName : service.service }

@@ -2,7 +2,7 @@ import ConsulClient
 import Logging
 import Model
 
-/// Makes the catalog equal to a `WantedCatalog`. It remembers what it has written, and reads the catalog again at
+/// Carries out `CatalogPlan`s. It remembers what it has written, and reads the catalog again at
 /// intervals, which also finds writes whose answers were lost.
 struct CatalogWriter {
   private static let rereadInterval = Duration.seconds(30)
@@ -11,10 +11,9 @@ struct CatalogWriter {
   private let client: ConsulClient
   private let cluster: String
   private let logger: Logger
-  private var present: WantedCatalog.Instances = [:]
+  private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
-  /// The virtual IPs that are known to be in effect; nil where a service may have some from before.
-  private var assigned: [String: [String]?] = [:]
+  private var virtualIPs = VirtualIPLedger()
   private var reported: [String: String] = [:]
 
   init(client: ConsulClient, cluster: String, logger: Logger) {
@@ -26,7 +25,7 @@ struct CatalogWriter {
   mutating func reconcile(pods: [MeshPod], services: [KubernetesService], sync: ServiceSync?) async throws {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
-    let wanted = WantedCatalog(pods: pods, services: services, sync: sync, present: present, cluster: cluster)
+    let wanted = CatalogPlan(pods: pods, services: services, sync: sync, present: present, cluster: cluster)
     report(wanted.problems)
     // One instance that the servers refuse holds up no other.
     var failures: [any Error] = []
@@ -58,10 +57,7 @@ struct CatalogWriter {
     let instances = try local.flatMap { try CatalogInstance.all(on: $0, cluster: cluster) }
     let found = Dictionary(instances.map { ($0.key, $0) }) { first, _ in first }
     // Somebody else has written, or a snapshot was restored.
-    if found != present {
-      for instance in instances where instance.isProxy { assigned[instance.meshName] = .some(nil) }
-      assigned = assigned.mapValues { _ in nil }
-    }
+    if found != present { virtualIPs.doubtAll(including: instances.filter(\.isProxy).map(\.meshName)) }
     present = found
     readAt = .now
     let own = local.filter { $0.texts("Meta")[MetaKey.externalSource.rawValue] == "kubernetes" }
@@ -82,19 +78,18 @@ struct CatalogWriter {
         }
         for await (instance, result) in tasks {
           switch result {
-          case .success(let stored): note(stored, for: instance)
+          case .success(let stored): record(stored, for: instance)
           case .failure(let error): failures.append(error)
           }
         }
       }
-      if Task.isCancelled || failures.contains(where: { if case ClientError.noResponse = $0 { true } else { false } }) {
-        break
-      }
+      let isUnreachable = failures.contains { if case ClientError.noResponse = $0 { true } else { false } }
+      if isUnreachable || Task.isCancelled { break }
     }
     return failures
   }
 
-  private mutating func note(_ stored: CatalogInstance?, for instance: CatalogInstance) {
+  private mutating func record(_ stored: CatalogInstance?, for instance: CatalogInstance) {
     present[instance.key] = stored
     if instance.isProxy { return }
     var metadata: Logger.Metadata = ["id": "\(instance.service.id)", "node": "\(instance.node)"]
@@ -103,16 +98,13 @@ struct CatalogWriter {
   }
 
   private mutating func assign(_ wanted: [String: [String]]) async throws {
-    for name in Set(wanted.keys).union(assigned.keys) {
-      let addresses = wanted[name] ?? []
-      if assigned[name] != addresses {
-        let body: Dynamic = ["Service": .string(name), "ManualVIPs": Dynamic(texts: addresses)]
-        assigned[name] = .some(nil)
-        let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
-        let isFound = try await client.perform(request).json()["Found"] == true
-        if !isFound, !addresses.isEmpty { continue }
-      }
-      assigned[name] = addresses.isEmpty ? .none : .some(addresses)
+    for (name, addresses) in virtualIPs.changes(toReach: wanted) {
+      let body: Dynamic = ["Service": .string(name), "ManualVIPs": Dynamic(texts: addresses)]
+      let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
+      // The answer may be lost.
+      virtualIPs.doubt(name)
+      let isInMesh = try await client.perform(request).json()["Found"] == true
+      if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }
     }
   }
 

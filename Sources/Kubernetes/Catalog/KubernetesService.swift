@@ -40,6 +40,8 @@ struct KubernetesService: Sendable, Equatable {
     sync = Result { () throws(ObjectProblem) in try SyncOptions(service, ports: ports) }
   }
 
+  var clusterIPv4: String? { clusterIP?.contains(":") == false ? clusterIP : nil }
+
   func selects(_ labels: [String: String]) -> Bool {
     !isIgnored && !selector.isEmpty && selector.allSatisfy { labels[$0.key] == $0.value }
   }
@@ -47,18 +49,24 @@ struct KubernetesService: Sendable, Equatable {
 
 /// Finds the Services in front of a pod without trying all of them.
 struct ServiceIndex {
-  /// By namespace and one pair of the selector.
-  private var services: [[String]: [KubernetesService]] = [:]
+  private struct Label: Hashable {
+    let namespace: String
+    let key: String
+    let value: String
+  }
+
+  /// Each is listed under one label of its selector.
+  private var services: [Label: [KubernetesService]] = [:]
 
   init(_ all: [KubernetesService]) {
     for service in all {
       guard let pair = service.selector.max(by: { $0.key < $1.key }) else { continue }
-      services[[service.namespace, pair.key, pair.value], default: []].append(service)
+      services[Label(namespace: service.namespace, key: pair.key, value: pair.value), default: []].append(service)
     }
   }
 
   func selecting(_ pod: MeshPod) -> [KubernetesService] {
-    pod.labels.flatMap { services[[pod.namespace, $0.key, $0.value]] ?? [] }
+    pod.labels.flatMap { services[Label(namespace: pod.namespace, key: $0.key, value: $0.value)] ?? [] }
       .filter { $0.selects(pod.labels) }.sorted { $0.name < $1.name }
   }
 }

@@ -1,5 +1,5 @@
-import ConsulClient
-import Logging
+package import ConsulClient
+package import Logging
 import Model
 import NIOPosix
 import ProconsulHTTPServer
@@ -49,7 +49,7 @@ package struct KubernetesController: Sendable {
     let listening = try await server.startOnAllAddresses(port: settings.port) { certificate.context }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await certificate.maintain() }
-      await LeaderLease(name: settings.name, holder: settings.podName, api: api, logger: logger).run(lead)
+      await ControllerLease(name: settings.name, holder: settings.podName, api: api, logger: logger).run(lead)
     }
     await listening.stop()
   }
@@ -85,7 +85,7 @@ package struct KubernetesController: Sendable {
       if ownership.usesACLs { tasks.addTask { await collectTokens(pods, wake: departures) } }
       var writer = CatalogWriter(client: client, cluster: settings.cluster, logger: logger)
       var known: Set<String>?
-      await Repetition("update the catalog", logger).run(pause: Self.resyncInterval, wake: changes) {
+      await RetryLoop("update the catalog", logger).run(pause: Self.resyncInterval, wake: changes) {
         // Nothing is written, and above all nothing deleted, before every list is complete.
         guard let pods = pods.values, let services = services.values else { return }
         var sync: ServiceSync?
@@ -94,7 +94,9 @@ package struct KubernetesController: Sendable {
           sync = ServiceSync(wanted, slices: slices, nodes: nodes)
         }
         let running = Set(pods.map(\.uid))
-        if known?.isSubset(of: running) != true { departures.raise() }
+        // Pods may also have ended before this term.
+        let mayHaveDepartures = known.map { !$0.isSubset(of: running) } ?? true
+        if mayHaveDepartures { departures.raise() }
         known = running
         try await writer.reconcile(pods: pods, services: services, sync: sync)
       }
@@ -103,7 +105,7 @@ package struct KubernetesController: Sendable {
 
   private func collectTokens(_ pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
     let collector = TokenCollector(authMethod: settings.injection.authMethod, client: client, api: api, logger: logger)
-    await Repetition("delete the tokens of pods", logger).run(pause: Self.resyncInterval, wake: wake) {
+    await RetryLoop("delete the tokens of pods", logger).run(pause: Self.resyncInterval, wake: wake) {
       guard let running = pods.values else { return }
       try await collector.collect(running: Set(running.map(\.uid)))
       // Each round lists all tokens, so many departures share one.
@@ -119,7 +121,7 @@ package struct KubernetesController: Sendable {
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await resources.follow(logger: logger) }
       var writer = EntryWriter(kind, cluster: settings.cluster, client: client, api: api, logger: logger)
-      await Repetition("apply \(kind.rawValue)", logger).run(pause: Self.resyncInterval, wake: changes) {
+      await RetryLoop("apply \(kind.rawValue)", logger).run(pause: Self.resyncInterval, wake: changes) {
         if let all = resources.values { try await writer.reconcile(all) }
       }
     }

@@ -25,7 +25,7 @@ struct AccessControlSetup: Sendable {
   /// Only the companion of the leader acts, so that nothing is created twice.
   func maintain() async {
     var appliedAt: ContinuousClock.Instant?
-    await Repetition("set up access control", logger).run(pause: .seconds(1)) {
+    await RetryLoop("set up access control", logger).run(pause: .seconds(1)) {
       if let appliedAt, appliedAt.duration(to: .now) < .seconds(60) { return }
       guard try await client.agent.describe().member("Stats").member("consul").text("leader") == "true" else { return }
       try await apply()
@@ -46,7 +46,7 @@ struct AccessControlSetup: Sendable {
       let known = present.first { $0.description == rule.description }
       if known?.selector == rule.selector { continue }
       rule.id = known?.id ?? ""
-      _ = known == nil ? try await client.acl.create(rule) : try await client.acl.update(rule)
+      if known == nil { _ = try await client.acl.create(rule) } else { _ = try await client.acl.update(rule) }
     }
   }
 

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// What the webhook gives every pod.
 package struct InjectionSettings: Sendable {

@@ -33,7 +33,7 @@ final class WebhookCertificate: Sendable {
   var context: NIOSSLContext? { state.withLock { $0.context } }
 
   func maintain() async {
-    await Repetition("renew the webhook's certificate", logger).run(pause: min(.seconds(10), lifetime / 12)) {
+    await RetryLoop("renew the webhook's certificate", logger).run(pause: min(.seconds(10), lifetime / 12)) {
       let values = try await KubernetesSecret(name: name, api: api).values(updatedBy: renewal)
       try await publish(values["ca.crt", default: ""] + values["previous-ca.crt", default: ""])
       try adopt(values["tls.crt", default: ""], key: values["tls.key", default: ""])

@@ -5,7 +5,7 @@ import ProconsulHTTPServer
 /// `POST /mutate`, and `GET /ready` for the kubelet.
 struct WebhookHandler: RequestHandler {
   /// The API server accepts objects of 3 MiB, and a review can hold two.
-  private static let bodyLimit = 7 << 20
+  private static let bodyMax = 7 << 20
 
   let admission: Admission
 
@@ -14,7 +14,7 @@ struct WebhookHandler: RequestHandler {
       response.send(request.path == "/ready" ? .ok : .notFound, text: "")
       return .respond
     }
-    return .readBody(limit: Self.bodyLimit) { body in
+    return .readBody(limit: Self.bodyMax) { body in
       guard case .success(let bytes) = body else { return response.send(.contentTooLarge, text: "") }
       let loop = response.loop
       Task {

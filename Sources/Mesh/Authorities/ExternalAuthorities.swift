@@ -6,12 +6,11 @@
 //     CAManager ─▶ CAProvider ─┬─ VaultProvider ─▶ VaultSession ─▶ VaultAPI ─┬─▶ ProviderTransport
 //                              └─ PrivateCAProvider ─▶ PrivateCAAPI ─────────┘
 
-import Model
-import ProconsulAuthentication
+package import Model
+package import ProconsulCA
 import ProconsulKernel
 import ProconsulMeshRules
-import ProconsulOutbound
-import ProconsulSubjects
+package import ProconsulOutbound
 
 /// Creates the providers `vault` and `aws-pca`.
 package struct ExternalAuthorities: ExternalCAProviders {

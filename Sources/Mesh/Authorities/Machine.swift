@@ -1,9 +1,9 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulAWS
+import ProconsulCA
 import ProconsulFiles
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// The server's environment and network, from which it learns its identity in a cloud.
 struct Machine: Sendable {

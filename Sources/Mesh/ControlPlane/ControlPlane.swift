@@ -1,12 +1,15 @@
-import Logging
-import Model
-import NIOCore
-import ProconsulAuthorization
-import ProconsulGRPC
-import ProconsulKernel
-import ProconsulProxyConfiguration
-import ProconsulProxySpec
-import ProconsulSubjects
+package import Logging
+package import Model
+package import NIOCore
+import NIOHPACK
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
+package import ProconsulCA
+package import ProconsulGRPC
+package import ProconsulKernel
+package import ProconsulProxyConfiguration
+package import ProconsulProxySpec
+import ProconsulTelemetry
 import Synchronization
 
 /// # ControlPlane

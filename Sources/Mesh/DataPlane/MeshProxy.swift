@@ -1,9 +1,9 @@
-import Glibc
-import Logging
+package import Logging
 import NIOCore
 import NIOPosix
 import ProconsulFileDescriptors
-import ProconsulProxySpec
+package import ProconsulProxySpec
+import ProconsulSystem
 import Synchronization
 
 /// # DataPlane
@@ -34,7 +34,7 @@ package final class MeshProxy: Sendable {
   private struct State {
     var configuration: Configuration?
     var report = ProxyReport()
-    var sockets: [ListenAddress: (descriptor: CInt, channel: any Channel)] = [:]
+    var sockets: [ListenAddress: (socket: Socket, channel: any Channel)] = [:]
   }
 
   private let settings: Settings
@@ -154,17 +154,21 @@ package final class MeshProxy: Sendable {
     problems: inout Set<String>
   ) async throws -> [String] {
     var wanted = configuration.snapshot.listeners.map {
-      (address: $0.listenAddress, mode: mode_t($0.socketMode, radix: 8))
+      (address: $0.listenAddress, mode: UInt32($0.socketMode, radix: 8))
     }
     // Last, so that `/ready` is reachable only once all listeners are.
     wanted += configuration.adminAddresses.map { (address: $0, mode: nil) }
     await closeSockets(except: Set(wanted.map(\.address)))
+    let redirected = Set(configuration.snapshot.listeners.filter(\.isRedirected).map(\.listenAddress))
     var failures: [String] = []
     for (address, mode) in wanted where state.withLock({ $0.sockets[address] == nil }) {
       do {
         if settings.reserved.contains(address) { throw ProxyError("\(address): reserved for the agent") }
-        let descriptor = try inherited.take(address) ?? address.bind(mode: mode)
-        try await listen(on: descriptor, at: address)
+        if redirected.contains(address), !SystemInterface.isLinux {
+          throw ProxyError("\(address): transparent proxying needs Linux; list the upstreams instead")
+        }
+        let socket = try inherited.take(address) ?? address.bind(mode: mode)
+        try await listen(on: socket, at: address)
       } catch {
         let failure = "cannot listen on \(error)"
         // The proxy of a dual-stack agent may run in a container without IPv6.
@@ -179,7 +183,7 @@ package final class MeshProxy: Sendable {
     return failures
   }
 
-  private func listen(on descriptor: CInt, at address: ListenAddress) async throws {
+  private func listen(on socket: Socket, at address: ListenAddress) async throws {
     let channel = try await ServerBootstrap(group: group)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.allowRemoteHalfClosure, value: true)
@@ -193,10 +197,10 @@ package final class MeshProxy: Sendable {
           try workers.first { $0.loop === channel.eventLoop }?.worker.accept(channel, at: address)
         }
       }
-      .withBoundSocket(descriptor).get()
+      .withBoundSocket(socket.descriptor).get()
     // NIO uses a backlog of 128 for a socket that is already bound.
-    Glibc.listen(descriptor, 4096)
-    state.withLock { $0.sockets[address] = (descriptor, channel) }
+    try? socket.listen(backlog: 4096)
+    state.withLock { $0.sockets[address] = (socket, channel) }
     logger.info("listening", metadata: ["address": "\(address)"])
   }
 
@@ -208,7 +212,7 @@ package final class MeshProxy: Sendable {
     for channel in channels { try? await channel.close() }
   }
 
-  @Sendable private func duplicateSockets() -> [String: CInt] {
-    state.withLock { $0.sockets.reduce(into: [:]) { $0[$1.key.description] = dup($1.value.descriptor) } }
+  @Sendable private func duplicateSockets() -> [String: Socket] {
+    state.withLock { $0.sockets.reduce(into: [:]) { $0[$1.key.description] = $1.value.socket.duplicate() } }
   }
 }

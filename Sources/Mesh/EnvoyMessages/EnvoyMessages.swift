@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// # EnvoyMessages
 ///
@@ -7,7 +7,7 @@ import Model
 /// extensions can change any field, even in filters that the control plane never sends itself.
 package enum EnvoyMessages {
   /// The maximum nesting depth of messages, which is the same as Envoy's.
-  static let depthLimit = 100
+  static let depthMax = 100
 
   /// The type with a name such as `envoy.config.cluster.v3.Cluster`, optionally prefixed with `type.googleapis.com/`;
   /// nil if it is unknown.
@@ -52,7 +52,7 @@ package struct EnvoyMessageError: Error, Equatable, CustomStringConvertible {
   init(_ reason: String) { self.reason = reason }
 
   static var tooDeep: EnvoyMessageError {
-    EnvoyMessageError("more than \(EnvoyMessages.depthLimit) levels of nested messages")
+    EnvoyMessageError("more than \(EnvoyMessages.depthMax) levels of nested messages")
   }
 
   /// The error with `place` prepended to its path.

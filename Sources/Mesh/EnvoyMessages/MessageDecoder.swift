@@ -3,7 +3,7 @@ import Model
 /// Decodes protobuf messages into the JSON that `MessageEncoder` takes.
 enum MessageDecoder {
   static func message(_ reader: inout ProtobufReader, _ type: EnvoyMessageType, depth: Int) throws -> Dynamic {
-    guard depth <= EnvoyMessages.depthLimit else { throw EnvoyMessageError.tooDeep }
+    guard depth <= EnvoyMessages.depthMax else { throw EnvoyMessageError.tooDeep }
     switch type.form {
     case .any: return try any(&reader, depth: depth)
     case .duration, .timestamp: return try instant(&reader, type.form)

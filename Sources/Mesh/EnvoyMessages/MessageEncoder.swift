@@ -26,7 +26,7 @@ struct MessageEncoder {
   private mutating func content(
     _ value: Dynamic, _ type: EnvoyMessageType, isTyped: Bool = false
   ) throws(EnvoyMessageError) {
-    guard depth <= EnvoyMessages.depthLimit else { throw .tooDeep }
+    guard depth <= EnvoyMessages.depthMax else { throw .tooDeep }
     depth += 1
     switch type.form {
     case .fields: try fields(try object(value, type), type, isTyped: isTyped)

@@ -1,6 +1,6 @@
 import Model
 import ProconsulKernel
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 /// # ProxyConfiguration
 ///

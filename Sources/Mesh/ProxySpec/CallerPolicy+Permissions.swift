@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 extension CallerPolicy {
   /// The permissions of an intention as every proxy applies them: the first one that matches both request and JWT

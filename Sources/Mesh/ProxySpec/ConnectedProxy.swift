@@ -1,5 +1,5 @@
 import Basics
-import Model
+package import Model
 
 /// A proxy that gets its configuration from this agent, and its sync status.
 package struct ConnectedProxy: Record {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A group of interchangeable endpoints, and how a proxy connects to them.
 package struct ProxyCluster: Record {

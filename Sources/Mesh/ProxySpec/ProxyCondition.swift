@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// What the built-in proxy tells `consul troubleshoot` on its admin port. That port may be open to anyone who reads metrics,
 /// so it has no addresses of instances, no intentions and no texts of errors.

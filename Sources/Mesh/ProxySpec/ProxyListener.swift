@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A socket on which a proxy accepts connections.
 package struct ProxyListener: Record {

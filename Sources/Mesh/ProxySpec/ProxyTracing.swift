@@ -1,5 +1,5 @@
-import Basics
-import Model
+package import Basics
+package import Model
 import ProconsulMeshRules
 
 /// Where a proxy sends the spans of requests.

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Routes requests by host, then by their other properties.
 package struct RouteTable: Record {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 extension ProxyListener {
   /// Unique in a snapshot. Changing the address makes it another listener, because Envoy cannot move one.

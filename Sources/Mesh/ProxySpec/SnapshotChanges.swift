@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The difference between two snapshots that differ only in endpoints.
 package struct SnapshotChanges: Record {

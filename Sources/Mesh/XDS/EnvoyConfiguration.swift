@@ -1,6 +1,6 @@
 import Model
 import ProconsulEnvoyMessages
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 /// The resource versions that an Envoy has rejected, with its reasons.
 package typealias Refusals = [String: String]

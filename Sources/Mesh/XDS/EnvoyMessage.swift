@@ -1,5 +1,5 @@
-import Model
-import ProconsulProxySpec
+package import Model
+package import ProconsulProxySpec
 
 /// A resource before encoding, while extensions can still modify it.
 package struct EnvoyMessage: Sendable, Equatable {

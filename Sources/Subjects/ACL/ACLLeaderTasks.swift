@@ -2,7 +2,7 @@ import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
 import Synchronization
 

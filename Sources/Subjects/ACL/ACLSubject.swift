@@ -1,24 +1,25 @@
 import Model
-import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulKernel
+package import ProconsulRoutes
 import ProconsulStore
+import ProconsulSubjectAPI
 
 /// Tokens, policies, roles, auth methods and binding rules.
-enum ACLSubject: Subject {
-  static let commands: [any LogCommand.Type] = [AccessControlCommand.self]
-  static let queries: [any ReadQuery.Type] = [
+package enum ACLSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [AccessControlCommand.self]
+  package static let queries: [any ReadQuery.Type] = [
     TokenRead.self, TokenList.self, TokenBatchRead.self, PolicyRead.self, PolicyList.self, PolicyBatchRead.self,
     PolicyResolve.self, RoleRead.self, RoleList.self, RoleBatchRead.self, RoleResolve.self, AuthMethodRead.self,
     AuthMethodList.self, BindingRuleRead.self, BindingRuleList.self,
   ]
-  static let writes: [any WriteRequest.Type] = [
+  package static let writes: [any WriteRequest.Type] = [
     ACLBootstrap.self, TokenSet.self, TokenClone.self, TokenDelete.self, PolicySet.self, PolicyDelete.self,
     RoleSet.self, RoleDelete.self, AuthMethodSet.self, AuthMethodDelete.self, BindingRuleSet.self,
     BindingRuleDelete.self, Login.self, Logout.self, OIDCAuthURL.self, OIDCCallback.self,
   ]
-  static let endpoints = Endpoints.accessControl
+  package static let endpoints = Endpoints.accessControl
 
-  static let snapshotSections = [
+  package static let snapshotSections = [
     SnapshotSection(SnapshotRecord.aclToken, of: ACLToken.self, feature: .aclTokens, indexes: [IndexName.aclTokens]) {
       tables, writer in
       try writer.add(rows: tables.aclTokens.rows.values)
@@ -64,7 +65,7 @@ enum ACLSubject: Subject {
     },
   ]
 
-  static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addLeaderTasks(to leader: inout LeaderContext) {
     let proposals = leader.proposals
     let replicator = leader.secondary.map {
       Replicator($0, store: leader.store, loop: leader.loop, logger: leader.logger, propose: proposals.proposeOrDefer)

@@ -1,6 +1,6 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
 
 /// A server's ACL configuration.
 package struct AccessControlSettings: Sendable {

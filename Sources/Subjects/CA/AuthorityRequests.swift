@@ -1,7 +1,7 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
 
 /// The CA roots that the mesh trusts.
 package struct ConnectCARoots: CacheableQuery, PlainQuery {

@@ -1,4 +1,5 @@
-import Model
+package import Model
+import ProconsulKernel
 
 /// The response to an agent's request for its first certificate (wire/rpc.md, section 2.4).
 package struct AutoEncryptReply: Record {

@@ -1,7 +1,8 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 extension CARequest: RecordCommand {
   package static let commandType = CommandType(13, feature: .certificateAuthority)

@@ -1,18 +1,19 @@
 import Model
-import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulKernel
+package import ProconsulRoutes
 import ProconsulStore
+import ProconsulSubjectAPI
 
 /// The certificate authority of the mesh, and the certificates of services and agents.
-enum CASubject: Subject {
-  static let commands: [any LogCommand.Type] = [CARequest.self, CALeafRequest.self]
-  static let queries: [any ReadQuery.Type] = [ConnectCARoots.self, ConnectCAConfigurationGet.self]
-  static let writes: [any WriteRequest.Type] = [
+package enum CASubject: Subject {
+  package static let commands: [any LogCommand.Type] = [CARequest.self, CALeafRequest.self]
+  package static let queries: [any ReadQuery.Type] = [ConnectCARoots.self, ConnectCAConfigurationGet.self]
+  package static let writes: [any WriteRequest.Type] = [
     ConnectCAConfigurationSet.self, ConnectCASign.self, ConnectCASignIntermediate.self,
   ]
-  static let endpoints = Endpoints.certificateAuthority
+  package static let endpoints = Endpoints.certificateAuthority
 
-  static let snapshotSections = [
+  package static let snapshotSections = [
     SnapshotSection(
       SnapshotRecord.caRoot, of: CARoot.self, feature: .certificateAuthority, indexes: [IndexName.caRoots]
     ) { tables, writer in
@@ -36,7 +37,7 @@ enum CASubject: Subject {
     },
   ]
 
-  static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addLeaderTasks(to leader: inout LeaderContext) {
     guard let settings = leader.components[AuthoritySettings.self] else { return }
     let task = CALeaderTask(settings, leader)
     leader.add(task)

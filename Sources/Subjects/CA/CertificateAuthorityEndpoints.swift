@@ -1,5 +1,6 @@
 import Model
 import ProconsulAuthorization
+import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes
 

@@ -1,6 +1,6 @@
-import Model
-import ProconsulCertificates
-import ProconsulKernel
+package import Model
+package import ProconsulCertificates
+package import ProconsulKernel
 
 /// A validated CSR for the intermediate CA of another datacenter. Pure.
 package struct IntermediateSigningRequest: Sendable {

@@ -1,7 +1,7 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulCertificates
-import ProconsulKernel
+package import ProconsulCertificates
+package import ProconsulKernel
 import ProconsulMeshRules
 
 /// A parsed and validated CSR for a leaf certificate. Pure.

@@ -1,5 +1,6 @@
-import Model
-import ProconsulKernel
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
 
 /// Has the leader compare the states of the servers now.
 package struct CompareStates: DescribedWrite {

@@ -1,6 +1,7 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
 
 /// With a key, it has every server hash its state as of this entry. With verdicts, it tells servers whether they differ. It
 /// changes no table (wire/raft.md, "Comparing states").

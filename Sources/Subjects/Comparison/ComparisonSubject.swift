@@ -1,22 +1,24 @@
 import Model
+import ProconsulAuthorization
 import ProconsulHTTPServer
-import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulKernel
+package import ProconsulRoutes
+import ProconsulSubjectAPI
 
 /// The comparison of the servers' states. It has no table: this folder has its command, its request and its routes, and
 /// `Server/Comparison` does the work.
-enum ComparisonSubject: Subject {
-  static let commands: [any LogCommand.Type] = [ComparisonCommand.self]
-  static let writes: [any WriteRequest.Type] = [CompareStates.self]
+package enum ComparisonSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [ComparisonCommand.self]
+  package static let writes: [any WriteRequest.Type] = [CompareStates.self]
 
-  static let endpoints = [
+  package static let endpoints = [
     Endpoint(
-      "/v1/operator/state/compare", [],
+      "/v1/operator/state/compare", .essentialReads,
       Route(
         .put, .servers { _, _ in .operatorWrite }, compare(repairing: false),
         doc: .init("Compares the states of the servers now.", needs: "operator:write", isAddition: true))),
     Endpoint(
-      "/v1/operator/state/repair", [],
+      "/v1/operator/state/repair", .essentialReads,
       Route(
         .put, .servers { _, _ in .operatorWrite }, compare(repairing: true),
         doc: .init(

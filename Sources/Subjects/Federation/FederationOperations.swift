@@ -1,6 +1,7 @@
-import Model
+package import Model
+import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulStore
+package import ProconsulStore
 
 extension StateTransaction {
   /// - Returns: true if a state was stored.

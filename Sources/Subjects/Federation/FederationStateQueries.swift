@@ -1,8 +1,9 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import Model
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// The federation state of one datacenter.
 package struct FederationStateGet: DescribedQuery, SinglePermissionQuery {

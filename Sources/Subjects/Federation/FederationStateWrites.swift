@@ -1,6 +1,7 @@
-import Model
-import ProconsulKernel
-import ProconsulTelemetry
+package import Model
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulTelemetry
 
 /// Stores or deletes a federation state. Each datacenter's leader publishes its own.
 package struct FederationStateApply: WriteRequest {
@@ -38,3 +39,5 @@ package struct FederationStateApply: WriteRequest {
 
   package typealias Response = Bool
 }
+
+extension FederationStateRequest: RPCWriteRequest {}

@@ -1,17 +1,20 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import Model
+import ProconsulAuthorization
+import ProconsulCA
+package import ProconsulKernel
+package import ProconsulStore
+import ProconsulSubjectAPI
+package import ProconsulTelemetry
 
 /// Federation states: the mesh gateways that lead to each datacenter.
-enum FederationSubject: Subject {
-  static let commands: [any LogCommand.Type] = [FederationStateRequest.self]
-  static let queries: [any ReadQuery.Type] = [
+package enum FederationSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [FederationStateRequest.self]
+  package static let queries: [any ReadQuery.Type] = [
     FederationStateGet.self, FederationStateList.self, FederationGateways.self,
   ]
-  static let writes: [any WriteRequest.Type] = [FederationStateApply.self]
+  package static let writes: [any WriteRequest.Type] = [FederationStateApply.self]
 
-  static let snapshotSections = [
+  package static let snapshotSections = [
     SnapshotSection(
       SnapshotRecord.federationState, of: FederationStateRequest.self, feature: .federationStates,
       indexes: [IndexName.federationStates]
@@ -22,7 +25,7 @@ enum FederationSubject: Subject {
     }.renewable
   ]
 
-  static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addLeaderTasks(to leader: inout LeaderContext) {
     guard leader.components[AuthoritySettings.self] != nil else { return }
     if leader.secondary == nil, let datacenters = leader.components[FederatedDatacenters.self] {
       leader.add(FederationPruner(datacenters, leader))

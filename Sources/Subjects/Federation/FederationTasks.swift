@@ -2,6 +2,7 @@ import Basics
 import Logging
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 import Synchronization
@@ -134,7 +135,7 @@ final class FederationTasks: LeaderTask {
 }
 
 private struct PendingWatch: PendingQuery {
-  let watch: Watch
+  let watch: StateWatch
   let store: StateStore
 
   func cancel() { store.cancel(watch) }

@@ -1,11 +1,12 @@
 import Basics
-import Model
-import ProconsulStore
+package import Model
+import ProconsulBaseSubjects
+package import ProconsulStore
 
 /// The mesh gateways through which a server reaches the servers of another datacenter.
 package struct GatewayChoice: Sendable {
   /// Of each kind, so that a connection to a server that is down fails soon.
-  private static let attemptsMaximum = 3
+  private static let attemptsMax = 3
   /// For an entry of `primary_gateways` without a port.
   private static let defaultPort = 8443
 
@@ -32,7 +33,7 @@ package struct GatewayChoice: Sendable {
       places.shuffled().map {
         (address: $0.address, rank: (avoided.contains($0.address) ? 1 : 0) + ($0.isHealthy ? 0 : 2))
       }
-      .sorted { $0.rank < $1.rank }.prefix(Self.attemptsMaximum)
+      .sorted { $0.rank < $1.rank }.prefix(Self.attemptsMax)
     }
     return ranked.sorted { $0.rank < $1.rank }.map(\.address).filter { seen.insert($0).inserted }
   }

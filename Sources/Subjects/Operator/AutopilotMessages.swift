@@ -1,4 +1,5 @@
-import Model
+package import Model
+import ProconsulBaseSubjects
 
 // The two formats in which the leader reports autopilot's view of the servers.
 

@@ -1,6 +1,6 @@
-import Model
+package import Model
 import ProconsulKernel
-import ProconsulStore
+package import ProconsulStore
 
 extension StateTransaction {
   /// - Returns: for a check-and-set, whether the index matched.

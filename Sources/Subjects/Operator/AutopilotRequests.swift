@@ -1,7 +1,7 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
 
 /// Replaces autopilot's configuration.
 package struct AutopilotSetConfiguration: WriteRequest {
@@ -58,3 +58,5 @@ package struct AutopilotGetConfiguration: PlainQuery, SinglePermissionQuery {
   package var requiredPermission: Permission { .operatorRead }
   package typealias Response = AutopilotConfiguration
 }
+
+extension AutopilotSetConfigRequest: RPCWriteRequest {}

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulRaft
 
 /// The leader's observations of a server in the Raft configuration.

@@ -1,4 +1,5 @@
-import Model
+package import Model
+package import ProconsulBaseSubjects
 
 /// Compares the catalog with the members of the cluster. A pure core.
 package struct CatalogCheckup {

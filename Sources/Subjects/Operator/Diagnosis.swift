@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// What is wrong with a datacenter, and what to do about it.
 package struct Diagnosis: Record {

@@ -1,5 +1,5 @@
-import Model
-import ProconsulKernel
+package import Model
+package import ProconsulKernel
 
 /// An operation on the gossip keyring. Keys are in base64.
 package enum KeyringOperation: Sendable, Equatable {

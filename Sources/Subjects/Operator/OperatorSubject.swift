@@ -1,16 +1,18 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+import ProconsulSubjectAPI
+package import ProconsulTelemetry
 
 /// The autopilot configuration. Operator queries about Raft and gossip do not use replicated state: this folder has only
 /// their messages, and the agent has the routes.
-enum OperatorSubject: Subject {
-  static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self]
-  static let queries: [any ReadQuery.Type] = [AutopilotGetConfiguration.self]
-  static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self]
+package enum OperatorSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self]
+  package static let queries: [any ReadQuery.Type] = [AutopilotGetConfiguration.self]
+  package static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self]
 
-  static let snapshotSections = [
+  package static let snapshotSections = [
     SnapshotSection(SnapshotRecord.autopilot, of: AutopilotConfiguration.self, feature: nil) { tables, writer in
       if let row = tables.autopilot { try writer.add(rows: [row]) }
     } restore: { configuration, transaction in
@@ -18,7 +20,7 @@ enum OperatorSubject: Subject {
     }
   ]
 
-  static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addLeaderTasks(to leader: inout LeaderContext) {
     let initial = leader.components[AutopilotConfiguration.self] ?? AutopilotConfiguration()
     let command = AutopilotSetConfiguration(initial).command(in: leader.datacenter)
     leader.add(InitialRecords(leader) { $0.autopilotConfiguration == nil ? [command] : [] })

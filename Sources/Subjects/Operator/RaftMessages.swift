@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulKernel
 
 /// Removes a server from the Raft configuration.

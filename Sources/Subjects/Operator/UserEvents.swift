@@ -1,5 +1,5 @@
-import Model
-import ProconsulKernel
+package import Model
+package import ProconsulKernel
 
 /// Fires a user event.
 package struct EventFireRequest: RPCReadRequest {

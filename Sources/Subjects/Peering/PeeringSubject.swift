@@ -1,28 +1,30 @@
 import Model
-import ProconsulKernel
-import ProconsulRoutes
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulRoutes
 import ProconsulStore
+import ProconsulSubjectAPI
 
 /// Cluster peering: two independent clusters that share chosen services (wire/peering.md).
 ///
 /// The acceptor generates a token, and the dialer uses it. Afterwards the leaders keep one stream open, over which both send
 /// what they export. What arrives is stored in the catalog under the name of the peer.
-enum PeeringSubject: Subject {
-  static let commands: [any LogCommand.Type] = [PeeringCommand.self]
-  static let queries: [any ReadQuery.Type] = [
+package enum PeeringSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [PeeringCommand.self]
+  package static let queries: [any ReadQuery.Type] = [
     PeeringRead.self, PeeringList.self, TrustBundleRead.self, TrustBundlesOfService.self, ExportedServicesGet.self,
     ResolvedExportedServices.self, PeeredUpstreams.self, PeeredExports.self, ExportsToPeer.self,
   ]
-  static let writes: [any WriteRequest.Type] = [
+  package static let writes: [any WriteRequest.Type] = [
     PeeringGenerateToken.self, PeeringEstablish.self, PeeringDelete.self, SecretExchange.self,
   ]
-  static let endpoints = Endpoints.peering
+  package static let endpoints = Endpoints.peering + Endpoints.exports
 
-  static let snapshotSections = [
+  package static let snapshotSections = [
     section(35, Schemas.peerings), section(38, Schemas.trustBundles), section(40, Schemas.peeringSecrets),
   ]
 
-  static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addLeaderTasks(to leader: inout LeaderContext) {
     guard let settings = leader.components[PeeringSettings.self] else { return }
     leader.add(PeeringManager(settings, leader))
   }
@@ -38,6 +40,7 @@ enum PeeringSubject: Subject {
       return true
     }
     section.followsIndexes = true
+    section.finish = { $0.tables.updatePeerNames() }
     return section
   }
 }

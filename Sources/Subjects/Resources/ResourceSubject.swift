@@ -1,6 +1,7 @@
 import Model
 import ProconsulKernel
 import ProconsulStore
+import ProconsulSubjectAPI
 
 /// Consul's generic resources. Proconsul does not use them, but keeps them current for the servers of its cluster that do.
 enum ResourceSubject: Subject {

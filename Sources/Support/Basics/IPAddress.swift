@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// An IPv4 or IPv6 address, without a port. An IPv4 address mapped into IPv6 (`::ffff:192.0.2.1`) is the IPv4 address.
 public struct IPAddress: Sendable, Hashable {
   /// The address as IPv6 has it, in two halves; IPv4 addresses are mapped. So comparing needs no memory.

@@ -1,3 +1,5 @@
+public import ProconsulSystem
+
 /// A clock that is unaffected by changes to the system time, for durations and deadlines within this process.
 public enum MonotonicClock {
   /// Nanoseconds since an arbitrary origin.

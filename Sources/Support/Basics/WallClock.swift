@@ -1,3 +1,5 @@
+public import ProconsulSystem
+
 /// The time of day, for timestamps and expiry times. It jumps when the system time is set.
 public enum WallClock {
   /// Seconds since 1970-01-01T00:00:00Z, negative for earlier times, and nanoseconds within the second.

@@ -1,9 +1,6 @@
+import ProconsulSystem
 import SwiftASN1
 import X509
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// A subject name: attributes in order.
 package struct SubjectName: Sendable, Equatable {
@@ -193,19 +190,14 @@ package struct CertificateSerial: Sendable, Hashable, CustomStringConvertible {
 /// Converts IP addresses between text and bytes.
 enum IPText {
   static func bytes(_ text: String) -> [UInt8]? {
-    for (family, size) in [(AF_INET, 4), (AF_INET6, 16)] {
-      var bytes = [UInt8](repeating: 0, count: size)
-      if inet_pton(family, text, &bytes) == 1 { return bytes }
-    }
-    return nil
+    if let four = Platform.parseIPv4(text) { return withUnsafeBytes(of: four.bigEndian) { Array($0) } }
+    guard let six = Platform.parseIPv6(text) else { return nil }
+    return withUnsafeBytes(of: (six.high.bigEndian, six.low.bigEndian)) { Array($0) }
   }
 
   static func text(_ bytes: [UInt8]) -> String? {
     guard bytes.count == 4 || bytes.count == 16 else { return nil }
-    var text = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
-    let family = bytes.count == 4 ? AF_INET : AF_INET6
-    guard inet_ntop(family, bytes, &text, socklen_t(text.count)) != nil else { return nil }
-    return String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    return bytes.withUnsafeBytes { Platform.format(address: $0) }
   }
 }
 

@@ -1,7 +1,4 @@
-#if canImport(Glibc)
-  // `environ` is a mutable global; this process does not change it.
-  @preconcurrency import Glibc
-#endif
+import ProconsulSystem
 
 extension DescriptorBudget {
   /// The command line that runs a program with the descriptor limit this process was started with.
@@ -20,19 +17,11 @@ extension DescriptorBudget {
   private static let shell = "/bin/sh"
 
   /// Shells drop environment variables whose names are not valid shell names, and programs may need them.
-  private static let hasShell: Bool = {
-    guard access(shell, X_OK) == 0 else { return false }
-    var next = environ
-    while let entry = next.pointee {
-      guard hasPortableName(UnsafeBufferPointer(start: entry, count: strlen(entry))) else { return false }
-      next += 1
-    }
-    return true
-  }()
+  private static let hasShell = FileSystem.isExecutable(shell) && CurrentProcess.environment.allSatisfy(hasPortableName)
 
   /// - Parameter entry: `NAME=value`.
-  static func hasPortableName(_ entry: UnsafeBufferPointer<CChar>) -> Bool {
-    let name = entry.prefix { $0 != CChar(UInt8(ascii: "=")) }.map { UInt8(bitPattern: $0) }
+  static func hasPortableName(_ entry: [UInt8]) -> Bool {
+    let name = entry.prefix { $0 != UInt8(ascii: "=") }
     guard let first = name.first, !isDigit(first) else { return false }
     return name.allSatisfy { character in
       isDigit(character) || character == UInt8(ascii: "_")

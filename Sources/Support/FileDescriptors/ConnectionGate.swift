@@ -1,9 +1,6 @@
 import Basics
-import NIOCore
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+package import NIOCore
+import SystemPackage
 
 /// Stops a listener from accepting connections while the process is out of file descriptors. New clients wait in the socket's
 /// backlog.
@@ -50,12 +47,12 @@ package final class ConnectionGate: ChannelInboundHandler {
   }
 
   package func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    switch (error as? IOError)?.errnoCode {
-    case EMFILE?: close(context, reason: Self.tooManyFiles)
-    case ENFILE?: close(context, reason: "too many open files in system")
-    case ENOBUFS?, ENOMEM?: close(context, reason: "cannot allocate memory")
+    switch (error as? IOError).map({ Errno(rawValue: $0.errnoCode) }) {
+    case .tooManyOpenFiles?: close(context, reason: Self.tooManyFiles)
+    case .tooManyOpenFilesInSystem?: close(context, reason: "too many open files in system")
+    case .noBufferSpace?, .noMemory?: close(context, reason: "cannot allocate memory")
     // The client gave up while waiting.
-    case ECONNABORTED?: break
+    case .connectionAbort?: break
     default: context.fireErrorCaught(error)
     }
   }

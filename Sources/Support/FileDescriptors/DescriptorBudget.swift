@@ -1,11 +1,8 @@
 import Basics
-import Logging
+package import Logging
 import NIOCore
+import ProconsulSystem
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// The file descriptor budget of this process, shared by files, sockets, pipes and event loops.
 ///
@@ -27,17 +24,12 @@ package final class DescriptorBudget: Sendable {
 
   private let state = Mutex(State())
   /// An open file to duplicate as a probe: the system assigns the lowest free number.
-  private let sample = Atomic<CInt>(-1)
+  private let sample = AtomicLazyReference<OpenFile>()
   /// Descriptors from these numbers up are not available to clients, and to other agents.
   private let agentStart = Atomic<CInt>(.max)
   private let ownStart = Atomic<CInt>(.max)
   /// A shortage was logged, but not yet its end.
   private let isLogged = Atomic<Bool>(false)
-
-  deinit {
-    let sample = sample.load(ordering: .relaxed)
-    if sample >= 0 { close(sample) }
-  }
 
   /// How often a continuing shortage is logged, and how long none must have occurred before it counts as over: while clients
   /// come and go, listeners pause and resume many times a second.
@@ -67,9 +59,7 @@ package final class DescriptorBudget: Sendable {
   ///   - number: Descriptors from this number up are not available to clients.
   ///   - own: From this number up, not to other agents either.
   func setReserve(from number: CInt, own: CInt) {
-    if sample.load(ordering: .relaxed) < 0 {
-      sample.store(Glibc.open("/dev/null", O_RDONLY | O_CLOEXEC), ordering: .relaxed)
-    }
+    if sample.load() == nil, let file = try? OpenFile("/dev/null", .read) { _ = sample.storeIfNil(file) }
     ownStart.store(own, ordering: .relaxed)
     agentStart.store(number, ordering: .releasing)
   }
@@ -92,11 +82,8 @@ package final class DescriptorBudget: Sendable {
 
   /// Whether only descriptors reserved from these peers are left.
   func isScarce(for peers: ConnectionGate.Peers) -> Bool {
-    let sample = sample.load(ordering: .acquiring)
-    guard sample >= 0 else { return false }
-    let lowest = fcntl(sample, F_DUPFD_CLOEXEC, 0)
-    guard lowest >= 0 else { return true }
-    close(lowest)
+    guard let sample = sample.load() else { return false }
+    guard let lowest = sample.lowestFreeDescriptor() else { return true }
     return switch peers {
     case .clients: lowest >= agentStart.load(ordering: .acquiring)
     case .agents: lowest >= ownStart.load(ordering: .acquiring)

@@ -1,6 +1,4 @@
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// The number of file descriptors a process may have open: `RLIMIT_NOFILE` (getrlimit(2)).
 package struct DescriptorLimit: Sendable, Equatable {
@@ -23,15 +21,12 @@ package struct DescriptorLimit: Sendable, Equatable {
 
   /// The limit of this process.
   package static var current: DescriptorLimit? {
-    var limit = rlimit()
-    guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return nil }
-    return DescriptorLimit(soft: UInt64(limit.rlim_cur), hard: UInt64(limit.rlim_max))
+    ResourceLimit.descriptors.current.map { DescriptorLimit(soft: $0.soft, hard: $0.hard) }
   }
 
   /// - Returns: whether the process now has this limit.
   func apply() -> Bool {
-    var limit = rlimit(rlim_cur: rlim_t(soft), rlim_max: rlim_t(hard))
-    return setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0
+    ResourceLimit.descriptors.set(soft: soft, hard: hard)
   }
 
   /// Descriptors an agent needs besides the connections of one client.

@@ -1,46 +1,28 @@
 import Basics
 import ProconsulCodec
+package import ProconsulSystem
 import SystemPackage
 
 /// Reads files, with a limit on their size. All calls block.
 package enum Files {
-  /// A failed system call: `open ca.pem: no such file or directory`.
-  package struct Failure: Error, Equatable, CustomStringConvertible {
-    package let operation: String
-    package let path: String
-    /// The `errno`.
-    package let code: Int32
-
-    package var isMissing: Bool { code == Errno.noSuchFileOrDirectory.rawValue }
-    package var isTooLarge: Bool { code == Errno.fileTooLarge.rawValue }
-    package var reason: String { errnoText(code) }
-    package var description: String { "\(operation) \(path): \(reason)" }
-
-    fileprivate init(_ operation: String, _ path: String, _ error: any Error) {
-      self.operation = operation
-      self.path = path
-      code = (error as? Errno ?? .ioError).rawValue
-    }
-  }
-
   /// The whole content of a file.
   ///
   /// - Parameters:
   ///   - limit: in bytes. A longer file is a failure that `isTooLarge`.
   ///   - waitsForPipes: false for callers that a named pipe without a writer must not hold up.
-  package static func read(_ path: String, limit: Int, waitsForPipes: Bool = true) throws(Failure) -> [UInt8] {
+  package static func read(_ path: String, limit: Int, waitsForPipes: Bool = true) throws(SystemError) -> [UInt8] {
     let file = try open(path, options: waitsForPipes ? [] : .nonBlocking)
     defer { try? file.close() }
     return try read(descriptor: file.rawValue, name: path, limit: limit)
   }
 
   /// The rest of an open file or stream.
-  package static func read(descriptor: Int32, name: String, limit: Int) throws(Failure) -> [UInt8] {
+  package static func read(descriptor: Int32, name: String, limit: Int) throws(SystemError) -> [UInt8] {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 16)
     defer { buffer.deallocate() }
     var content: [UInt8] = []
     while let piece = try next(of: FileDescriptor(rawValue: descriptor), name: name, buffer) {
-      guard piece.count <= limit - content.count else { throw Failure("read", name, Errno.fileTooLarge) }
+      guard piece.count <= limit - content.count else { throw SystemError("read", name, code: .fileTooLarge) }
       content += piece
     }
     return content
@@ -48,7 +30,7 @@ package enum Files {
 
   /// Passes a file of any size to `body`, piece by piece.
   ///
-  /// - Throws: `Failure`, and what `body` throws.
+  /// - Throws: `SystemError`, and what `body` throws.
   package static func forEachPiece(of path: String, _ body: (UnsafeRawBufferPointer) throws -> Void) throws {
     let file = try open(path, options: [])
     defer { try? file.close() }
@@ -57,25 +39,25 @@ package enum Files {
     while let piece = try next(of: file, name: path, buffer) { try body(piece) }
   }
 
-  private static func open(_ path: String, options: FileDescriptor.OpenOptions) throws(Failure) -> FileDescriptor {
+  private static func open(_ path: String, options: FileDescriptor.OpenOptions) throws(SystemError) -> FileDescriptor {
     // File names are bytes, and need not be UTF-8.
     let name = path.wireBytes.map { CChar(truncatingIfNeeded: $0) } + [0]
     do {
       return try FileDescriptor.open(name, .readOnly, options: options.union(.closeOnExec))
     } catch {
-      throw Failure("open", path, error)
+      throw SystemError("open", path, code: error as? Errno ?? .ioError)
     }
   }
 
   /// Nil at the end.
   private static func next(
     of file: FileDescriptor, name: String, _ buffer: UnsafeMutableRawBufferPointer
-  ) throws(Failure) -> UnsafeRawBufferPointer? {
+  ) throws(SystemError) -> UnsafeRawBufferPointer? {
     do {
       let count = try file.read(into: buffer)
       return count == 0 ? nil : UnsafeRawBufferPointer(rebasing: buffer[..<count])
     } catch {
-      throw Failure("read", name, error)
+      throw SystemError("read", name, code: error as? Errno ?? .ioError)
     }
   }
 }

@@ -1,5 +1,5 @@
-import NIOCore
-import NIOHPACK
+package import NIOCore
+package import NIOHPACK
 
 /// # GRPC
 ///

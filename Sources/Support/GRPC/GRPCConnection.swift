@@ -1,5 +1,5 @@
-import NIOCore
-import NIOHPACK
+package import NIOCore
+package import NIOHPACK
 import NIOHTTP2
 import Synchronization
 
@@ -17,9 +17,7 @@ extension GRPCResponses {
 }
 
 /// A client connection. It is created on its event loop; its methods may be called from any thread.
-package final class GRPCConnection: @unchecked Sendable {
-  // Sendable: all stored properties are immutable or atomic.
-
+package final class GRPCConnection: Sendable {
   package let loop: any EventLoop
   private let channel: any Channel
   private let settings: GRPCSettings
@@ -136,30 +134,40 @@ private final class EndWatcher: ChannelInboundHandler {
 }
 
 /// One outgoing call.
-package final class GRPCClientCall: @unchecked Sendable {
-  // Sendable: mutable state is only used on `loop`.
+package final class GRPCClientCall: Sendable {
+  /// What only the event loop may touch.
+  private final class Confined {
+    var responses: (any GRPCResponses)?
+    var channel: (any Channel)?
+    var isReading = true
+    /// What was sent before the stream was open.
+    var early: [(frame: HTTP2Frame.FramePayload, written: EventLoopPromise<Void>?)] = []
+
+    init(responses: (any GRPCResponses)?) {
+      self.responses = responses
+    }
+  }
 
   private let loop: any EventLoop
-  fileprivate var responses: (any GRPCResponses)?
-  fileprivate var channel: (any Channel)?
-  private var isReading = true
-  /// What was sent before the stream was open.
-  private var early: [(frame: HTTP2Frame.FramePayload, written: EventLoopPromise<Void>?)] = []
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
   private let firstBytes: FirstBytes
+
+  fileprivate var responses: (any GRPCResponses)? { confined.responses }
 
   init(_ loop: any EventLoop, _ responses: any GRPCResponses, _ firstBytes: FirstBytes) {
     self.loop = loop
-    self.responses = responses
     self.firstBytes = firstBytes
+    box = .makeBoxSendingValue(Confined(responses: responses), eventLoop: loop)
   }
 
   /// Cancels the call. `responses` receives nothing more.
   package func cancel() {
     onLoop { [self] in
-      responses = nil
+      confined.responses = nil
       dropEarlyFrames()
-      channel?.close(promise: nil)
-      channel = nil
+      confined.channel?.close(promise: nil)
+      confined.channel = nil
     }
   }
 
@@ -169,31 +177,31 @@ package final class GRPCClientCall: @unchecked Sendable {
   package func send(_ messages: ByteBuffer, isLast: Bool = false, written: EventLoopPromise<Void>? = nil) {
     onLoop { [self] in
       let frame = HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages), endStream: isLast))
-      if let channel { return channel.writeAndFlush(frame, promise: written) }
-      early.append((frame, written))
-      if responses == nil { dropEarlyFrames() }
+      if let channel = confined.channel { return channel.writeAndFlush(frame, promise: written) }
+      confined.early.append((frame, written))
+      if confined.responses == nil { dropEarlyFrames() }
     }
   }
 
   fileprivate func sendEarlyFrames() {
-    guard let channel else { return }
-    for (frame, written) in early { channel.write(frame, promise: written) }
-    early = []
+    guard let channel = confined.channel else { return }
+    for (frame, written) in confined.early { channel.write(frame, promise: written) }
+    confined.early = []
     channel.flush()
   }
 
   private func dropEarlyFrames() {
-    for (_, written) in early { written?.fail(ChannelError.ioOnClosedChannel) }
-    early = []
+    for (_, written) in confined.early { written?.fail(ChannelError.ioOnClosedChannel) }
+    confined.early = []
   }
 
   /// Whether to read further messages. If not, flow control stops the peer.
   package func setReading(_ isReading: Bool) {
     onLoop { [self] in
-      guard self.isReading != isReading else { return }
-      self.isReading = isReading
-      channel?.setOption(.autoRead, value: isReading).whenFailure { _ in }
-      if isReading { channel?.read() }
+      guard self.confined.isReading != isReading else { return }
+      self.confined.isReading = isReading
+      confined.channel?.setOption(.autoRead, value: isReading).whenFailure { _ in }
+      if isReading { confined.channel?.read() }
     }
   }
 
@@ -202,16 +210,16 @@ package final class GRPCClientCall: @unchecked Sendable {
   }
 
   fileprivate func opened(_ channel: any Channel) {
-    self.channel = channel
-    if responses == nil { return channel.close(promise: nil) }
-    if !isReading { channel.setOption(.autoRead, value: false).whenFailure { _ in } }
+    self.confined.channel = channel
+    if confined.responses == nil { return channel.close(promise: nil) }
+    if !confined.isReading { channel.setOption(.autoRead, value: false).whenFailure { _ in } }
   }
 
   func end(_ status: GRPCStatus) {
     onLoop { [self] in
-      let responses = responses
-      self.responses = nil
-      channel = nil
+      let responses = confined.responses
+      self.confined.responses = nil
+      confined.channel = nil
       dropEarlyFrames()
       responses?.ended(firstBytes.meaning(of: status))
     }

@@ -1,5 +1,5 @@
 import Basics
-import NIOCore
+package import NIOCore
 
 /// Splits the data of a call into messages: one byte for the compression flag, four bytes for the length, and the message (gRPC
 /// over HTTP/2, "Length-Prefixed-Message").

@@ -1,10 +1,10 @@
 import NIOCore
 import NIOHTTP2
+import ProconsulTelemetry
 
 /// Detects dead connections with pings, and closes connections whose peer pings too often (gRPC, "Keepalive"). Handles the
 /// connection's own frames; calls have their own channels.
-final class GRPCKeepalive: ChannelInboundHandler, @unchecked Sendable {
-  // Sendable: only used on the event loop of the connection.
+final class GRPCKeepalive: ChannelInboundHandler {
   typealias InboundIn = HTTP2Frame
   typealias OutboundOut = HTTP2Frame
 

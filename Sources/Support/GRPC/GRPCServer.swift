@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 import NIOHTTP2
 
 /// Handles one incoming call, on the event loop of the connection.
@@ -92,15 +92,16 @@ package struct GRPCServer: Sendable {
     return (path[path.index(after: path.startIndex)..<slash], path[path.index(after: slash)...])
   }
 
-  /// Adds the handlers to a new connection, which starts with the client's HTTP/2 preface.
+  /// Adds the handlers to a new connection, which starts with the client's HTTP/2 preface. Must be called on its loop.
   package func handlers(on loop: any EventLoop) -> [any ChannelHandler] {
     let keepalive = GRPCKeepalive(settings, isServer: true)
+    let shared = NIOLoopBound(keepalive, eventLoop: loop)
     let http2 = NIOHTTP2Handler(
       mode: .server, eventLoop: loop, connectionConfiguration: settings.connection,
       streamConfiguration: settings.stream
     ) { [self] channel in
       channel.eventLoop.makeCompletedFuture {
-        try channel.pipeline.syncOperations.addHandler(GRPCServerCallHandler(self, keepalive))
+        try channel.pipeline.syncOperations.addHandler(GRPCServerCallHandler(self, shared.value))
       }
     }
     return [http2, keepalive]

@@ -1,11 +1,11 @@
-import NIOCore
-import NIOHPACK
+package import NIOCore
+package import NIOHPACK
 import NIOHTTP2
 
 /// The server side of one call. Must be used on `loop`, except for `onLoop`.
+///
+/// Unchecked: every message of every stream passes through it, and a check at each access would cost time.
 package final class GRPCServerCall: @unchecked Sendable {
-  // Sendable: mutable state is only used on `loop`.
-
   package let loop: any EventLoop
   package let remoteAddress: SocketAddress?
   private var context: ChannelHandlerContext?

@@ -40,9 +40,8 @@ package enum HCL {
   package static func parseJSON(_ bytes: [UInt8], limits: Limits = Limits()) throws(HCLError) -> HCLObject {
     try check(bytes, limits)
     if firstSignificantByte(bytes) == nil { return HCLObject(entries: [], position: .start) }
-    var parser = JSONDocumentParser(bytes, depthLimit: limits.depth)
     do {
-      return try parser.document()
+      return try JSONDocument.parse(bytes, depthLimit: limits.depth)
     } catch {
       var error = error
       error.isInSingleLine = !bytes.dropLast().contains(UInt8(ascii: "\n"))

@@ -1,4 +1,4 @@
-import ProconsulCodec
+package import ProconsulCodec
 
 extension HCLObject {
   /// The document as a plain value tree, without positions and block syntax.

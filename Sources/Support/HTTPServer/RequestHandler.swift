@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 /// # HTTPServer
 ///
@@ -8,7 +8,7 @@ import NIOCore
 ///     socket ── Connection ── RequestParser ──▸ RequestHandler.receive(request, response)
 ///                   └──────── HeadWriter ◂───── ResponseWriter ◂──────┘
 ///
-/// If a TLS handshake selects HTTP/2, an `HTTP2Connection` with its streams takes the place of the `Connection`. Handlers see
+/// If a TLS handshake selects HTTP/2, an `HTTP2Connection` with its streams takes the place of the `HTTP1Connection`. Handlers see
 /// no difference.
 ///
 /// An `HTTPServer` has one handler per event loop. What a handler keeps therefore needs no lock, and a request that can be

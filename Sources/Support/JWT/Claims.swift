@@ -1,4 +1,4 @@
-import ProconsulCodec
+package import ProconsulCodec
 
 /// The claims of a token (RFC 7519, section 4).
 package struct Claims: Sendable {

@@ -3,8 +3,8 @@ import ProconsulCodec
 /// The signing keys of an issuer (RFC 7517, section 5).
 package struct KeySet: Sendable {
   /// Limits for the bytes and keys of a key set: far more than issuers publish.
-  package static let sizeLimit = 1 << 20
-  package static let countLimit = 256
+  package static let sizeMax = 1 << 20
+  package static let countMax = 256
 
   struct Entry: Sendable {
     /// "" for a key without an ID.
@@ -24,7 +24,7 @@ package struct KeySet: Sendable {
   /// - Parameter allowsSecrets: whether shared secrets count as keys. Anybody can read the key set of an identity provider.
   /// - Throws: `.tooLarge`, `.malformedKeySet`
   package init(json: [UInt8], allowsSecrets: Bool = false) throws(JWTError) {
-    guard json.count <= Self.sizeLimit else { throw .tooLarge(what: "key set", limit: Self.sizeLimit) }
+    guard json.count <= Self.sizeMax else { throw .tooLarge(what: "key set", limit: Self.sizeMax) }
     let document: Dynamic
     do throws(JSONError) {
       document = try Dynamic(json: json)
@@ -34,7 +34,7 @@ package struct KeySet: Sendable {
     guard let keys = document["keys"]?.array else {
       throw .malformedKeySet("oidc: failed to decode keys: no \"keys\" list")
     }
-    guard keys.count <= Self.countLimit else { throw .malformedKeySet("oidc: more than \(Self.countLimit) keys") }
+    guard keys.count <= Self.countMax else { throw .malformedKeySet("oidc: more than \(Self.countMax) keys") }
     entries = keys.compactMap { element in
       guard let members = element.object, members["use"]?.string ?? "sig" == "sig",
         let key = VerificationKey(jwk: members, allowsSecret: allowsSecrets)

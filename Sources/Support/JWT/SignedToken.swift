@@ -3,7 +3,7 @@ import ProconsulCodec
 /// A parsed token in compact form (RFC 7515, section 7.1); its content is untrusted until the signature is verified.
 package struct SignedToken: Sendable {
   /// Maximum size of a token in bytes, ten times that of real providers.
-  package static let sizeLimit = 128 << 10
+  package static let sizeMax = 128 << 10
 
   /// The algorithm in the header, supported or not.
   package let algorithmName: String
@@ -17,7 +17,7 @@ package struct SignedToken: Sendable {
   /// - Throws: `.tooLarge`, `.malformedToken`
   package init(_ text: String) throws(JWTError) {
     let bytes = Array(text.utf8)
-    guard bytes.count <= Self.sizeLimit else { throw .tooLarge(what: "token", limit: Self.sizeLimit) }
+    guard bytes.count <= Self.sizeMax else { throw .tooLarge(what: "token", limit: Self.sizeMax) }
     let parts = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard parts.count == 3 else {
       throw .malformedToken("compact JWS format must have three parts")

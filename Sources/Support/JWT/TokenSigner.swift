@@ -1,6 +1,6 @@
 import Crypto
 import CryptoExtras
-import ProconsulCodec
+package import ProconsulCodec
 
 /// Signs tokens with RS256, by which a client proves its identity to a token endpoint (RFC 7523).
 package struct TokenSigner: Sendable {

@@ -1,6 +1,7 @@
-import Crypto
-import CryptoExtras
-import ProconsulCodec
+package import Crypto
+package import CryptoExtras
+package import ProconsulCodec
+import SwiftASN1
 import X509
 
 /// A key for verifying signatures. The key type determines the possible algorithms, regardless of the token (RFC 8725,

@@ -1,5 +1,5 @@
 import Basics
-import ProconsulCodec
+package import ProconsulCodec
 
 /// An HTTP proxy, which is asked for tunnels with `CONNECT`.
 package struct HTTPProxy: Sendable, Hashable {

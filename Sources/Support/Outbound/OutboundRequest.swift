@@ -2,7 +2,7 @@
 //
 // It decides which proxy a request takes and when it is repeated, and performs no I/O. `OutboundClient` (`Agent/Main`) sends them all.
 
-import ProconsulCodec
+package import ProconsulCodec
 
 package struct OutboundRequest: Sendable {
   package struct Method: Sendable, Equatable {
@@ -86,4 +86,9 @@ package struct OutboundFailure: Error, Sendable, Equatable, CustomStringConverti
 package protocol ProviderTransport: Sendable {
   func perform(
     _ request: OutboundRequest, _ completion: @escaping @Sendable (Result<OutboundResponse, OutboundFailure>) -> Void)
+}
+
+extension String {
+  /// A base URL to which paths can be appended.
+  package var droppingLastSlash: String { hasSuffix("/") ? String(dropLast()) : self }
 }

@@ -1,4 +1,4 @@
-import ProconsulCodec
+package import ProconsulCodec
 
 /// How a connection is made.
 package struct OutboundRoute: Sendable, Hashable {

@@ -5,7 +5,7 @@ import ProconsulCodec
 package struct RetryRule: Sendable {
   package static let never = RetryRule(count: 0)
   /// The longest `Retry-After` that is obeyed.
-  package static let longestHold = Duration.seconds(300)
+  package static let holdMax = Duration.seconds(300)
 
   private static let backoff = Backoff(from: .milliseconds(100), upTo: .seconds(2))
 
@@ -45,6 +45,6 @@ package struct RetryRule: Sendable {
     guard count > 0, isTransient(response) else { return .finish }
     let asked = response.retryAfter.flatMap { RetryAfter.delay($0, now: now) } ?? .zero
     if attempts <= count, asked <= longestPause { return .retry(after: max(pause, asked)) }
-    return asked > .zero ? .hold(min(asked, Self.longestHold)) : .finish
+    return asked > .zero ? .hold(min(asked, Self.holdMax)) : .finish
   }
 }

@@ -1,5 +1,5 @@
 #if PLANTED_BUGS
-  import Glibc
+  import ProconsulSystem
 #endif
 
 /// A bug that tests switch on with `PROCONSUL_PLANTED_BUG`, to show that their checks find it (docs/internals/rig.md).
@@ -20,7 +20,7 @@ package enum PlantedBug: String, Sendable {
   case lostWrite = "lost-write"
 
   #if PLANTED_BUGS
-    private static let planted = getenv("PROCONSUL_PLANTED_BUG").flatMap { Self(rawValue: String(cString: $0)) }
+    private static let planted = CurrentProcess.variable("PROCONSUL_PLANTED_BUG").flatMap(Self.init(rawValue:))
 
     package var isActive: Bool { self == Self.planted }
   #else

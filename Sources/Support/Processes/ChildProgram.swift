@@ -1,10 +1,10 @@
 // Processes: runs the programs of users, such as checks, handlers and the command under a lock, and ends them with all that they
 // have started.
 
-import Glibc
 import ProconsulCodec
 import ProconsulFileDescriptors
-import Subprocess
+import ProconsulSystem
+package import Subprocess
 import SystemPackage
 
 /// A program with the environment and the working directory of this process.
@@ -45,7 +45,7 @@ package struct ChildProgram: Sendable {
 
   package static func write(_ bytes: [UInt8], to writer: StandardInputWriter) async {
     // The network layer ignores the signal too, but only once it has opened a socket.
-    signal(SIGPIPE, SIG_IGN)
+    Signal.brokenPipe.ignore()
     if !bytes.isEmpty { _ = try? await writer.write(bytes) }
     try? await writer.finish()
   }

@@ -1,5 +1,5 @@
-import Basics
-import NIOSSL
+public import Basics
+public import NIOSSL
 import ProconsulCodec
 import SwiftASN1
 

@@ -1,7 +1,8 @@
 import Basics
 import NIOCore
-import NIOSSL
+public import NIOSSL
 import ProconsulCodec
+import ProconsulSystem
 
 /// Explains why a TLS handshake failed. The library reports that a certificate was rejected, but not why; that is derived from
 /// the certificate, in the order of verification: time, names, CA.

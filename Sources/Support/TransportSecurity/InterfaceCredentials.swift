@@ -1,3 +1,4 @@
+import NIOCore
 import NIOSSL
 
 /// The certificates and contexts of one interface, from its files or issued by the servers.

@@ -15,7 +15,7 @@ package struct MeshTrust: Sendable {
   }
 
   /// A leaf, intermediates and cross-signed roots. Longer chains would only make the search for a path expensive.
-  private static let chainLimit = 10
+  private static let chainMax = 10
 
   private let roots: CertificateStore
   private let trustDomain: String
@@ -30,7 +30,7 @@ package struct MeshTrust: Sendable {
   ///
   /// - Parameter chain: in DER, the leaf first.
   package func identity(of chain: [[UInt8]], as role: Role) async throws(Refusal) -> String {
-    guard chain.count <= Self.chainLimit, let certificates = try? chain.map({ try Certificate(derEncoded: $0) }),
+    guard chain.count <= Self.chainMax, let certificates = try? chain.map({ try Certificate(derEncoded: $0) }),
       let leaf = certificates.first
     else { throw .init(description: "the peer's certificates cannot be read") }
     var verifier = Verifier(rootCertificates: roots) {

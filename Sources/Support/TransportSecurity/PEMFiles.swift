@@ -1,7 +1,9 @@
 import Basics
-import NIOSSL
+public import NIOSSL
 import ProconsulCodec
 import ProconsulFiles
+import ProconsulSystem
+import SystemPackage
 
 /// Reads certificates and keys from PEM files.
 public enum PEMFiles {
@@ -35,11 +37,11 @@ public enum PEMFiles {
 
   /// The files of a directory, sorted by name. Subdirectories are skipped: mounted secrets have some.
   private static func files(in directory: String) throws(PEMFileError) -> [String] {
-    do throws(Platform.Failure) {
-      return try Platform.names(inDirectory: directory).map { "\(directory)/\($0)" }
-        .filter { Platform.isDirectory($0) == false }
+    do throws(SystemError) {
+      return try FileSystem.names(in: directory).map { "\(directory)/\($0)" }
+        .filter { ![nil, .directory].contains(FileSystem.kind(of: $0)) }
     } catch {
-      throw .system(operation: "open", path: directory, code: error.code)
+      throw .system(operation: "open", path: directory, code: error.code.rawValue)
     }
   }
 
@@ -61,7 +63,7 @@ public enum PEMFiles {
       bytes = try Files.read(path, limit: sizeMax)
     } catch {
       if error.isTooLarge { throw .tooLarge(path: path, limit: sizeMax) }
-      throw .system(operation: error.operation, path: path, code: error.code)
+      throw .system(operation: error.operation, path: path, code: error.code.rawValue)
     }
     return try text(bytes, path)
   }

@@ -1,6 +1,6 @@
-import Basics
-import NIOCore
-import NIOSSL
+public import Basics
+public import NIOCore
+public import NIOSSL
 import NIOTLS
 
 /// TLS for one accepted connection. Every listener of an agent gets its handlers here.

@@ -1,5 +1,6 @@
 import Basics
-import ProconsulCodec
+public import ProconsulCodec
+import ProconsulSystem
 
 /// Why TLS settings cannot be used.
 public enum TLSError: Error, Equatable, CustomStringConvertible {

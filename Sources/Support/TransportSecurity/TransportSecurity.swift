@@ -5,7 +5,7 @@
 //
 //     settings, PEM files ─▶ TransportSecurity ─▶ serverContext(.https), clientConfiguration(.internalRPC) …
 
-import NIOSSL
+public import NIOSSL
 import Synchronization
 
 /// The TLS settings of an agent, ready for use: contexts for what it listens on, configurations for what it connects to.

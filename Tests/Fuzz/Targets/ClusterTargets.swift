@@ -8,7 +8,6 @@ import ProconsulRaft
 @testable import ProconsulRPC
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// What other members of a pool send. The first byte tells whether the rest is a datagram or a stream; what they cause is
 /// followed for a while.

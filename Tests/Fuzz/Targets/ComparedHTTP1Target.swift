@@ -127,7 +127,7 @@ struct ComparedHTTP1Target: FuzzTarget {
   }
 
   private static func readAsProxy(_ input: [UInt8]) -> Reading {
-    var parser = HTTP1Parser(isRequest: true, maxHeadSize: Head.maxSize)
+    var parser = HTTP1Parser(isRequest: true, maxHeadSize: Head.sizeMax)
     var events = HTTP1Parser.Events()
     var buffer = ByteBuffer(bytes: input)
     var reading = Reading()

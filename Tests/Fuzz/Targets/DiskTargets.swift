@@ -2,11 +2,11 @@ import Glibc
 import Model
 import ProconsulSubjectTestSupport
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSnapshotArchive
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Snapshots as clients send them. The first byte tells what the rest is: a whole archive; its content, which is then
 /// compressed, so that changes come further than its checksum; or a state alone.

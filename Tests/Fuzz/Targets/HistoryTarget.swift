@@ -1,4 +1,5 @@
 import Model
+import ProconsulSubjectTestSupport
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
@@ -32,7 +33,7 @@ struct HistoryTarget: FuzzTarget {
 
   var corpus: [[UInt8]] {
     let store = StateStore()
-    store.write { $0.tables.keyHistory.follow(Self.rules) }
+    store.write { $0.tables.keepKeyHistory(Self.rules) }
     for index in 1...Self.index {
       var entry = KVEntry()
       entry.key = "k/\(index % 2)"
@@ -64,7 +65,10 @@ struct HistoryTarget: FuzzTarget {
   }
 
   private static func history(in bytes: [UInt8]) throws -> KeyHistory {
-    KeyHistory(try HistoryFrame.read(BytesFile(bytes), upTo: index), snapshotIndex: index, rules: rules)
+    var tables = StateSnapshot().tables
+    tables.keyHistory = KeyHistory(try HistoryFrame.read(BytesFile(bytes), upTo: index), snapshotIndex: index)
+    tables.keepKeyHistory(rules)
+    return tables.keyHistory
   }
 
   private static func file(of history: KeyHistory) -> [UInt8] {

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+@testable import ProconsulBaseSubjects
 import ProconsulSubjectTestSupport
 
 @testable import ProconsulHTTPAPI
@@ -8,7 +9,6 @@ import ProconsulSubjectTestSupport
 @testable import ProconsulRoutes
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Bodies of requests: parsed, decoded into records, checked against the rules, logged and applied.
 struct JSONTarget: FuzzTarget {
@@ -105,7 +105,7 @@ struct JSONTarget: FuzzTarget {
   private static func write<Request: WriteRequest>(_ request: Request) throws -> String {
     let store = try Fixture.store()
     let context = WriteContext(
-      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10), isLockDelayed: { _ in false },
+      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10),
       renewSession: { _ in true })
     switch try request.prepare(context) {
     case .immediate: return "immediate"

@@ -1,6 +1,7 @@
 import Model
 import ProconsulAuthentication
 import ProconsulJWT
+import ProconsulOutbound
 
 /// What those present who log in: signed tokens and the selectors and names of binding rules that look at them.
 struct TokenTarget: FuzzTarget {
@@ -64,7 +65,7 @@ struct KeySetTarget: FuzzTarget {
   func take(_ input: [UInt8]) throws(BrokenPromise) -> Outcome {
     let keys: KeySet
     do throws(JWTError) { keys = try KeySet(json: input) } catch { return .refused(by: error) }
-    guard keys.count <= KeySet.countLimit else { throw BrokenPromise(what: "a key set has \(keys.count) keys") }
+    guard keys.count <= KeySet.countMax else { throw BrokenPromise(what: "a key set has \(keys.count) keys") }
     return .accepted(String(min(keys.count, 4)))
   }
 }

@@ -1,10 +1,12 @@
 import Basics
 import Model
+@testable import ProconsulGRPC
+@testable import ProconsulPeering
+import ProconsulSubjectAPI
 
 @testable import ProconsulDataPlane
 @testable import ProconsulKernel
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 
 /// The JSON inside a peering token. What is accepted can be dialed, and is read back unchanged.
 struct PeeringTokenTarget: FuzzTarget {

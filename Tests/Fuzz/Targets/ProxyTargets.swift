@@ -102,7 +102,7 @@ struct ProxyRequestTarget: FuzzTarget {
 
   /// However leniently a response is read, none of its fields can end a line when it is written again.
   private func readAsResponse(_ input: [UInt8]) throws(BrokenPromise) {
-    var parser = HTTP1Parser(isRequest: false, maxHeadSize: Head.maxResponseSize)
+    var parser = HTTP1Parser(isRequest: false, maxHeadSize: Head.responseSizeMax)
     parser.expectResponse(to: Head("GET", "/", authority: "a"))
     var bytes = ByteBuffer(bytes: input)
     var events = HTTP1Parser.Events()

@@ -1,12 +1,12 @@
 import Model
 import NIOCore
+@testable import ProconsulBaseSubjects
 import ProconsulGRPC
 
 @testable import ProconsulKernel
 @testable import ProconsulRPC
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// What arrives on a call of gRPC: messages behind their lengths, each an event of a subscription.
 struct StreamTarget: FuzzTarget {

@@ -1,5 +1,6 @@
 import Model
 import ProconsulAgentConfiguration
+@testable import ProconsulBaseSubjects
 import ProconsulHCL
 
 @testable import ProconsulHTTPAPI
@@ -8,7 +9,6 @@ import ProconsulHCL
 @testable import ProconsulRoutes
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Expressions of the filter language, evaluated on records of all kinds.
 struct FilterTarget: FuzzTarget {

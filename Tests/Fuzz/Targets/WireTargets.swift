@@ -8,7 +8,6 @@ import ProconsulSubjectTestSupport
 @testable import ProconsulKernel
 @testable import ProconsulRoutes
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// DNS queries.
 struct DNSTarget: FuzzTarget {

@@ -1,10 +1,10 @@
 import Model
 import ProconsulSubjectTestSupport
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A snapshot archive that an operator restores later.
 struct Archive: Sendable {

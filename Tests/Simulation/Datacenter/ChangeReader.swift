@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulSubjectTestSupport
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer

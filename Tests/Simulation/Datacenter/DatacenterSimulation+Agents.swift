@@ -1,11 +1,12 @@
 import Model
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulGossip
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 // The agents of the datacenter, servers and clients: they join, crash and leave, and the leader updates the catalog and the
 // Raft configuration accordingly.

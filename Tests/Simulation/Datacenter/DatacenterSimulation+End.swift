@@ -1,11 +1,11 @@
 import Model
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 // The checks after all faults are healed.
 extension DatacenterSimulation {

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+@testable import ProconsulBaseSubjects
 import ProconsulSubjectTestSupport
 
 @testable import ProconsulKernel
@@ -7,7 +8,6 @@ import ProconsulSubjectTestSupport
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 // The clients' requests and their delivery.
 extension DatacenterSimulation {
@@ -192,8 +192,8 @@ extension DatacenterSimulation {
     let now = node.now
     var context = WriteContext(
       state: node.store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(1),
-      isLockDelayed: { node.store.isLockDelayed($0, now: now) },
       renewSession: { node.leaderTasks.components.required(SessionLeaderTask.self).timers.arm($0) })
+    context.clock = { now }
     context.now = node.wallClock.timestamp
     return context
   }

@@ -1,11 +1,13 @@
+import Model
 import ProconsulSubjectTestSupport
+import Synchronization
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// An operator's restore from the clients' view: one write of all keys.
 final class Restoration: @unchecked Sendable {

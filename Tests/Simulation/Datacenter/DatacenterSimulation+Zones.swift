@@ -1,11 +1,11 @@
 import Model
 import ProconsulSubjectTestSupport
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 // Redundancy zones of two servers each. Two of the three founders are in the same one.
 extension DatacenterSimulation {

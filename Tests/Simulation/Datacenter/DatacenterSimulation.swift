@@ -7,7 +7,6 @@ import NIOCore
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The servers and clients of a datacenter in virtual time: consensus, log and snapshots on simulated disks, the state store,
 /// sessions and blocking queries, with crashes, pauses, power failures and partitions. Checks at every step that consensus is

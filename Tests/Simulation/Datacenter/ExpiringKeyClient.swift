@@ -1,10 +1,10 @@
 import Model
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Writes keys with and without a TTL. None may go early, and in the end all with a TTL are gone.
 final class ExpiringKeyClient: SimulatedClient {

@@ -1,9 +1,9 @@
 import Model
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The increments made while holding the lock.
 final class LockBook {

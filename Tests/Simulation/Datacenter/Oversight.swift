@@ -1,11 +1,11 @@
 import Model
 import ProconsulSubjectTestSupport
+import Synchronization
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The checker's global view of the datacenter.
 final class Oversight: @unchecked Sendable {

@@ -1,10 +1,10 @@
 import Basics
 import Model
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A client program: sends one request after another, and records requests and responses.
 protocol SimulatedClient: AnyObject {

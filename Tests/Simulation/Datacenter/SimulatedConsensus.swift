@@ -2,7 +2,6 @@
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
-@testable import ProconsulSubjects
 
 /// Consensus for the duties of a simulated leader. Their requests are carried out between the steps of the simulation.
 final class SimulatedConsensus: RaftControl, @unchecked Sendable {

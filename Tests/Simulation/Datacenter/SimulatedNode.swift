@@ -2,7 +2,10 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
+@testable import ProconsulACL
 import ProconsulAuthorization
+@testable import ProconsulBaseSubjects
+import ProconsulSubjectAPI
 import ProconsulSubjectTestSupport
 import Synchronization
 
@@ -47,7 +50,7 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   /// The index of the last snapshot that came with the history of keys.
   private(set) var inheritedAt: LogIndex = 0
   private var attachedAt: LogIndex = 0
-  private let historyFile: HistoryFile
+  private let historyFile: AttachmentFile?
   let wallClock: SimulatedWallClock
   let access: (any AuthorizerResolver)?
   let catchUp: CatchUp
@@ -127,9 +130,13 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
     } else {
       memberReconciler = nil
     }
-    historyFile = HistoryFile(dataDirectory: "/data", disk: oversight.historyDisk(of: id), logger: Self.quiet)
-    let history = HistoryKeeper(store, rules: ChangeReader.rules, file: historyFile)
-    applier = CommandApplier(store: store, history: history, logger: Self.quiet, stop: { fatalError($0) }) { batch in
+    historyFile = Subjects.snapshotAttachment.map {
+      AttachmentFile($0, dataDirectory: "/data", disk: oversight.historyDisk(of: id), logger: Self.quiet)
+    }
+    var subjectSettings = Components()
+    HistorySettings(rules: ChangeReader.rules).add(to: &subjectSettings)
+    let tasks = ServerTasks(ServerTaskContext(store: store, settings: subjectSettings, attachment: historyFile))
+    applier = CommandApplier(store: store, tasks: tasks, logger: Self.quiet, stop: { fatalError($0) }) { batch in
       oversight.ended(batch.destroyedSessions, at: clock.now)
       leaderTasks.applied(batch)
     }
@@ -179,7 +186,7 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
     receiver.tags["build"] = Release.build
     let members = MemberTable(datacenter: "dc1")
     members.put(receiver)
-    return HistoryTransfer(historyFile, members: members).toSend(request, content, to: id)
+    return AttachmentTransfer(historyFile, members: members).toSend(request, content, to: id)
   }
 
   func toStore(_ request: RaftRequest, _ content: (any SnapshotContent)?)
@@ -187,7 +194,7 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   {
     guard case .installSnapshot(let install) = request else { return (request, content) }
     if install.attachmentSize > 0 { attachedAt = install.lastLogIndex }
-    return HistoryTransfer(historyFile, members: MemberTable(datacenter: "dc1")).toStore(request, content)
+    return AttachmentTransfer(historyFile, members: MemberTable(datacenter: "dc1")).toStore(request, content)
   }
 
   func address(of server: ServerID) -> ServerAddress? { members?.server(id: server)?.rpcAddress }

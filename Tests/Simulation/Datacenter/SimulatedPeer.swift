@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import NIOEmbedded
+@testable import ProconsulPeering
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
@@ -8,7 +9,6 @@ import NIOEmbedded
 @testable import ProconsulSimulation
 @testable import ProconsulStore
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 
 /// Another cluster, which dials any server of the simulated datacenter. Both export all their services, and keep changing them.
 final class SimulatedPeer: SimulatedClient {

@@ -4,7 +4,6 @@ import Model
 @testable import ProconsulGossip
 @testable import ProconsulKernel
 @testable import ProconsulServer
-@testable import ProconsulSubjects
 
 /// The network of a simulated pool.
 protocol GossipCarriage: AnyObject {

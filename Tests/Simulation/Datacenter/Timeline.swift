@@ -1,8 +1,9 @@
+import Synchronization
+
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The committed state at every index, in a run without restores.
 final class Timeline {

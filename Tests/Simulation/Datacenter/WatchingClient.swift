@@ -1,8 +1,8 @@
 import Model
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Watches a key with blocking queries, each at a different server, like programs that use any agent.
 final class WatchingClient: SimulatedClient {

@@ -1,4 +1,5 @@
 import Basics
+import Synchronization
 
 @testable import ProconsulRaft
 

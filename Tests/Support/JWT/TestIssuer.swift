@@ -1,6 +1,6 @@
-import Crypto
-import CryptoExtras
-import Model
+package import Crypto
+package import CryptoExtras
+package import Model
 import ProconsulJWT
 
 /// An issuer of tokens with a key of every type.

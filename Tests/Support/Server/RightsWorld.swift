@@ -1,12 +1,14 @@
 import Foundation
 import Model
 import NIOCore
+@testable import ProconsulACL
 import ProconsulAuthorization
+@testable import ProconsulBaseSubjects
+@testable import ProconsulFederation
 
 @testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// What an operator would do to make tokens and something to see: everything is called `secret`.
 struct RightsWorld {

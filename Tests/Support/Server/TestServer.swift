@@ -2,6 +2,9 @@ import Logging
 import Model
 import NIOCore
 import NIOPosix
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
+@testable import ProconsulCA
 import ProconsulGRPC
 import ProconsulRaft
 import ProconsulSubjectTestSupport
@@ -11,7 +14,6 @@ import TransportSecurity
 @testable import ProconsulRPC
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// A server with its port, as an agent would run it.

@@ -1,6 +1,8 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
+package import Model
+@testable package import ProconsulACL
+@testable import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulStore
 
 @testable import ProconsulSubjects
 

@@ -2,12 +2,13 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
+@testable import ProconsulBaseSubjects
 import ProconsulGRPC
+@testable import ProconsulPeering
 import ProconsulRaft
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A leader with its state and its peering task, on simulated time. Everything runs on the test's thread.
 final class PeeredCluster: PeerTransport, @unchecked Sendable {

@@ -1,8 +1,9 @@
 import Model
+@testable import ProconsulBaseSubjects
+@testable import ProconsulPeering
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 extension Command {
   /// Stores a peering whose secrets have been exchanged. The acceptor's id is "accepted".

@@ -1,5 +1,5 @@
-import ProconsulKernel
-import ProconsulStore
+package import ProconsulKernel
+package import ProconsulStore
 import ProconsulSubjects
 
 // Snapshots with all subjects.

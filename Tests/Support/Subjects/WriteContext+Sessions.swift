@@ -1,18 +1,18 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
-import ProconsulSubjects
+package import Model
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulStore
 
 extension WriteContext {
   /// A context without a leader's tasks.
   package init(
     state: StateSnapshot, datacenter: String, sessionTTLMinimum: GoDuration,
-    isLockDelayed: @escaping @Sendable (String) -> Bool, renewSession: @escaping @Sendable (Row<Session>) -> Bool
+    renewSession: @escaping @Sendable (Row<Session>) -> Bool
   ) {
     var components = Components()
     components[SessionSettings.self] = SessionSettings(minimumTTL: sessionTTLMinimum)
     components[(any SessionRenewing).self] = Renewal(renew: renewSession)
-    self.init(state: state, datacenter: datacenter, components: components, isLockDelayed: isLockDelayed)
+    self.init(state: state, datacenter: datacenter, components: components)
   }
 }
 

@@ -2,10 +2,11 @@ import Dispatch
 import Glibc
 import Model
 import ProconsulAgent
-import ProconsulAuthentication
 import Testing
 
+@testable import ProconsulAWS
 @testable import ProconsulCLI
+@testable import ProconsulOutbound
 
 @Suite struct LoginTests {
   /// What a browser gets for a request to the listener.

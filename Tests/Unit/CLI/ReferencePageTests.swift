@@ -8,12 +8,8 @@ import Testing
   private let markdown = CommandReference(tree: .root).markdown
 
   @Test func pageMatchesTheCommandTables() throws {
-    let page = Repository.file("docs/reference/commands.md")
-    if ProcessInfo.processInfo.environment["WRITE_DOCS"] != nil {
-      try Data(markdown.utf8).write(to: page)
-    }
-    let written = try String(decoding: Data(contentsOf: page), as: UTF8.self)
-    #expect(written == markdown, "docs/reference/commands.md is out of date: run `make docs`")
+    let isCurrent = try Repository.isCurrent("docs/reference/commands.md", markdown)
+    #expect(isCurrent, "docs/reference/commands.md is out of date: run `make docs`")
   }
 
   @Test func everyFlagIsInTheSectionOfItsCommand() throws {

@@ -6,7 +6,6 @@ import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Servers that answer when the test says so.
 private final class ScriptedServers: Sendable {

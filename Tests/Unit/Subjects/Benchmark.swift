@@ -4,9 +4,9 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Figures rather than assertions; runs only when `STATE_BENCHMARK` is set.
 @Suite(.enabled(if: getenv("STATE_BENCHMARK") != nil, "prints figures; set STATE_BENCHMARK"), .serialized)
@@ -99,7 +99,7 @@ struct Benchmark {
     let bytes = (resident() - before) / count
     let get = seconds { for number in 0..<count { _ = catalog.state.kvEntry("bench/key/\(number)") } }
     let idle = resident()
-    var watches: [Watch] = []
+    var watches: [StateWatch] = []
     for number in 0..<5000 {
       let point = number % 2 == 0 ? WatchPoint.key("watched") : .keyPrefix("watched/")
       if let watch = catalog.store.register([point], seen: catalog.state, { _ in }) { watches.append(watch) }

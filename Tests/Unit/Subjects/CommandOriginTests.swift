@@ -2,9 +2,10 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// What servers of Consul do when they apply a command. The values are those of Consul 1.8.7.
 @Suite struct CommandOriginTests {

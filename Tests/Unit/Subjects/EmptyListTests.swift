@@ -1,9 +1,10 @@
 import Model
 import Testing
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Consul's agents show lists as they get them. What travels as nil is `null` there.

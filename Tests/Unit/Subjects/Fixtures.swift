@@ -1,9 +1,9 @@
 import Model
 import ProconsulSubjectTestSupport
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A store with short ways to write commands: each takes the next log index.
 final class Catalog {

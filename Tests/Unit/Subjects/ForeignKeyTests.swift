@@ -2,9 +2,9 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Keys, names and tags of Latin-1 clients and old snapshots.
 @Suite struct ForeignKeyTests {

@@ -2,9 +2,9 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Which rows of the index table each write raises, and which index each answer has.
 @Suite struct IndexRuleTests {

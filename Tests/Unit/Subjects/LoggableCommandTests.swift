@@ -4,7 +4,6 @@ import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The wall before the log.
 @Suite struct LoggableCommandTests {

@@ -3,7 +3,6 @@ import Model
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Archives of older releases. The bytes are those of Consul 1.8.7: records of an archive and a command of a log, each with its
 /// type.

@@ -4,9 +4,10 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulCA
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Snapshots that Consul wrote, with its answers to queries of the same state. They lie beside the project.

@@ -3,9 +3,9 @@ import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 private final class Wakes: Sendable {
   private let counts = Mutex((normal: 0, restored: 0))

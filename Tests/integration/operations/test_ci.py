@@ -35,7 +35,7 @@ def test_an_edit_selects_the_tests_that_depend_on_it(script, file, expected):
     modules = {"Store": ("Sources/Store", []), "Server": ("Sources/Server", ["Store"]), "Agent": ("Sources/Agent/Main", ["Server"]),
                "StoreTests": ("Tests/Store", ["Store"]), "ServerTests": ("Tests/Server", ["Server"]),
                "ProconsulAgentTests": ("Tests/Agent", ["Agent"])}
-    package = {name: script("manifest").Target(path, name.endswith("Tests"), False, set(imports)) for name, (path, imports) in modules.items()}
+    package = {name: script("manifest").Target(path, name.endswith("Tests"), False, set(imports), []) for name, (path, imports) in modules.items()}
     assert script("check").affected_tests([file], package) == expected
 
 
@@ -50,3 +50,20 @@ def test_an_edit_selects_the_tests_that_depend_on_it(script, file, expected):
 ])
 def test_the_linter_refuses_tests_without_a_seed_or_a_result(script, text, is_refused):
     assert bool(list(script("check_tests").problems(text))) == is_refused
+
+
+LONG = "word " * 23 + "end"
+
+
+@pytest.mark.parametrize(("text", "expected"), [
+    ("Short lines\nstay apart.", None),
+    (f"{LONG} goes on\nhere.", f"{LONG}\ngoes on here."),
+    (f"- a\n- {LONG} goes on\n- c", f"- a\n- {LONG}\n  goes on\n- c"),
+    (f"{LONG} `a b`", f"{LONG}\n`a b`"),
+    (f"{LONG}ed - 1", f"{LONG[:-4]}\nended - 1"),
+    (f"| {LONG} | {LONG} |", None),
+    (f"Run:\n\n    {LONG} {LONG}", None),
+    (f"```\n{LONG} {LONG}\n```", None),
+])
+def test_only_prose_is_wrapped_and_it_keeps_its_meaning(script, text, expected):
+    assert script("wrap_prose").wrapped(text) == (expected or text)

@@ -5,7 +5,7 @@ import NIOHTTP1
 
 /// Runs a program in a container through the Docker Engine API. Its exit code determines the status.
 struct DockerProbe: Probe {
-  private static let replyLimit = 64 << 10
+  private static let replyMax = 64 << 10
 
   let container: String
   let arguments: [String]
@@ -29,8 +29,7 @@ struct DockerProbe: Probe {
       "AttachStdin": false, "AttachStdout": true, "AttachStderr": true, "Tty": false,
       "Cmd": .array(arguments.map { .string($0) }),
     ]
-    send(attempt, "POST", "/containers/\(PercentEncoding.encode(container.utf8))/exec", payload, limit: Self.replyLimit)
-    {
+    send(attempt, "POST", "/containers/\(PercentEncoding.encode(container.utf8))/exec", payload, limit: Self.replyMax) {
       reply in
       let answer = try? Dynamic(json: reply.body.bytes)
       guard reply.status == 201, let execution = answer?["Id"]?.string, !execution.isEmpty else {
@@ -56,7 +55,7 @@ struct DockerProbe: Probe {
 
   /// … and reads the exit code.
   private func inspect(_ attempt: Attempt, _ execution: String, _ output: TailBuffer) {
-    send(attempt, "GET", "/exec/\(PercentEncoding.encode(execution.utf8))/json", nil, limit: Self.replyLimit) { reply in
+    send(attempt, "GET", "/exec/\(PercentEncoding.encode(execution.utf8))/json", nil, limit: Self.replyMax) { reply in
       let answer = try? Dynamic(json: reply.body.bytes)
       guard reply.status == 200, let code = answer?["ExitCode"]?.int else {
         return refused("inspect exec in container \(container)", reply, answer)

@@ -98,7 +98,7 @@ private final class GRPCHealthHandler: ChannelInboundHandler, ExchangeHandler {
   typealias InboundIn = HTTP2Frame
   typealias OutboundOut = HTTP2Frame
   /// The limit of a response, which is a few bytes long.
-  static let messageLimit = 64 << 10
+  static let messageMax = 64 << 10
 
   private let call: GRPCHealthCall
   private let answered: EventLoopPromise<GRPCHealthResult>
@@ -126,7 +126,7 @@ private final class GRPCHealthHandler: ChannelInboundHandler, ExchangeHandler {
       if headers.endStream { answered.succeed(reply.answer) }
     case .data(let data):
       if case .byteBuffer(let buffer) = data.data { reply.message += buffer.readableBytesView }
-      if reply.message.count > Self.messageLimit {
+      if reply.message.count > Self.messageMax {
         answered.succeed(.failed(code: .resourceExhausted, message: "received message larger than max"))
       } else if data.endStream {
         answered.succeed(reply.answer)

@@ -4,7 +4,7 @@ import NIOHTTP1
 
 /// Sends an HTTP request. The status code of the response determines the status.
 struct HTTPProbe: Probe {
-  static let redirectLimit = 10
+  static let redirectMax = 10
   static let userAgent = "Consul Health Check"
 
   /// As configured.
@@ -56,8 +56,8 @@ struct HTTPProbe: Probe {
       guard followsRedirects, let next = redirect(request, reply) else {
         return exchange.attempt.finish(evaluate(reply))
       }
-      guard hop + 1 < Self.redirectLimit else {
-        return exchange.attempt.finish(failure("stopped after \(Self.redirectLimit) redirects", next.location))
+      guard hop + 1 < Self.redirectMax else {
+        return exchange.attempt.finish(failure("stopped after \(Self.redirectMax) redirects", next.location))
       }
       do {
         let request = try next.request.get()

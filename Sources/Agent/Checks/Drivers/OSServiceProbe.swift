@@ -1,17 +1,13 @@
-import Glibc
 import Model
 import NIOCore
 
 /// Asks systemd for the state of a service on the host.
 struct OSServiceProbe: Probe {
-  private static let outputLimit = 4096
+  private static let outputMax = 4096
 
   /// The unit; `.service` is optional.
   let service: String
   let timeout: GoDuration
-
-  /// Whether systemd manages this host: only then does this directory exist (`sd_booted(3)`).
-  static var isSupported: Bool { access("/run/systemd/system", F_OK) == 0 }
 
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let script = ScriptRun()
@@ -21,7 +17,7 @@ struct OSServiceProbe: Probe {
     let timeoutMessage = "Timed out (\(timeout)) asking systemd for service \"\(service)\""
     attempt.limit({ ProbeResult(status: .warning, output: timeoutMessage) }, after: { script.kill() })
     let arguments = ["systemctl", "show", "--no-pager", "--property=LoadState,ActiveState,SubState", "--", service]
-    script.start(arguments, outputLimit: Self.outputLimit) { outcome in
+    script.start(arguments, outputLimit: Self.outputMax) { outcome in
       attempt.finish(UnitState.evaluate(service: service, outcome))
     }
     return RunningScript(attempt: attempt, script: script)

@@ -1,8 +1,8 @@
 import Basics
-import Glibc
-import Model
+package import Model
 import NIOCore
 import NIOPosix
+import ProconsulSystem
 
 /// Creates a check that pings a host, and is critical after three pings in a row without a reply.
 ///
@@ -11,10 +11,10 @@ package func makePingCheck(
   id: String, host: String, interval: GoDuration, initial: CheckStatus, observer: any CheckObserver,
   environment: CheckEnvironment
 ) throws(CheckError) -> any RunningCheck {
-  guard let descriptor = try? PingProbe.openSocket(isIPv4: true) else {
+  guard let socket = try? Socket.forPings(isIPv4: true) else {
     throw .invalid("the agent may not send pings; add its group to net.ipv4.ping_group_range, or give it CAP_NET_RAW")
   }
-  close(descriptor)
+  socket.close()
   var definition = CheckType()
   definition.interval = interval
   definition.failuresBeforeWarning = 3
@@ -52,28 +52,22 @@ private struct PingProbe: Probe {
 
   private func result(of error: (any Error)?) -> ProbeResult {
     guard let error else { return .passing("ping \(host): reply received") }
-    let reason = (error as? IOError).map { errnoText($0.errnoCode) } ?? (error as? NetworkFailure)?.text
+    let reason =
+      (error as? IOError).map { errnoText($0.errnoCode) } ?? (error as? SystemError)?.reason
+      ?? (error as? NetworkFailure)?.text
     return .critical("ping \(host): \(reason ?? "\(error)")")
   }
 
   /// Connected, so that it receives only the packets of this host.
   private static func connectedSocket(to address: SocketAddress) throws -> Int32 {
-    let descriptor = try openSocket(isIPv4: address.protocol == .inet)
-    if address.withSockAddr({ connect(descriptor, $0, socklen_t($1)) }) == 0 { return descriptor }
-    let error = IOError(errnoCode: errno, reason: "connect")
-    close(descriptor)
-    throw error
-  }
-
-  /// An unprivileged socket for pings, or else a raw one.
-  static func openSocket(isIPv4: Bool) throws -> Int32 {
-    for type in [SOCK_DGRAM, SOCK_RAW] {
-      let descriptor = socket(
-        isIPv4 ? AF_INET : AF_INET6, Int32(type.rawValue | SOCK_CLOEXEC.rawValue),
-        Int32(isIPv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6))
-      if descriptor >= 0 { return descriptor }
+    let socket = try Socket.forPings(isIPv4: address.protocol == .inet)
+    do {
+      try socket.connect(to: address)
+      return socket.descriptor
+    } catch {
+      socket.close()
+      throw error
     }
-    throw IOError(errnoCode: errno, reason: "socket")
   }
 }
 

@@ -1,8 +1,9 @@
 import Basics
-import Glibc
 import ProconsulProcesses
+import ProconsulSystem
 import Subprocess
 import Synchronization
+import SystemPackage
 
 /// How a program ended.
 enum ScriptOutcome: Sendable {
@@ -82,20 +83,19 @@ final class ScriptRun: Sendable {
   /// Resolves a program: a name with a slash as it is, any other in the directories of `PATH`.
   static func locate(_ name: String) throws(NotFound) -> String {
     if name.contains("/") {
-      guard access(name, X_OK) == 0 else { throw NotFound(reason: "fork/exec \(name): \(errnoText(errno))") }
-      guard isFile(name) else { throw NotFound(reason: "fork/exec \(name): \(errnoText(EACCES))") }
+      do { try FileSystem.require(.execute, to: name) } catch {
+        throw NotFound(reason: "fork/exec \(name): \(error.reason)")
+      }
+      guard FileSystem.kind(of: name) == .regular else {
+        throw NotFound(reason: "fork/exec \(name): permission denied")
+      }
       return name
     }
-    let folders = getenv("PATH").map { String(cString: $0) } ?? "/usr/local/bin:/usr/bin:/bin"
+    let folders = CurrentProcess.variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin"
     for folder in folders.split(separator: ":") where !name.isEmpty && folder.hasPrefix("/") {
       let path = "\(folder)/\(name)"
-      if access(path, X_OK) == 0, isFile(path) { return path }
+      if FileSystem.isExecutable(path), FileSystem.kind(of: path) == .regular { return path }
     }
     throw NotFound(reason: "exec: \"\(name)\": executable file not found in $PATH")
-  }
-
-  private static func isFile(_ path: String) -> Bool {
-    var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
   }
 }

@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -72,7 +71,7 @@ struct Dialer: Sendable {
     } catch {
       throw NetworkFailure("tls: \"\(expected)\" is not a server name", .handshake)
     }
-    let failure = HandshakeFailure(expected: expected, now: time(nil))
+    let failure = HandshakeFailure(expected: expected, now: Int(WallClock.seconds))
     return [tls, HandshakeGate(tls, failure, verifies: !options.skipsVerification, channel.eventLoop)]
   }
 }

@@ -26,7 +26,7 @@ struct HTTPReply: Sendable {
 /// One request and its response over a new connection, which also checks that the server accepts connections.
 struct HTTPExchange: Sendable {
   /// Limit of a response in bytes; the rest is cut off.
-  static let bodyLimit = 16 << 20
+  static let bodyMax = 16 << 20
 
   let dialer: Dialer
   let attempt: Attempt
@@ -46,7 +46,7 @@ struct HTTPExchange: Sendable {
       let pipeline = channel.pipeline.syncOperations
       try pipeline.addHTTPClientHandlers(leftOverBytesStrategy: .dropBytes)
       if request.headers.first(name: "Accept-Encoding") == "gzip" {
-        try pipeline.addHandler(NIOHTTPResponseDecompressor(limit: .size(Self.bodyLimit)))
+        try pipeline.addHandler(NIOHTTPResponseDecompressor(limit: .size(Self.bodyMax)))
       }
       try pipeline.addHandler(HTTPReplyReader(self, channel.eventLoop))
     }.flatMap { channel in
@@ -111,7 +111,7 @@ private final class HTTPReplyReader: ChannelInboundHandler, ExchangeHandler {
           body: TailBuffer(limit: exchange.outputLimit),
           frames: exchange.isDockerStream && isSuccess ? DockerStream() : nil))
     case .body(let buffer):
-      if exchange.progress.append(buffer.readableBytesView) > HTTPExchange.bodyLimit { end(.endOfStream) }
+      if exchange.progress.append(buffer.readableBytesView) > HTTPExchange.bodyMax { end(.endOfStream) }
     case .end: end(.endOfStream)
     }
   }

@@ -1,7 +1,7 @@
 import Basics
-import Glibc
 import NIOCore
 import NIOPosix
+import ProconsulSystem
 
 /// A network error, worded like the output of Consul's checks.
 struct NetworkFailure: Error, Sendable, Equatable {

@@ -1,5 +1,5 @@
-import Model
-import ProconsulOutbound
+package import Model
+package import ProconsulOutbound
 
 /// Everything that providers need from the machine and the network. Calls end when their task is cancelled.
 package protocol DiscoveryHost: Sendable {

@@ -1,6 +1,5 @@
 import Basics
 import Model
-import ProconsulAuthentication
 import ProconsulOutbound
 import Synchronization
 
@@ -8,9 +7,9 @@ import Synchronization
 /// may repeat what was sent.
 final class Lookup: Sendable {
   /// Of one list.
-  static let pageLimit = 1000
+  static let pageMax = 1000
   /// Of one page, in bytes.
-  static let pageSizeLimit = 16 << 20
+  static let pageSizeMax = 16 << 20
 
   let host: any DiscoveryHost
   private let secrets: Mutex<Set<String>>
@@ -58,7 +57,7 @@ final class Lookup: Sendable {
   /// The body of a successful response of an API.
   func body(of request: OutboundRequest) async throws -> [UInt8] {
     var request = request
-    request.answerLimit = Self.pageSizeLimit
+    request.answerLimit = Self.pageSizeMax
     request.timeout = .seconds(30)
     // The POST requests of a query only read, or ask for a token.
     request.retry = RetryRule()
@@ -122,7 +121,7 @@ final class Lookup: Sendable {
   func pages<Item>(_ page: (_ cursor: String?) async throws -> (items: [Item], next: String?)) async throws -> [Item] {
     var all: [Item] = []
     var cursor: String?
-    for _ in 0..<Self.pageLimit {
+    for _ in 0..<Self.pageMax {
       let (items, next) = try await page(cursor)
       all += items
       guard all.count <= 100_000 else { break }
@@ -130,6 +129,6 @@ final class Lookup: Sendable {
       guard next != cursor else { throw DiscoveryError("the API names a page as its own successor") }
       cursor = next
     }
-    throw DiscoveryError("the list has more than \(Self.pageLimit) pages or 100000 items: narrow the query")
+    throw DiscoveryError("the list has more than \(Self.pageMax) pages or 100000 items: narrow the query")
   }
 }

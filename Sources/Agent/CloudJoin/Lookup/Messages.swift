@@ -1,7 +1,7 @@
 import Basics
 import Model
-import ProconsulAuthentication
 import ProconsulOutbound
+import ProconsulXML
 
 /// The names and values of a query string or form. Those without a value are left out.
 typealias Parameters = [(String, String?)]

@@ -3,11 +3,11 @@ import Model
 /// A valid `provider=…` or `exec=…` entry.
 package struct DiscoveryQuery: Sendable, CustomStringConvertible {
   /// In bytes.
-  static let sizeLimit = 16 << 10
+  static let sizeMax = 16 << 10
   /// One agent that answers is enough to join, and each address costs a connection.
-  static let addressLimit = 1000
+  static let addressMax = 1000
   /// The length of an error in bytes, with room for 1 KiB of a program's standard error.
-  private static let errorLimit = 1280
+  private static let errorMax = 1280
 
   /// The query without its secrets.
   package let description: String
@@ -17,8 +17,8 @@ package struct DiscoveryQuery: Sendable, CustomStringConvertible {
   private let secrets: [Secret]
 
   package init(_ text: String) throws(DiscoveryError) {
-    guard text.utf8.count <= Self.sizeLimit else {
-      throw DiscoveryError("the query is longer than \(Self.sizeLimit) bytes: shorten it")
+    guard text.utf8.count <= Self.sizeMax else {
+      throw DiscoveryError("the query is longer than \(Self.sizeMax) bytes: shorten it")
     }
     if let command = ProgramProvider.command(in: text) {
       let program = try ProgramProvider(command)
@@ -60,10 +60,10 @@ package struct DiscoveryQuery: Sendable, CustomStringConvertible {
     let lookup = Lookup(host, secrets: secrets)
     do {
       var seen: Set<String> = []
-      return Array(try await provider.addresses(lookup).filter { seen.insert($0).inserted }.prefix(Self.addressLimit))
+      return Array(try await provider.addresses(lookup).filter { seen.insert($0).inserted }.prefix(Self.addressMax))
     } catch {
       // Secrets first, so that none is cut in half.
-      throw DiscoveryError(lookup.hidingSecrets(in: "\(error)").shortened(to: Self.errorLimit).printable())
+      throw DiscoveryError(lookup.hidingSecrets(in: "\(error)").shortened(to: Self.errorMax).printable())
     }
   }
 }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The address of a listener or peer: an IP address with a port, or a Unix socket.
 package enum ListenAddress: Sendable, Hashable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Finds checks that are valid, but can never pass because of how their address is written.
 package enum CheckAddresses {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A service defined in a configuration file.
 extension ServiceDefinition {

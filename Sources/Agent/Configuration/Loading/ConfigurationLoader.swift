@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A configuration and its warnings.
 package struct LoadedConfiguration: Sendable, Equatable {

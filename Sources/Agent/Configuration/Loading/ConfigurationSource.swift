@@ -1,5 +1,5 @@
 import Model
-import ProconsulHCL
+package import ProconsulHCL
 
 /// The format of a configuration text.
 package enum ConfigurationFormat: String, Sendable, CaseIterable {

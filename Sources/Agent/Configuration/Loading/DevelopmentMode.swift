@@ -1,3 +1,5 @@
+import Model
+
 /// The settings of `-dev`, applied before all files and flags.
 enum DevelopmentMode {
   static let values: SettingValues = {

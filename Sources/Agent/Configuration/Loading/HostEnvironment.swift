@@ -1,7 +1,7 @@
 import Basics
-import Glibc
 import ProconsulFiles
 import ProconsulHCL
+import ProconsulSystem
 
 /// The host's name, interfaces, files and environment variables, which a configuration may depend on. Tests provide their own.
 package struct HostEnvironment: Sendable {
@@ -33,34 +33,20 @@ package struct HostEnvironment: Sendable {
 
   /// The machine that the process runs on.
   package static let thisHost = HostEnvironment(
-    hostName: FileSystem.hostName, interfaces: NetworkInterface.ofThisHost, kind: FileSystem.kind,
-    list: FileSystem.list, read: FileSystem.read,
-    variable: { name in getenv(name).map { String(cString: $0) } })
+    hostName: { HostMachine.name ?? "" }, interfaces: NetworkInterface.ofThisHost, kind: HostFiles.kind,
+    list: HostFiles.list, read: HostFiles.read,
+    variable: { CurrentProcess.variable($0) })
 }
 
-/// The system calls for loading a configuration.
-private enum FileSystem {
-  @Sendable static func hostName() -> String {
-    var buffer = [CChar](repeating: 0, count: 256)
-    guard gethostname(&buffer, buffer.count - 1) == 0 else { return "" }
-    return text(buffer)
-  }
-
+/// The files of this host, as the loader needs them.
+private enum HostFiles {
   @Sendable static func kind(_ path: String) -> HostEnvironment.PathKind {
-    var status = stat()
-    guard stat(path, &status) == 0 else { return .missing }
-    return status.st_mode & S_IFMT == S_IFDIR ? .directory : .file
+    guard let kind = FileSystem.kind(of: path) else { return .missing }
+    return kind == .directory ? .directory : .file
   }
 
   @Sendable static func list(_ path: String) throws(ConfigurationError) -> [String] {
-    guard let directory = opendir(path) else { throw failure("open", path) }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-      if name != ".", name != ".." { names.append(name) }
-    }
-    return names
+    do { return try FileSystem.names(in: path) } catch { throw .cannotRead(path: path, reason: error.description) }
   }
 
   @Sendable static func read(_ path: String) throws(ConfigurationError) -> [UInt8] {
@@ -70,14 +56,5 @@ private enum FileSystem {
       let reason = error.isTooLarge ? "it is larger than \(HCL.Limits().size) bytes" : error.description
       throw .cannotRead(path: path, reason: reason)
     }
-  }
-
-  private static func failure(_ call: String, _ path: String) -> ConfigurationError {
-    let message = errnoText(errno)
-    return .cannotRead(path: path, reason: "\(call) \(path): \(message)")
-  }
-
-  private static func text(_ buffer: [CChar]) -> String {
-    String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 }

@@ -75,7 +75,8 @@ extension RuntimeConfiguration {
       raft.snapshotThreshold = new.raft.snapshotThreshold
       raft.snapshotInterval = new.raft.snapshotInterval
       raft.trailingLogs = new.raft.trailingLogs
-    case .keyHistory: keyHistory = new.keyHistory
+    // They are read from `settings`.
+    case .subjects: break
     case .configEntries: configEntriesToBootstrap = new.configEntriesToBootstrap
     case .definitions:
       services = new.services

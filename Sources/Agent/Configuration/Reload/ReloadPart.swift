@@ -26,8 +26,8 @@ package enum ReloadPart: String, Sendable, CaseIterable {
   case proxies
   /// Raft snapshots and log truncation.
   case snapshots
-  /// How long a server keeps the changes of keys.
-  case keyHistory
+  /// The options that subjects declare.
+  case subjects
   case configEntries
   /// Services and checks.
   case definitions

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulCloudJoin
 
 // The configuration as `GET /v1/agent/self` shows it (`DebugConfig`).

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The options of another agent, recovered from `DebugConfig` in its `GET /v1/agent/self`, and what this program makes of
 /// them. Secrets are hidden there and some options are missing, so `consul validate` on the files can find more.

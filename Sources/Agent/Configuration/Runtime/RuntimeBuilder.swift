@@ -53,7 +53,7 @@ struct RuntimeBuilder {
       raft: .init(&reader),
       autopilot: .init(&reader), performance: .init(&reader), dns: .init(&reader), http: .init(&reader),
       ui: .init(reader), limits: .init(&reader), checkSettings: .init(&reader), externalChecks: .init(&reader),
-      keyHistory: RuntimeConfiguration.HistoryRule.all(&reader), acl: .init(&reader), tls: tls,
+      acl: .init(&reader), tls: tls,
       autoEncrypt: .init(&reader), autoConfig: .init(&reader, host), connect: .init(reader), logging: .init(&reader),
       telemetry: telemetry, tracing: .init(&reader), audit: .init(&reader), cache: .init(reader), cloud: .init(reader),
       services: services, checks: checks,
@@ -64,6 +64,7 @@ struct RuntimeBuilder {
     if configuration.autoConfig.enabled || configuration.autoConfig.authorizer.enabled {
       configuration.connect.enabled = true
     }
+    reader.subjectSettings()
     configuration.requireDurations(&reader)
     guard reader.problems.isEmpty else { throw .invalidValues(reader.problems) }
     warnings += try Validation.check(configuration, host: host)

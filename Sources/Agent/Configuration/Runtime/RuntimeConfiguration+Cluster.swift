@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 // How the agent joins the cluster and stays in it.
 extension RuntimeConfiguration {

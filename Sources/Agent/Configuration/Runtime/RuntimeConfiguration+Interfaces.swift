@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 // The client interfaces of the agent: DNS, HTTP, the web UI, and their limits.
 extension RuntimeConfiguration {

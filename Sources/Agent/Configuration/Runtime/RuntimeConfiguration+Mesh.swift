@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulMeshRules
 
 // Values derived from the service mesh options.

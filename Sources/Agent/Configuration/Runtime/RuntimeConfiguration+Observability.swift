@@ -1,6 +1,6 @@
 import Basics
-import Model
-import ProconsulTelemetry
+package import Model
+package import ProconsulTelemetry
 
 // Logs, metrics, traces and audit.
 extension RuntimeConfiguration {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 // ACLs, automatic certificates and configuration, and the service mesh.
 extension RuntimeConfiguration {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The effective configuration of an agent: all sources merged with defaults, typed and validated.
 package struct RuntimeConfiguration: Sendable, Equatable {
@@ -74,7 +74,6 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var checkSettings: Checks
   package var externalChecks: ExternalChecks
   /// The first rule is for all keys.
-  package var keyHistory: [HistoryRule]
   package var acl: ACL
   package var tls: TLS
   package var autoEncrypt: AutoEncrypt

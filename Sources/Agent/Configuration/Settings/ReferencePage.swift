@@ -2,20 +2,22 @@ import Model
 
 /// The reference page of all options, generated from the option table, so that it matches the program.
 package enum ReferencePage {
-  private static let sections: [(title: String, settings: [Setting])] = [
-    ("General", SettingTable.general), ("Addresses", SettingTable.addresses), ("Ports", SettingTable.ports),
-    ("Cluster", SettingTable.cluster), ("Node", SettingTable.node), ("Logging", SettingTable.logging),
-    ("Checks", SettingTable.checks), ("Limits", SettingTable.limits), ("Performance", SettingTable.performance),
-    ("DNS", SettingTable.dns), ("HTTP API", SettingTable.http), ("Web UI", SettingTable.userInterface),
-    ("Access control", SettingTable.accessControl), ("Gossip encryption", SettingTable.encryption),
-    ("TLS", SettingTable.tls), ("Automatic TLS and configuration", SettingTable.automaticTLS),
-    ("Service mesh", SettingTable.mesh), ("Raft", SettingTable.raft), ("History of keys", SettingTable.keyHistory),
-    ("Gossip", SettingTable.gossip),
-    ("Telemetry", SettingTable.telemetry), ("Traces and audit log", SettingTable.tracingAndAudit),
-    ("Services, checks and watches", SettingTable.definitions),
-    ("Unsupported features", SettingTable.enterprise),
-    ("Development and tests", SettingTable.development),
-  ]
+  private static let sections: [(title: String, settings: [Setting])] =
+    [
+      ("General", SettingTable.general), ("Addresses", SettingTable.addresses), ("Ports", SettingTable.ports),
+      ("Cluster", SettingTable.cluster), ("Node", SettingTable.node), ("Logging", SettingTable.logging),
+      ("Checks", SettingTable.checks), ("Limits", SettingTable.limits), ("Performance", SettingTable.performance),
+      ("DNS", SettingTable.dns), ("HTTP API", SettingTable.http), ("Web UI", SettingTable.userInterface),
+      ("Access control", SettingTable.accessControl), ("Gossip encryption", SettingTable.encryption),
+      ("TLS", SettingTable.tls), ("Automatic TLS and configuration", SettingTable.automaticTLS),
+      ("Service mesh", SettingTable.mesh), ("Raft", SettingTable.raft),
+    ] + SettingTable.subjects + [
+      ("Gossip", SettingTable.gossip),
+      ("Telemetry", SettingTable.telemetry), ("Traces and audit log", SettingTable.tracingAndAudit),
+      ("Services, checks and watches", SettingTable.definitions),
+      ("Unsupported features", SettingTable.enterprise),
+      ("Development and tests", SettingTable.development),
+    ]
 
   /// The page in Markdown.
   package static var markdown: String {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// One option of the agent: its path in configuration files, type and meaning.
 ///

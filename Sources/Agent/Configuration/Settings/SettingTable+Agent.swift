@@ -1,3 +1,5 @@
+import Model
+
 // The agent itself: identity, files, addresses, ports, logging.
 extension SettingTable {
   static let general: [Setting] = [

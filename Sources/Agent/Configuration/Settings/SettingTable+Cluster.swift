@@ -1,3 +1,5 @@
+import Model
+
 // Service mesh, Raft, gossip, telemetry, and options of Consul Enterprise.
 extension SettingTable {
   static let mesh: [Setting] = [

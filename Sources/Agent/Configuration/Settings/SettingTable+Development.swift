@@ -1,3 +1,5 @@
+import Model
+
 // Options for development and tests, not for production. Consul's test harness writes some of them into the configuration of
 // every server that it starts.
 extension SettingTable {

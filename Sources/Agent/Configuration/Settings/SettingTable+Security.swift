@@ -1,3 +1,5 @@
+import Model
+
 // ACLs, gossip encryption, TLS, automatic certificates.
 extension SettingTable {
   static let accessControl: [Setting] = [

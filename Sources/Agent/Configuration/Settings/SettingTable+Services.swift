@@ -1,3 +1,5 @@
+import Model
+
 // Checks, limits, DNS, HTTP API and web UI.
 extension SettingTable {
   static let checks: [Setting] = [

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Option values by path: from one source, from the defaults, or from all sources merged.
 ///

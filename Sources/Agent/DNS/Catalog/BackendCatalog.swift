@@ -1,7 +1,7 @@
 import Model
-import NIOCore
-import ProconsulKernel
-import ProconsulSubjects
+package import NIOCore
+import ProconsulBaseSubjects
+package import ProconsulKernel
 import ProconsulTelemetry
 
 /// The catalog of the agent's servers: local state on a server, remote servers on a client agent.

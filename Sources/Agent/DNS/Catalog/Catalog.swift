@@ -1,6 +1,6 @@
-import Model
-import NIOCore
-import ProconsulSubjects
+package import Model
+package import NIOCore
+package import ProconsulBaseSubjects
 
 /// The data source of the resolver: the local state of a server, or the servers of a client agent.
 package protocol DNSCatalog: Sendable {

@@ -2,10 +2,10 @@
 /// messages, so that starting a message costs nothing.
 struct DNSCompressionTable {
   /// Pointers have 14 bits.
-  static let offsetLimit = 0x4000
+  static let offsetMax = 0x4000
   private static let slotCount = 2048
   /// Further suffixes are not stored: less compression, but short probe sequences.
-  private static let entryLimit = slotCount * 3 / 4
+  private static let entryMax = slotCount * 3 / 4
 
   private struct Slot {
     var hash: UInt32
@@ -27,7 +27,7 @@ struct DNSCompressionTable {
   }
 
   mutating func insert(hash: UInt32, offset: Int) {
-    guard offset < Self.offsetLimit, entryCount < Self.entryLimit else { return }
+    guard offset < Self.offsetMax, entryCount < Self.entryMax else { return }
     var index = Int(hash) % Self.slotCount
     while slots[index].generation == generation { index = (index + 1) % Self.slotCount }
     slots[index] = Slot(hash: hash, offset: UInt16(offset), generation: generation)

@@ -75,7 +75,7 @@ package struct DNSMessageReader {
           return DNSName(uncheckedWire: wire)
         }
         guard position + length < bytes.count else { throw .truncated(offset: start) }
-        guard wire.count + length + 2 <= DNSName.byteLimit else { throw .nameTooLong(offset: start) }
+        guard wire.count + length + 2 <= DNSName.byteMax else { throw .nameTooLong(offset: start) }
         wire.append(contentsOf: bytes[position...position + length])
         position += length + 1
       case 3:
@@ -102,7 +102,7 @@ package struct DNSMessageReader {
       case 0:
         position += length + 1
         guard position <= bytes.count else { throw .truncated(offset: start) }
-        guard position - start <= DNSName.byteLimit else { throw .nameTooLong(offset: start) }
+        guard position - start <= DNSName.byteMax else { throw .nameTooLong(offset: start) }
         if length == 0 {
           offset = position
           return

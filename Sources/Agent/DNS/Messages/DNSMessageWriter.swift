@@ -6,7 +6,7 @@
 /// Not copyable, because it owns memory; not a class, because that would add a runtime exclusivity check to every access.
 package struct DNSMessageWriter: ~Copyable {
   /// Maximum message size: that of the length field over TCP.
-  package static let byteLimit = 65_535
+  package static let byteMax = 65_535
 
   /// The section being written.
   package enum Section: Int, Sendable {
@@ -20,7 +20,7 @@ package struct DNSMessageWriter: ~Copyable {
   /// Whether names are compressed.
   package var compresses = true
   /// Maximum size of the message.
-  package private(set) var limit = byteLimit
+  package private(set) var limit = byteMax
 
   private let storage: UnsafeMutableRawBufferPointer
   /// Scratch buffer for a name before it is written: up to 255 bytes.
@@ -30,9 +30,9 @@ package struct DNSMessageWriter: ~Copyable {
   private var table = DNSCompressionTable()
 
   package init() {
-    storage = .allocate(byteCount: Self.byteLimit, alignment: 1)
-    composed = .allocate(capacity: DNSName.byteLimit + 1)
-    suffixes = .allocate(capacity: DNSName.byteLimit / 2 + 1)
+    storage = .allocate(byteCount: Self.byteMax, alignment: 1)
+    composed = .allocate(capacity: DNSName.byteMax + 1)
+    suffixes = .allocate(capacity: DNSName.byteMax / 2 + 1)
     storage.initializeMemory(as: UInt8.self, repeating: 0)
     composed.initialize(repeating: 0)
     suffixes.initialize(repeating: (0, 0))
@@ -49,8 +49,8 @@ package struct DNSMessageWriter: ~Copyable {
 
   /// Starts a new message.
   /// - Parameter limit: maximum size in bytes, at least that of the header.
-  package mutating func begin(id: UInt16, flags: DNSFlags, limit: Int = byteLimit) {
-    self.limit = min(max(limit, DNSHeader.byteCount), Self.byteLimit)
+  package mutating func begin(id: UInt16, flags: DNSFlags, limit: Int = byteMax) {
+    self.limit = min(max(limit, DNSHeader.byteCount), Self.byteMax)
     table.clear()
     put(id, at: 0)
     put(flags.rawValue, at: 2)
@@ -231,7 +231,7 @@ package struct DNSMessageWriter: ~Copyable {
       length += 1
     }
     composed[0] = UInt8(length - 1)
-    guard length + suffix.wire.count < DNSName.byteLimit else { return false }
+    guard length + suffix.wire.count < DNSName.byteMax else { return false }
     for byte in suffix.wire {
       composed[length] = byte
       length += 1
@@ -241,12 +241,12 @@ package struct DNSMessageWriter: ~Copyable {
 
   /// Assembles a name in `composed`; nil if it is invalid.
   private mutating func compose(_ text: UnsafeBufferPointer<UInt8>, suffix: DNSName) -> Int? {
-    guard !text.isEmpty, text.count + 1 + suffix.wire.count < DNSName.byteLimit else { return nil }
+    guard !text.isEmpty, text.count + 1 + suffix.wire.count < DNSName.byteMax else { return nil }
     var lengthIndex = 0
     var length = 1
     for byte in text {
       if byte == UInt8(ascii: ".") {
-        guard (1...DNSName.labelLimit).contains(length - lengthIndex - 1) else { return nil }
+        guard (1...DNSName.labelMax).contains(length - lengthIndex - 1) else { return nil }
         composed[lengthIndex] = UInt8(length - lengthIndex - 1)
         lengthIndex = length
       } else {
@@ -254,7 +254,7 @@ package struct DNSMessageWriter: ~Copyable {
       }
       length += 1
     }
-    guard (1...DNSName.labelLimit).contains(length - lengthIndex - 1) else { return nil }
+    guard (1...DNSName.labelMax).contains(length - lengthIndex - 1) else { return nil }
     composed[lengthIndex] = UInt8(length - lengthIndex - 1)
     for byte in suffix.wire {
       composed[length] = byte

@@ -2,9 +2,9 @@
 /// ``isEqual(to:)`` is not (RFC 4343).
 package struct DNSName: Hashable, Sendable {
   /// Maximum length of a label in bytes (RFC 1035, section 2.3.4).
-  package static let labelLimit = 63
+  package static let labelMax = 63
   /// Maximum length of a name in bytes, including length bytes and the final zero.
-  package static let byteLimit = 255
+  package static let byteMax = 255
   package static let root = DNSName(uncheckedWire: [])
 
   /// Length-prefixed labels without the final zero byte.
@@ -34,7 +34,7 @@ package struct DNSName: Hashable, Sendable {
   /// - Returns: nil if the label is empty, or label or name are too long.
   package func prefixed(by label: some Collection<UInt8>) -> DNSName? {
     let length = label.count
-    guard (1...Self.labelLimit).contains(length), wire.count + length + 2 <= Self.byteLimit else { return nil }
+    guard (1...Self.labelMax).contains(length), wire.count + length + 2 <= Self.byteMax else { return nil }
     var bytes: [UInt8] = []
     bytes.reserveCapacity(wire.count + length + 1)
     bytes.append(UInt8(length))
@@ -46,7 +46,7 @@ package struct DNSName: Hashable, Sendable {
   /// Prepends the labels of another name.
   /// - Returns: nil if the result is too long.
   package func prefixed(by name: DNSName) -> DNSName? {
-    guard wire.count + name.wire.count + 1 <= Self.byteLimit else { return nil }
+    guard wire.count + name.wire.count + 1 <= Self.byteMax else { return nil }
     return DNSName(uncheckedWire: name.wire + wire)
   }
 
@@ -101,7 +101,7 @@ extension DNSName: CustomStringConvertible {
       switch byte {
       case UInt8(ascii: "."):
         let length = wire.count - lengthIndex - 1
-        guard (1...Self.labelLimit).contains(length) else { throw .invalidText(text) }
+        guard (1...Self.labelMax).contains(length) else { throw .invalidText(text) }
         wire[lengthIndex] = UInt8(length)
         lengthIndex = wire.count
         wire.append(0)
@@ -127,10 +127,10 @@ extension DNSName: CustomStringConvertible {
     if length == 0 {
       wire.removeLast()
     } else {
-      guard length <= Self.labelLimit else { throw .invalidText(text) }
+      guard length <= Self.labelMax else { throw .invalidText(text) }
       wire[lengthIndex] = UInt8(length)
     }
-    guard wire.count < Self.byteLimit else { throw .invalidText(text) }
+    guard wire.count < Self.byteMax else { throw .invalidText(text) }
     self.init(uncheckedWire: wire)
   }
 
@@ -166,19 +166,19 @@ extension DNSName {
     var wire: [UInt8] = []
     for label in labels {
       label.withUTF8Buffer { bytes in
-        precondition((1...Self.labelLimit).contains(bytes.count))
+        precondition((1...Self.labelMax).contains(bytes.count))
         wire.append(UInt8(bytes.count))
         wire.append(contentsOf: bytes)
       }
     }
-    precondition(wire.count < Self.byteLimit)
+    precondition(wire.count < Self.byteMax)
     self.init(uncheckedWire: wire)
   }
 
   /// Whether text, as labels separated by dots (no escapes), can precede `suffix` in a name.
   package static func canHold(labels text: String, before suffix: DNSName) -> Bool {
     let total = text.utf8.count
-    guard total > 0, total + 1 + suffix.wire.count < byteLimit else { return false }
+    guard total > 0, total + 1 + suffix.wire.count < byteMax else { return false }
     var length = 0
     for byte in text.utf8 {
       if byte == UInt8(ascii: ".") {
@@ -186,7 +186,7 @@ extension DNSName {
         length = 0
       } else {
         length += 1
-        guard length <= labelLimit else { return false }
+        guard length <= labelMax else { return false }
       }
     }
     return length > 0

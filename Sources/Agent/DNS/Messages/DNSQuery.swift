@@ -111,7 +111,7 @@ package enum DNSRequest: Hashable, Sendable {
   case refuse(id: UInt16, flags: DNSFlags, DNSResponseCode)
 
   /// Maximum record counts in a query; no well-behaved client exceeds them.
-  private static let recordLimit: (answers: UInt16, authority: UInt16, additional: UInt16) = (1, 1, 2)
+  private static let recordMax: (answers: UInt16, authority: UInt16, additional: UInt16) = (1, 1, 2)
 
   package init(_ bytes: UnsafeRawBufferPointer) {
     var reader = DNSMessageReader(bytes)
@@ -124,7 +124,7 @@ package enum DNSRequest: Hashable, Sendable {
       return
     }
     let refusal = DNSRequest.refuse(id: header.id, flags: header.flags, .formatError)
-    let limit = Self.recordLimit
+    let limit = Self.recordMax
     guard
       header.questionCount == 1, header.answerCount <= limit.answers, header.authorityCount <= limit.authority,
       header.additionalCount <= limit.additional

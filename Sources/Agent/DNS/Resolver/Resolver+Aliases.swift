@@ -1,8 +1,8 @@
 extension Resolver {
   /// Maximum number of records per alias.
-  static var aliasRecordLimit: Int { 5 }
+  static var aliasRecordMax: Int { 5 }
   /// Maximum number of aliases per response that are resolved by upstream servers.
-  static var upstreamLimit: Int { 16 }
+  static var upstreamMax: Int { 16 }
 
   /// Resolves the host name that a node or instance has as address to addresses and the aliases leading to them. Names in the
   /// zone are resolved locally, others by the recursors, if there are any.
@@ -16,11 +16,11 @@ extension Resolver {
     }
     guard configuration.hasRecursors else { return [] }
     guard let records = context.upstream(question) else {
-      if needs.count < Self.upstreamLimit { note(.upstream(question)) }
+      if needs.count < Self.upstreamMax { note(.upstream(question)) }
       return []
     }
     var found: [AnswerRecord] = []
-    for record in records where found.count < Self.aliasRecordLimit {
+    for record in records where found.count < Self.aliasRecordMax {
       if let record = AnswerRecord(alias: record) { found.append(record) }
     }
     return found
@@ -28,14 +28,14 @@ extension Resolver {
 
   private mutating func followWithin(_ zone: Zone, _ question: DNSQuestion, depth: Int) -> [AnswerRecord] {
     var nested = Resolver(
-      configuration: configuration, context: context, client: client, now: now, answerLimit: Self.aliasRecordLimit,
+      configuration: configuration, context: context, client: client, now: now, answerLimit: Self.aliasRecordMax,
       random: random, draft: AnswerDraft(), order: [])
     let code = nested.resolve(question, in: zone, depth: depth)
     random = nested.random
     for need in nested.needs { note(need) }
     failure = failure ?? nested.failure
     guard code == .noError else { return [] }
-    return nested.draft.answers.prefix(Self.aliasRecordLimit).compactMap { record in
+    return nested.draft.answers.prefix(Self.aliasRecordMax).compactMap { record in
       switch record.data {
       case .address, .name(.cname, _):
         var record = record

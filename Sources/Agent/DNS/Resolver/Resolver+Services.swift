@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 extension Resolver {
   /// The context in which instances are answered.

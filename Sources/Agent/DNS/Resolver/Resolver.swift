@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 
 /// The result of a resolver run.
 enum Resolution: Equatable {
@@ -183,7 +184,7 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
   }
 
   private static func isHostName(_ text: String) -> Bool {
-    !text.isEmpty && text.utf8.count <= DNSName.labelLimit
+    !text.isEmpty && text.utf8.count <= DNSName.labelMax
       && text.utf8.allSatisfy { byte in
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

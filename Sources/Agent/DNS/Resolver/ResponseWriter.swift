@@ -6,16 +6,16 @@ enum DNSTransport {
 /// Writes drafts as messages and truncates them to the size limit.
 struct ResponseWriter {
   /// UDP limit for clients without EDNS (RFC 1035, section 4.2.1).
-  static let plainDatagramLimit = 512
+  static let plainDatagramMax = 512
   /// Maximum payload of a datagram after the UDP and IPv6 headers.
-  private static let datagramLimit = 65_487
+  private static let datagramMax = 65_487
   /// Upper limit of records in such a datagram, regardless of the setting.
-  private static let plainAnswerLimit = 8
+  private static let plainAnswerMax = 8
   /// Uncompressed size limit of such a datagram if records were omitted. Consul counts like this, so that forwarders may write
   /// the names uncompressed.
-  private static let expandedLimit = 505
+  private static let expandedMax = 505
   /// Maximum number of records in a response, on any transport.
-  private static let answerLimit = 4096
+  private static let answerMax = 4096
 
   let query: DNSQuery
   let transport: DNSTransport
@@ -30,17 +30,17 @@ struct ResponseWriter {
   /// Maximum size of the message in bytes.
   var byteLimit: Int {
     switch transport {
-    case .stream: DNSMessageWriter.byteLimit
-    case .datagram: min(max(Self.plainDatagramLimit, Int(query.extension?.payloadSize ?? 0)), Self.datagramLimit)
+    case .stream: DNSMessageWriter.byteMax
+    case .datagram: min(max(Self.plainDatagramMax, Int(query.extension?.payloadSize ?? 0)), Self.datagramMax)
     }
   }
 
-  private var isPlainDatagram: Bool { transport == .datagram && byteLimit == Self.plainDatagramLimit }
+  private var isPlainDatagram: Bool { transport == .datagram && byteLimit == Self.plainDatagramMax }
 
   /// Maximum number of answers in the message.
   var answerLimit: Int {
     isPlainDatagram
-      ? min(max(1, configuration.settings.udpAnswerLimit), Self.plainAnswerLimit) : Self.answerLimit
+      ? min(max(1, configuration.settings.udpAnswerLimit), Self.plainAnswerMax) : Self.answerMax
   }
 
   /// Writes the message into the writer.
@@ -59,7 +59,7 @@ struct ResponseWriter {
     if count < all, isPlainDatagram {
       var expanded = message
       expanded.extension = nil
-      expanded.limit = Self.expandedLimit
+      expanded.limit = Self.expandedMax
       writer.compresses = false
       count = max(1, expanded.write(upTo: count, to: &writer))
     }
@@ -123,7 +123,7 @@ struct ResponseWriter {
     /// Every response to a query with OPT has one, even if truncated (RFC 6891, section 7).
     private func writeExtension(to writer: inout DNSMessageWriter) -> Bool {
       guard let request = `extension` else { return true }
-      let size = max(UInt16(ResponseWriter.plainDatagramLimit), request.payloadSize)
+      let size = max(UInt16(ResponseWriter.plainDatagramMax), request.payloadSize)
       return writer.writeExtension(request, payloadSize: size, responseCode: code, subnetScope: extensionScope)
     }
 

@@ -1,5 +1,5 @@
-import Logging
-import NIOCore
+package import Logging
+package import NIOCore
 
 /// Asks name servers on behalf of the agent itself, for records that the C library does not look up.
 package enum DNSClient {

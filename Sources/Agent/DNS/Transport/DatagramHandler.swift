@@ -1,4 +1,6 @@
+import Logging
 import NIOCore
+import ProconsulSystem
 
 /// Answers UDP queries. The responses to one batch of reads are written to one buffer and sent with one flush.
 final class DatagramHandler: ChannelInboundHandler {
@@ -6,7 +8,7 @@ final class DatagramHandler: ChannelInboundHandler {
   typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
   /// Responses are sent early once a batch has this many bytes.
-  private static let batchByteLimit = 256 * 1024
+  private static let batchByteMax = 256 * 1024
 
   private let engine: QueryEngine
   private var answers: ByteBuffer
@@ -45,7 +47,7 @@ final class DatagramHandler: ChannelInboundHandler {
   private func enqueue(_ answer: UnsafeRawBufferPointer, to route: Route, _ context: ChannelHandlerContext) {
     let start = answers.writerIndex
     recipients.append((route, start, answers.writeBytes(answer)))
-    if answers.readableBytes > Self.batchByteLimit { send(context) }
+    if answers.readableBytes > Self.batchByteMax { send(context) }
   }
 
   /// Servers answer many queries at once, so late responses are batched, too.
@@ -107,9 +109,9 @@ extension SocketAddress {
   /// The IP address; nil for others.
   var dnsAddress: DNSAddress? {
     switch self {
-    case .v4(let address): .v4(UInt32(bigEndian: address.address.sin_addr.s_addr))
-    case .v6(let address):
-      withUnsafeBytes(of: address.address.sin6_addr) { bytes in
+    case .v4: withAddressBytes { .v4(UInt32(bigEndian: $0.loadUnaligned(as: UInt32.self))) }
+    case .v6:
+      withAddressBytes { bytes in
         let halves = [bytes[..<8], bytes[8...]].map { $0.reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
         return halves[0] == 0 && halves[1] >> 32 == 0xFFFF
           ? .v4(UInt32(truncatingIfNeeded: halves[1])) : .v6(halves[0], halves[1])

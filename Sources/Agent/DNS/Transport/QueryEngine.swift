@@ -1,4 +1,4 @@
-import Glibc
+import Basics
 import Logging
 import NIOCore
 import Synchronization
@@ -31,7 +31,7 @@ final class EngineEnvironment: Sendable {
 /// Only used on its loop.
 final class QueryEngine {
   /// Maximum number of waiting queries; further ones fail, so that clients retry.
-  static let waitingLimit = 8192
+  static let waitingMax = 8192
 
   /// Receives a late response; the bytes are only valid during the call.
   typealias Delivery = (UnsafeRawBufferPointer) -> Void
@@ -185,7 +185,7 @@ final class QueryEngine {
 
   /// - Returns: false if too many queries are waiting; the writer then has the response.
   private func begin(_ waitingQuery: WaitingQuery, _ configuration: ResolverConfiguration) -> Bool {
-    guard waitingCount < Self.waitingLimit else {
+    guard waitingCount < Self.waitingMax else {
       writeFailure(waitingQuery.subject, configuration)
       return false
     }
@@ -221,7 +221,7 @@ final class QueryEngine {
     switch resolve(waitingQuery.subject, context, random: &random) {
     case .done:
       finish(waitingQuery, answer)
-    case .needs(let needs) where waitingQuery.rounds < WaitingQuery.roundLimit:
+    case .needs(let needs) where waitingQuery.rounds < WaitingQuery.roundMax:
       fetch(needs, to: waitingQuery, lookups: context.unanswered)
     case .forward:
       forward(waitingQuery.subject.query.encoded(), waitingQuery)
@@ -250,7 +250,7 @@ final class QueryEngine {
   }
 
   private static func secondsSince1970() -> UInt32 {
-    UInt32(truncatingIfNeeded: time(nil))
+    UInt32(truncatingIfNeeded: WallClock.seconds)
   }
 }
 

@@ -6,7 +6,7 @@ final class StreamHandler: ChannelInboundHandler {
   typealias OutboundOut = ByteBuffer
 
   /// Maximum number of waiting queries per connection; beyond that, reading pauses.
-  private static let waitingLimit = 100
+  private static let waitingMax = 100
 
   private let engine: QueryEngine
   private var waiting = 0
@@ -29,7 +29,7 @@ final class StreamHandler: ChannelInboundHandler {
       break
     case .later:
       waiting += 1
-      if waiting == Self.waitingLimit { setReading(false, context.channel) }
+      if waiting == Self.waitingMax { setReading(false, context.channel) }
     }
   }
 
@@ -46,7 +46,7 @@ final class StreamHandler: ChannelInboundHandler {
     return { bytes in
       channel.writeAndFlush(Self.frame(bytes, channel.allocator), promise: nil)
       self.waiting -= 1
-      if self.waiting == Self.waitingLimit - 1 { self.setReading(true, channel) }
+      if self.waiting == Self.waitingMax - 1 { self.setReading(true, channel) }
     }
   }
 

@@ -109,7 +109,7 @@ private struct UpstreamExchange: Sendable {
     switch transport {
     case .datagram:
       connected = DatagramBootstrap(group: loop)
-        .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DNSMessageWriter.byteLimit))
+        .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DNSMessageWriter.byteMax))
         .channelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
             try channel.pipeline.syncOperations.addHandler(UpstreamDatagramHandler(exchange, address, promise))

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 
 /// A query that waits for data, with the results so far. Only used on the engine's loop.
@@ -21,7 +22,7 @@ final class WaitingQuery {
   }
 
   /// Maximum number of rounds: aliases may lead to further aliases.
-  static let roundLimit = 16
+  static let roundMax = 16
 
   let subject: Subject
   /// The settings when the query arrived.
@@ -55,7 +56,7 @@ struct EngineContext: ResolverContext {
   func find(_ lookup: CatalogLookup) -> CatalogAnswer? {
     if let known = waitingQuery?.answers[lookup] { return known }
     let slot = LookupSlot()
-    engine.environment.catalog.find(lookup, configuration.readOptions, on: engine.loop) { slot.fill($0) }
+    engine.environment.catalog.find(lookup, configuration.readOptions, on: engine.loop, engine.loop.confined(slot.fill))
     if let answer = slot.answer { return answer }
     unanswered.slots[lookup] = slot
     return nil
@@ -75,9 +76,7 @@ final class UnansweredLookups {
 }
 
 /// Receives one answer of the catalog, immediately or later.
-///
-/// `@unchecked Sendable`: it is only used on the engine's loop.
-final class LookupSlot: @unchecked Sendable {
+final class LookupSlot {
   private(set) var answer: CatalogAnswer?
   var whenFilled: ((CatalogAnswer) -> Void)?
 

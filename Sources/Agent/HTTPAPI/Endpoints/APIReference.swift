@@ -1,3 +1,4 @@
+import ProconsulHTTPServer
 import ProconsulRoutes
 
 /// The reference page of the HTTP API, generated from the route table.

@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
 import ProconsulLocalAgent
 import ProconsulRoutes
 
@@ -24,25 +25,25 @@ extension Endpoints {
         .put, .handler, AgentChecks.deregister,
         doc: .init("Removes a check from this agent.", suffix: ":id", needs: "service:write or node:write"))),
     Endpoint(
-      "/v1/agent/check/pass/", [],
+      "/v1/agent/check/pass/", .essentialUpdates,
       Route(
         .put, .handler, AgentChecks.report(.passing),
         doc: .init(
           "Sets a TTL check to passing.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
-      "/v1/agent/check/warn/", [],
+      "/v1/agent/check/warn/", .essentialUpdates,
       Route(
         .put, .handler, AgentChecks.report(.warning),
         doc: .init(
           "Sets a TTL check to warning.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
-      "/v1/agent/check/fail/", [],
+      "/v1/agent/check/fail/", .essentialUpdates,
       Route(
         .put, .handler, AgentChecks.report(.critical),
         doc: .init(
           "Sets a TTL check to critical.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
-      "/v1/agent/check/update/", [],
+      "/v1/agent/check/update/", .essentialUpdates,
       Route(
         .put, .handler, AgentChecks.update,
         doc: .init(

@@ -1,7 +1,9 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulLocalAgent
 import ProconsulProxySpec
 import ProconsulRoutes
 
@@ -25,7 +27,7 @@ extension Endpoints {
         .get, operatorRead, Agent.host,
         doc: .init("Shows the host's CPU, memory, disk and operating system.", needs: "operator:read"))),
     Endpoint(
-      "/v1/agent/requests", [],
+      "/v1/agent/requests", .essentialReads,
       Route(
         .get, agentRead, Operations.requests,
         doc: .init("Shows the busiest clients and recent slow requests.", needs: "agent:read", isAddition: true))),

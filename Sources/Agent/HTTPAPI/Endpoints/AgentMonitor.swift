@@ -1,4 +1,6 @@
+import Model
 import NIOCore
+import ProconsulHTTPServer
 import ProconsulRoutes
 
 /// `/v1/agent/monitor`: streams the log until the client disconnects.

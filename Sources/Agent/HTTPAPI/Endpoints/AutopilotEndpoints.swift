@@ -1,7 +1,8 @@
 import Model
+import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulOperator
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/operator/autopilot/`: autopilot's configuration and server health.
 enum AutopilotEndpoints {

@@ -1,6 +1,9 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulRoutes
 
@@ -67,7 +70,7 @@ private struct EventSelection: Sendable {
   /// Matches an event's filter literally or as a regular expression. An event without a filter always matches.
   private struct FilterMatcher: Sendable {
     /// Limits the pattern's size, because it runs on an event loop against every buffered event.
-    static let sizeLimit = 256
+    static let sizeMax = 256
 
     let text: String
     let pattern: Pattern
@@ -94,7 +97,7 @@ private struct EventSelection: Sendable {
     var reason = "expression too large"
     do throws(Pattern.Invalid) {
       let pattern = try Pattern(text)
-      if pattern.size <= FilterMatcher.sizeLimit { return FilterMatcher(text: text, pattern: pattern) }
+      if pattern.size <= FilterMatcher.sizeMax { return FilterMatcher(text: text, pattern: pattern) }
     } catch {
       reason = error.reason
     }
@@ -134,9 +137,7 @@ private struct EventQuery: Sendable {
 }
 
 /// A blocking query for events. Confined to the event loop of its exchange.
-private final class EventWait: @unchecked Sendable {
-  // Sendable: observers of the events only hop to the loop.
-
+private final class EventWait {
   private let query: EventQuery
   private let exchange: Exchange
   private var observer: UInt64?
@@ -149,11 +150,8 @@ private final class EventWait: @unchecked Sendable {
 
   func start(for time: TimeAmount) {
     let loop = exchange.loop
-    observer = query.events.observe { [weak self] in
-      guard let self else { return }
-      loop.execute { self.check() }
-    }
-    deadline = loop.scheduleTask(in: time) { self.finish() }
+    observer = query.events.observe(loop.hopping { [weak self] in self?.check() })
+    deadline = loop.assumeIsolated().scheduleTask(in: time) { self.finish() }
     exchange.onCancel = { self.stop() }
     // An event may have arrived before the observer was registered.
     check()

@@ -1,7 +1,8 @@
 import Model
+import ProconsulFederation
+import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// The mesh gateways that each datacenter has published.
 enum FederationEndpoints {

@@ -1,8 +1,13 @@
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulFederation
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulPeering
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/internal/`: views for the web interface, and manually assigned virtual IPs.
 extension Endpoints {

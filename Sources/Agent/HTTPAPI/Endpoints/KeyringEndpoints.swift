@@ -1,6 +1,6 @@
 import Model
+import ProconsulOperator
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/operator/keyring`: gossip encryption keys.
 enum KeyringEndpoints {

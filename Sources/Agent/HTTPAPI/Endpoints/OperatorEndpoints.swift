@@ -1,9 +1,11 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulOperator
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/operator/`: inspecting and managing the servers.
 extension Endpoints {
@@ -16,28 +18,28 @@ extension Endpoints {
 
   static let operations: [Endpoint] = [
     Endpoint(
-      "/v1/operator/raft/configuration", [],
+      "/v1/operator/raft/configuration", .essentialReads,
       Route(
         .get, read, Operations.raftConfiguration,
         doc: .init("Lists the servers in the Raft configuration.", needs: "operator:read"))),
     Endpoint(
-      "/v1/operator/raft/peer", [],
+      "/v1/operator/raft/peer", .essentialReads,
       Route(
         .delete, write, Operations.removePeer,
         doc: .init(
           "Removes a server from the Raft configuration.", needs: "operator:write", parameters: ["id", "address"]))),
     Endpoint(
-      "/v1/operator/raft/transfer-leader", [],
+      "/v1/operator/raft/transfer-leader", .essentialReads,
       Route(
         .post, write, Operations.transferLeader,
         doc: .init("Transfers leadership to another server.", needs: "operator:write", parameters: ["id"]))),
     Endpoint(
-      "/v1/operator/features", [],
+      "/v1/operator/features", .essentialReads,
       Route(
         .get, read, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", needs: "operator:read"))),
     Endpoint(
-      "/v1/operator/feature/", [],
+      "/v1/operator/feature/", .essentialReads,
       Route(
         .get, read, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:read")),
@@ -45,7 +47,7 @@ extension Endpoints {
         .put, write, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:write"))),
     Endpoint(
-      "/v1/operator/autopilot/configuration", [],
+      "/v1/operator/autopilot/configuration", .essentialReads,
       Route(
         .get, serversRead, AutopilotEndpoints.configuration,
         doc: .init("Shows the autopilot configuration.", needs: "operator:read")),
@@ -53,17 +55,17 @@ extension Endpoints {
         .put, serversWrite, AutopilotEndpoints.configure,
         doc: .init("Replaces the autopilot configuration.", needs: "operator:write", parameters: ["cas"]))),
     Endpoint(
-      "/v1/operator/autopilot/health", [],
+      "/v1/operator/autopilot/health", .essentialReads,
       Route(
         .get, read, AutopilotEndpoints.health,
         doc: .init("Shows the health of the servers, with status 429 if they are unhealthy.", needs: "operator:read"))),
     Endpoint(
-      "/v1/operator/autopilot/state", [],
+      "/v1/operator/autopilot/state", .essentialReads,
       Route(
         .get, read, AutopilotEndpoints.state,
         doc: .init("Shows autopilot's full view of the servers.", needs: "operator:read"))),
     Endpoint(
-      "/v1/operator/keyring", [],
+      "/v1/operator/keyring", .essentialReads,
       Route(
         .get, keyringRead, KeyringEndpoints.list,
         doc: .init(
@@ -80,13 +82,13 @@ extension Endpoints {
         .delete, keyringWrite, KeyringEndpoints.remove,
         doc: .init("Removes a gossip key from all members.", needs: "keyring:write", parameters: ["relay-factor"]))),
     Endpoint(
-      "/v1/operator/diagnose", [],
+      "/v1/operator/diagnose", .essentialReads,
       Route(
         .get, read, Operations.diagnose,
         doc: .init(
           "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
-      "/v1/operator/usage", [.consistency, .metaOnFailure],
+      "/v1/operator/usage", [.consistency, .metaOnFailure, .essentialReads],
       Route(
         .get, serversRead, Operations.usage,
         doc: .init(

@@ -1,9 +1,12 @@
 import Model
+import NIOCore
 import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulLocalAgent
 import ProconsulProxySpec
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/agent/connect/proxy/ID/snapshot`: a built-in proxy's configuration, including its private key.
 enum ProxySnapshots {

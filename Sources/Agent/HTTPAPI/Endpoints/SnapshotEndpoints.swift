@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes
 

@@ -1,15 +1,19 @@
+import Model
 import NIOCore
+import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulRoutes
 
 /// `/v1/status/`: the Raft leader and peers.
 extension Endpoints {
   static let status: [Endpoint] = [
     Endpoint(
-      "/v1/status/leader", [],
+      "/v1/status/leader", .essentialReads,
       Route(
         .get, .open, Status.leader, doc: .init("Returns the leader's address, or an empty string if there is none."))),
     Endpoint(
-      "/v1/status/peers", [], Route(.get, .open, Status.peers, doc: .init("Lists the addresses of the Raft peers."))),
+      "/v1/status/peers", .essentialReads,
+      Route(.get, .open, Status.peers, doc: .init("Lists the addresses of the Raft peers."))),
   ]
 }
 

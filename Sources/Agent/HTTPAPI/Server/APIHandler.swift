@@ -1,8 +1,10 @@
 import Basics
-import NIOCore
-import ProconsulHTTPServer
+import Logging
+package import NIOCore
+import ProconsulAuthorization
+package import ProconsulHTTPServer
 import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulRoutes
 import ProconsulTelemetry
 import Synchronization
 
@@ -90,11 +92,10 @@ final class APIHandler: RequestHandler {
     guard let token = gate.unresolvedToken(of: admitted) else { return run(admitted, response) }
     let unresolved = UnresolvedRequest(admitted, response)
     response.deferred(to: unresolved)
-    gate.api.resolver.find(token) { [self] in
-      resources.loop.execute { [self] in
-        if unresolved.response.isOpen { run(unresolved.admitted, unresolved.response) }
-      }
+    let resolved = resources.loop.hopping { [self] in
+      if unresolved.response.isOpen { run(unresolved.admitted, unresolved.response) }
     }
+    gate.api.resolver.find(token, resolved)
   }
 
   private func run(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
@@ -105,7 +106,8 @@ final class APIHandler: RequestHandler {
       return send(DirectResponse(error), response)
     }
     let span = admitted.observer?.span
-    let isDispensable = admitted.request.method.isSafe && !gate.router.endpoints[admitted.endpoint].isEssential
+    let isDispensable =
+      admitted.request.method.isSafe && !gate.router.endpoints[admitted.endpoint].traits.contains(.essentialReads)
     admit(exchange, isDispensable: isDispensable) { span.asParent { gate.run(&admitted, exchange) } }
     if exchange.isOpen { response.deferred(to: exchange) }
   }
@@ -123,7 +125,7 @@ final class APIHandler: RequestHandler {
 }
 
 /// A request whose token is being looked up.
-private final class UnresolvedRequest: PendingResponse, @unchecked Sendable {
+private final class UnresolvedRequest: PendingResponse {
   // Sendable so that the lookup can carry it: everything here is used on the event loop of the request only.
 
   let admitted: AdmittedRequest

@@ -1,20 +1,21 @@
-import Dispatch
 import NIOCore
 import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulSystem
+import Synchronization
 
 /// Spools a request body to disk, off the event loop. Small bodies stay in memory.
 ///
-/// Confined to its connection's event loop, except for the file, which `queue` writes.
+/// Confined to its connection's event loop, except for the file, which `writer` writes.
 final class BodySpool: BodySink {
   /// The largest body that stays in memory, in bytes.
-  static let memoryLimit = 64 << 10
+  static let memoryMax = 64 << 10
   /// Reading from the client pauses while more than this many bytes wait for the disk.
-  static let waitingLimit = 4 << 20
+  static let waitingMax = 4 << 20
 
   private let folder: String
   private let loop: any EventLoop
-  private let queue = DispatchQueue(label: "request-body", qos: .utility)
+  private let writer = WorkerThread(name: "request-body")
   private let slot = SpoolSlot()
   private var small: ByteBuffer? = ByteBuffer()
   private var waiting = 0
@@ -27,7 +28,7 @@ final class BodySpool: BodySink {
     self.loop = loop
   }
 
-  var isCongested: Bool { waiting > Self.waitingLimit }
+  var isCongested: Bool { waiting > Self.waitingMax }
   var isSettled: Bool { waiting == 0 }
 
   func write(_ bytes: ByteBuffer) {
@@ -35,7 +36,7 @@ final class BodySpool: BodySink {
     size += bytes.readableBytes
     guard var all = small else { return store(bytes) }
     all.writeBuffer(&bytes)
-    if size <= Self.memoryLimit {
+    if size <= Self.memoryMax {
       small = all
     } else {
       small = nil
@@ -49,7 +50,7 @@ final class BodySpool: BodySink {
     waiting += count
     // Unwrapped only on the loop.
     let owner = NIOLoopBound(self, eventLoop: loop)
-    queue.async { [slot, folder, loop] in
+    writer.run { [slot, folder, loop] in
       let problem = slot.write(bytes, in: folder)
       loop.execute { owner.value.stored(count, problem) }
     }
@@ -66,26 +67,22 @@ final class BodySpool: BodySink {
 }
 
 /// The spool file, created on the first write.
-private final class SpoolSlot: @unchecked Sendable {
-  // Sendable: written on one serial queue, and read on the loop after that queue has reported its last work there.
-  private(set) var file: SpoolFile?
-  private var hasFailed = false
+private final class SpoolSlot: Sendable {
+  private let created = AtomicLazyReference<SpoolFile>()
+  private let hasFailed = Atomic(false)
+
+  var file: SpoolFile? { created.load() }
 
   /// Returns the error message, if any.
   func write(_ bytes: ByteBuffer, in folder: String) -> String? {
-    if hasFailed { return nil }
-    do throws(SpoolFile.Failure) {
-      let file: SpoolFile
-      if let found = self.file { file = found } else { file = try SpoolFile(in: folder) }
-      self.file = file
-      let result = bytes.withUnsafeReadableBytes { bytes -> Result<Void, SpoolFile.Failure> in
-        do throws(SpoolFile.Failure) { return .success(try file.write(bytes)) } catch { return .failure(error) }
-      }
-      try result.get()
+    if hasFailed.load(ordering: .relaxed) { return nil }
+    do {
+      let file = try file ?? created.storeIfNil(SpoolFile(in: folder))
+      try bytes.withUnsafeReadableBytes { try file.write($0) }
       return nil
     } catch {
-      hasFailed = true
-      return error.description
+      hasFailed.store(true, ordering: .relaxed)
+      return "\(error)"
     }
   }
 }

@@ -1,4 +1,6 @@
 import Model
+import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulRoutes
 
 /// Serves the embedded web interface: its assets, and the same page for every other path.
@@ -24,7 +26,7 @@ enum BuiltInInterface {
     // Behind a load balancer, the page may have come from an agent of another release.
     if request.query["v"] == asset.version { head.headers.append(("Cache-Control", "max-age=31536000, immutable")) }
     if exchange.acceptsGzip { head.headers.append(("Content-Encoding", "gzip")) }
-    exchange.bytes(head, exchange.acceptsGzip ? asset.gzip : asset.plain)
+    exchange.bytes(head, asset.bytes(exchange.acceptsGzip))
   }
 
   /// - Parameter firstPart: of the path below the interface. The script finds the prefix by it.
@@ -76,5 +78,7 @@ enum BuiltInInterface {
 
 extension UISettings.Asset {
   /// The CRC and length from the gzip trailer (RFC 1952).
-  fileprivate var version: String { String(gzip.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 36) }
+  fileprivate var version: String {
+    String(bytes(true).suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 36)
+  }
 }

@@ -1,8 +1,10 @@
 import Model
+import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulOperator
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// What the built-in web interface reads beyond Consul's API.
 extension Endpoints {

@@ -1,13 +1,15 @@
 import Basics
+import NIOCore
+import ProconsulAuthorization
 import ProconsulHTTPServer
-import ProconsulOutbound
+package import ProconsulOutbound
 import ProconsulRoutes
 
 /// `/v1/internal/ui/metrics-proxy/`: lets the web interface query a metrics server that browsers cannot reach. The
 /// client's headers and token are not forwarded.
 package struct MetricsProxy: Sendable {
   /// The maximum size of a response, in bytes.
-  private static let answerLimit = 8 << 20
+  private static let answerMax = 8 << 20
 
   private let baseURL: String
   /// Paths below `baseURL`; empty allows all.
@@ -58,7 +60,7 @@ package struct MetricsProxy: Sendable {
     var outbound = OutboundRequest(.get, baseURL + encoded + query)
     outbound.retry = .never
     outbound.headers = headers
-    outbound.answerLimit = Self.answerLimit
+    outbound.answerLimit = Self.answerMax
     return outbound
   }
 }

@@ -1,10 +1,11 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulHTTPServer
 import ProconsulKernel
-import ProconsulProxySpec
+package import ProconsulProxySpec
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// `/v1/internal/ui/tap/`: what `consul connect tap` shows, for browsers, which cannot connect to sidecars.
 ///

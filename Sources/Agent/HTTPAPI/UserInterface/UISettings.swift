@@ -1,17 +1,15 @@
-import ProconsulRoutes
+import ProconsulHTTPServer
+import ProconsulKernel
+package import ProconsulRoutes
 
 /// The built-in web interface, and what `ui_config` says about it.
 package struct UISettings: Sendable {
   /// A file embedded in the binary.
-  package struct Asset: @unchecked Sendable {
-    // Sendable: the bytes never change and are never freed.
-    let plain: UnsafeRawBufferPointer
-    let gzip: UnsafeRawBufferPointer
+  package struct Asset: Sendable {
+    let bytes: @Sendable (_ isCompressed: Bool) -> UnsafeRawBufferPointer
 
-    package init(plain: UnsafeRawBufferPointer, gzip: UnsafeRawBufferPointer) {
-      self.plain = plain
-      self.gzip = gzip
-    }
+    /// - Parameter bytes: the content, plain or in gzip. It is never freed.
+    package init(bytes: @escaping @Sendable (_ isCompressed: Bool) -> UnsafeRawBufferPointer) { self.bytes = bytes }
   }
 
   /// By file name; empty in a binary that was built without the interface.

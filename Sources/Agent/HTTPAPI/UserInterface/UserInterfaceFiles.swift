@@ -1,10 +1,9 @@
+import Logging
 import NIOCore
 import NIOPosix
+import ProconsulHTTPServer
 import ProconsulRoutes
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// Serves the files of a directory. Any other path gets `index.html`, because the interface routes in the browser.
 struct UserInterfaceFiles: Sendable {
@@ -79,7 +78,7 @@ private final class FileReader: Sendable {
 
   let path: String
   let size: Int
-  private let descriptor: Int32
+  private let file: OpenFile
 
   /// The first of the paths that is a file of the directory.
   static func first(_ paths: [String], in directory: String) -> FileReader? {
@@ -90,27 +89,18 @@ private final class FileReader: Sendable {
   }
 
   private init?(_ path: String) {
-    // A named pipe without a writer must not hold the thread.
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { return nil }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-      close(descriptor)
-      return nil
-    }
+    guard let file = try? OpenFile(path, [.read, .nonBlocking]), let status = try? file.status(),
+      status.kind == .regular
+    else { return nil }
     self.path = path
-    self.descriptor = descriptor
-    size = Int(status.st_size)
+    self.file = file
+    size = Int(status.size)
   }
-
-  deinit { close(descriptor) }
 
   /// The next chunk; empty at the end.
   func next() throws -> [UInt8] {
     try [UInt8](unsafeUninitializedCapacity: Self.pieceSize) { buffer, count in
-      let result = read(descriptor, buffer.baseAddress, buffer.count)
-      guard result >= 0 else { throw IOError(errnoCode: errno, reason: "read") }
-      count = result
+      count = try file.read(into: UnsafeMutableRawBufferPointer(buffer))
     }
   }
 }

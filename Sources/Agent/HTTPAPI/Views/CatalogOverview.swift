@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// How many checks pass, warn and fail, by node, by service and by the name of the check.
 struct CatalogOverview: Record {

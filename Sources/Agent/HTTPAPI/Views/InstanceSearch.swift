@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// Finds the local and imported instances in whose name, ID, address, tags and metadata every word of a text occurs.
 struct InstanceSearch {

@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// A service or gateway that makes calls through the mesh.
 struct MeshCaller: Record {

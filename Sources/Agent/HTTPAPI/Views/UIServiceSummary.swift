@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// A service with its checks counted by status.
 struct UIServiceSummary: Record {

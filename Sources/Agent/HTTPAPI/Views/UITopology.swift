@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// A service's upstreams and downstreams, for the web interface.
 struct UITopology: Record {

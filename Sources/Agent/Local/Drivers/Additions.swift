@@ -1,6 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulChecks
-import ProconsulSubjects
+import Synchronization
 
 /// A check about to be added, with its runner: adding it cannot fail.
 struct CheckAddition: Sendable {

@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulChecks
+package import ProconsulChecks
 import ProconsulKernel
 import Synchronization
 

@@ -1,6 +1,6 @@
 import Model
-import NIOCore
-import ProconsulKernel
+package import NIOCore
+package import ProconsulKernel
 import Synchronization
 
 /// A client that waits until the content hash of a service changes.

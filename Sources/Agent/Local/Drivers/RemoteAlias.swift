@@ -1,8 +1,8 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulChecks
 import ProconsulKernel
-import ProconsulSubjects
 
 extension AliasWatch {
   /// Feeds an alias check that follows another node, with blocking queries for its checks.

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A user event in gossip (wire/gossip.md, "Events and queries"): the payload of a Serf event with its name.
 package enum UserEventPayload {

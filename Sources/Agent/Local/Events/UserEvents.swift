@@ -1,5 +1,5 @@
 import Logging
-import Model
+package import Model
 import Synchronization
 
 /// Broadcasts user events to all agents of the datacenter, this one included, by gossip. Received events are passed to

@@ -17,11 +17,11 @@ struct ExternalCheck: Sendable, Equatable {
   static let nodeMark = "external-node"
   static let pingMark = "external-probe"
   static let pingID = "externalNodeHealth"
-  private static let usualInterval = GoDuration.seconds(30)
+  private static let defaultInterval = GoDuration.seconds(30)
   /// Outputs often contain times, and each new one is a write.
   private static let outputInterval = GoDuration.minutes(1)
   /// As for the checks of an agent's own services.
-  private static let shortestDeregistration = GoDuration.minutes(1)
+  private static let deregistrationDelayMin = GoDuration.minutes(1)
   /// Whoever may write to the catalog must not be able to run programs on an agent. A TTL cannot be watched, since a write that
   /// changes nothing leaves no trace in the catalog.
   private static let kinds: Set<CheckKind> = [.http, .tcp, .udp, .grpc, .h2ping]
@@ -84,7 +84,7 @@ struct ExternalCheck: Sendable, Equatable {
 
   func deregistersService(criticalFor duration: GoDuration) -> Bool {
     let limit = stored.definition.value.deregisterCriticalServiceAfter
-    return !stored.serviceID.isEmpty && limit > .zero && duration >= max(limit, Self.shortestDeregistration)
+    return !stored.serviceID.isEmpty && limit > .zero && duration >= max(limit, Self.deregistrationDelayMin)
   }
 }
 
@@ -97,8 +97,41 @@ extension ExternalCheck {
     definition.options = given.options
     definition.h2pingUseTLS = given.h2pingUseTLS
     definition.outputMaxSize = Int(clamping: given.outputMaxSize)
-    if definition.interval <= .zero { definition.interval = Self.usualInterval }
+    if definition.interval <= .zero { definition.interval = Self.defaultInterval }
     self.init(
       stored: check, work: Self.kinds.contains(definition.kind) ? .probe(definition) : .unsupported(definition.kind))
+  }
+}
+
+extension ExternalCheck {
+  /// Decides what the results of one check mean for the catalog. Times are monotonic nanoseconds.
+  struct Results: Sendable {
+    enum Action: Equatable {
+      case write(HealthCheck)
+      case deregisterService(of: HealthCheck)
+    }
+
+    var check: ExternalCheck
+    private var writtenAt: UInt64?
+    private var criticalSince: UInt64?
+
+    init(_ check: ExternalCheck) { self.check = check }
+
+    /// - Returns: nil if the catalog says enough already.
+    mutating func record(_ status: CheckStatus, output: String, now: UInt64) -> Action? {
+      func elapsed(since start: UInt64) -> GoDuration { GoDuration(nanoseconds: Int64(clamping: now - start)) }
+      if status == .critical {
+        let start = criticalSince ?? now
+        criticalSince = start
+        if check.deregistersService(criticalFor: elapsed(since: start)) { return .deregisterService(of: check.stored) }
+      } else {
+        criticalSince = nil
+      }
+      guard let update = check.update(status, output: output, sinceLastWrite: writtenAt.map(elapsed)) else {
+        return nil
+      }
+      writtenAt = now
+      return .write(update)
+    }
   }
 }

@@ -1,10 +1,10 @@
 import Basics
 import Logging
-import Model
+package import Model
 import NIOCore
-import ProconsulChecks
-import ProconsulKernel
-import ProconsulSubjects
+import ProconsulBaseSubjects
+package import ProconsulChecks
+package import ProconsulKernel
 import Synchronization
 
 /// Runs this agent's share of the checks of external nodes, and writes their results to the catalog.
@@ -25,15 +25,21 @@ package final class ExternalChecks: Sendable {
   }
 
   private struct Running {
-    var check: ExternalCheck
-    var runner: (any RunningCheck)?
-    /// Why there is no runner.
-    var problem: String?
-    var writtenAt: NIODeadline?
-    var criticalSince: NIODeadline?
+    enum Runner {
+      case started(any RunningCheck)
+      case failed(reason: String)
+    }
+
+    var results: ExternalCheck.Results
+    let runner: Runner
 
     /// A check that cannot run must not look as if it passed. Nil if the catalog says so already.
-    var failure: HealthCheck? { problem.flatMap { check.update(.critical, output: $0, sinceLastWrite: nil) } }
+    var failure: HealthCheck? {
+      guard case .failed(let reason) = runner else { return nil }
+      return results.check.update(.critical, output: reason, sinceLastWrite: nil)
+    }
+
+    var started: (any RunningCheck)? { if case .started(let check) = runner { check } else { nil } }
   }
 
   private struct State {
@@ -46,8 +52,10 @@ package final class ExternalChecks: Sendable {
     var warnedAt: NIODeadline?
   }
 
-  /// Between two reads of the catalog, which changes of any check wake, and between two looks at the agents.
-  private static let pace = TimeAmount.seconds(1)
+  /// The pause after each read of the catalog. Without it, every change of any check would cause another read.
+  private static let readInterval = TimeAmount.seconds(1)
+  /// How often the list of agents is compared, and failures are written again.
+  private static let pollInterval = TimeAmount.seconds(1)
   private static let warningInterval = TimeAmount.minutes(1)
 
   private let settings: Settings
@@ -69,7 +77,7 @@ package final class ExternalChecks: Sendable {
       follow(CatalogNodes(selection: external), into: { $0.nodes = $1 }),
       follow(HealthChecksInState(status: "any", selection: external), into: { $0.checks = $1 }),
     ]
-    let timer = loop.scheduleRepeatedTask(initialDelay: Self.pace, delay: Self.pace) { [self] _ in
+    let timer = loop.scheduleRepeatedTask(initialDelay: Self.pollInterval, delay: Self.pollInterval) { [self] _ in
       if settings.agents() != state.withLock({ $0.agents }) { reconcile() }
       for check in state.withLock({ $0.running.values.compactMap(\.failure) }) { write(.cas, check) }
     }
@@ -83,7 +91,7 @@ package final class ExternalChecks: Sendable {
     let ended = state.withLock { exchange(&$0, with: State()) }
     ended.timer?.cancel()
     for query in ended.queries { query.cancel() }
-    for running in ended.running.values { running.runner?.stop() }
+    for running in ended.running.values { running.started?.stop() }
   }
 
   private func follow<Query: ReadQuery>(
@@ -94,7 +102,7 @@ package final class ExternalChecks: Sendable {
     ) { [self] answer, done in
       state.withLock { store(&$0, answer.value) }
       reconcile()
-      loop.scheduleTask(in: Self.pace) { done(true) }
+      loop.scheduleTask(in: Self.readInterval) { done(true) }
     }
     repeated.start()
     return repeated
@@ -109,11 +117,12 @@ package final class ExternalChecks: Sendable {
       let assigned = ExternalCheck.assigned(to: environment.nodeName, among: agents, nodes: nodes, checks: checks)
       var before = exchange(&state.running, with: [:])
       for check in assigned.checks {
-        let known = before[check.id]?.check.work == check.work ? before.removeValue(forKey: check.id) : nil
-        state.running[check.id] = known ?? run(check)
-        state.running[check.id]?.check = check
+        let hasSameDefinition = before[check.id]?.results.check.work == check.work
+        let continued = hasSameDefinition ? before.removeValue(forKey: check.id) : nil
+        state.running[check.id] = continued ?? run(check)
+        state.running[check.id]?.results.check = check
       }
-      for ended in before.values { ended.runner?.stop() }
+      for ended in before.values { ended.started?.stop() }
       return assigned.obsolete
     }
     for check in obsolete { write(.deleteCAS, check) }
@@ -124,7 +133,7 @@ package final class ExternalChecks: Sendable {
     let observer = ResultObserver { [self] runner, status, output in take(status, output, of: check.id, from: runner) }
     func failed(_ reason: String) -> Running {
       environment.logger.warning("cannot run an external check", metadata: ["check": "\(name)", "error": "\(reason)"])
-      return Running(check: check, problem: "This check cannot run: \(reason)")
+      return Running(results: .init(check), runner: .failed(reason: "This check cannot run: \(reason)"))
     }
     let runner: any RunningCheck
     do throws(CheckError) {
@@ -146,23 +155,20 @@ package final class ExternalChecks: Sendable {
       return failed("\(error)")
     }
     runner.start()
-    return Running(check: check, runner: runner)
+    return Running(results: .init(check), runner: .started(runner))
   }
 
   private func take(_ status: CheckStatus, _ output: String, of id: ExternalCheck.ID, from runner: any RunningCheck) {
-    let now = loop.now
-    func age(_ instant: NIODeadline?) -> GoDuration? { instant.map { GoDuration(nanoseconds: (now - $0).nanoseconds) } }
-    let (update, expired) = state.withLock { state -> (HealthCheck?, HealthCheck?) in
-      guard var running = state.running[id], running.runner === runner else { return (nil, nil) }
-      defer { state.running[id] = running }
-      running.criticalSince = status == .critical ? running.criticalSince ?? now : nil
-      if age(running.criticalSince).map(running.check.deregistersService) == true { return (nil, running.check.stored) }
-      let update = running.check.update(status, output: output, sinceLastWrite: age(running.writtenAt))
-      if update != nil { running.writtenAt = now }
-      return (update, nil)
+    let action = state.withLock { state -> ExternalCheck.Results.Action? in
+      // A runner that was replaced may still deliver a result.
+      guard state.running[id]?.started === runner else { return nil }
+      return state.running[id]?.results.record(status, output: output, now: loop.now.uptimeNanoseconds)
     }
-    if let update { write(.cas, update) }
-    if let expired { deregisterService(of: expired) }
+    switch action {
+    case .write(let check): write(.cas, check)
+    case .deregisterService(let check): deregisterService(of: check)
+    case nil: break
+    }
   }
 
   /// With check-and-set, so that a result neither revives a deregistered check nor replaces a new definition. The next result

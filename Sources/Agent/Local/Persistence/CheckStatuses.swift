@@ -1,4 +1,5 @@
 import Model
+import ProconsulSystem
 
 /// The statuses of the checks that an agent runs, kept so that a restart does not make them critical until their first run.
 /// All are in one file, which neither Consul nor earlier releases look at.
@@ -21,9 +22,7 @@ struct CheckStatuses: Record {
   static let lifetime: Int64 = 600
 
   /// Identifies the run of the machine; "" if the system does not tell.
-  static let currentBoot =
-    (try? AtomicFile.read("/proc/sys/kernel/random/boot_id"))
-    .map { String(decoding: $0.prefix(36), as: UTF8.self) } ?? ""
+  static let currentBoot = HostMachine.bootID
 
   var boot = ""
   var entries: [Entry] = []
@@ -52,7 +51,7 @@ extension RegistrationStore {
     (try? CheckStatuses(json: AtomicFile.read(statusesPath))) ?? CheckStatuses()
   }
 
-  func save(_ statuses: CheckStatuses) throws(FileError) {
+  func save(_ statuses: CheckStatuses) throws(SystemError) {
     if statuses.entries.isEmpty { return try AtomicFile.remove(statusesPath) }
     try AtomicFile.write(Array(statuses.json.utf8), to: statusesPath)
   }

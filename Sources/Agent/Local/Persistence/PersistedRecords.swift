@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulBaseSubjects
 
 /// A service in the data directory, in Consul's format.
 struct PersistedService: Record {

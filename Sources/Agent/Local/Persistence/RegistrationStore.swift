@@ -2,6 +2,7 @@ import Basics
 import Crypto
 import Logging
 import Model
+import ProconsulSystem
 
 /// The API registrations persisted in the data directory, one file each:
 ///
@@ -44,17 +45,17 @@ struct RegistrationStore: Sendable {
     self.logger = logger
   }
 
-  func save(_ service: PersistedService) throws(FileError) {
+  func save(_ service: PersistedService) throws(SystemError) {
     try save(service.document(Self.limits), .services, id: service.service.id)
   }
-  func save(_ check: PersistedCheck) throws(FileError) { try save(check.json, .checks, id: check.check.checkID) }
-  func save(_ state: PersistedCheckState) throws(FileError) { try save(state.json, .states, id: state.checkID) }
+  func save(_ check: PersistedCheck) throws(SystemError) { try save(check.json, .checks, id: check.check.checkID) }
+  func save(_ state: PersistedCheckState) throws(SystemError) { try save(state.json, .states, id: state.checkID) }
 
-  func save(_ configuration: PersistedConfiguration) throws(FileError) {
+  func save(_ configuration: PersistedConfiguration) throws(SystemError) {
     try save(configuration.json, .configurations, id: configuration.serviceID)
   }
 
-  private func save(_ text: String, _ kind: Kind, id: String) throws(FileError) {
+  private func save(_ text: String, _ kind: Kind, id: String) throws(SystemError) {
     try AtomicFile.makeDirectory(folder(kind))
     let path = path(kind, id: id)
     try AtomicFile.write(Array(text.utf8), to: path)
@@ -62,7 +63,7 @@ struct RegistrationStore: Sendable {
     if path != other { try AtomicFile.remove(other) }
   }
 
-  func remove(_ kind: Kind, id: String) throws(FileError) {
+  func remove(_ kind: Kind, id: String) throws(SystemError) {
     let path = path(kind, id: id)
     let other = longPath(kind, id: id)
     try AtomicFile.remove(path)
@@ -89,7 +90,7 @@ struct RegistrationStore: Sendable {
   }
 
   /// - Throws: if the process or the system ran out of resources: unread files must not count as missing.
-  func loadServices() throws(FileError) -> [PersistedService] {
+  func loadServices() throws(SystemError) -> [PersistedService] {
     try load(.services) { (record: PersistedService) in record.service.service.isEmpty ? nil : record.service.id }
       .map { record in
         var record = record
@@ -99,12 +100,12 @@ struct RegistrationStore: Sendable {
   }
 
   /// - Throws: as `loadServices`.
-  func loadChecks() throws(FileError) -> [PersistedCheck] {
+  func loadChecks() throws(SystemError) -> [PersistedCheck] {
     try load(.checks) { (record: PersistedCheck) in record.check.checkID }
   }
 
   /// - Throws: as `loadServices`.
-  func loadConfigurations() throws(FileError) -> [PersistedConfiguration] {
+  func loadConfigurations() throws(SystemError) -> [PersistedConfiguration] {
     try load(.configurations) { (record: PersistedConfiguration) in record.serviceID }
   }
 
@@ -138,7 +139,7 @@ struct RegistrationStore: Sendable {
   }
 
   /// - Parameter id: the id of a record, nil for an invalid one.
-  private func load<R: Record>(_ kind: Kind, id: (R) -> String?) throws(FileError) -> [R] {
+  private func load<R: Record>(_ kind: Kind, id: (R) -> String?) throws(SystemError) -> [R] {
     let folder = folder(kind)
     var all: [Found<R>] = []
     var places: [String: Int] = [:]
@@ -155,7 +156,7 @@ struct RegistrationStore: Sendable {
           putAside(path, reason: "no id")
           continue
         }
-        let new = Found(record: record, id: id, path: path, modified: try AtomicFile.modified(path))
+        let new = Found(record: record, id: id, path: path, modified: try FileSystem.status(of: path).modified)
         guard let place = places[id] else {
           places[id] = all.count
           all.append(new)
@@ -166,7 +167,7 @@ struct RegistrationStore: Sendable {
         let isNewer = old.modified < new.modified
         all[place] = isNewer ? new : old
         try AtomicFile.remove(isNewer ? old.path : path)
-      } catch let error as FileError {
+      } catch let error as SystemError {
         if error.isShortage { throw error }
         logger.warning("cannot read stored registration", metadata: ["error": "\(error)"])
       } catch {
@@ -182,7 +183,7 @@ struct RegistrationStore: Sendable {
     let place = self.path(kind, id: id)
     guard path != place else { return }
     do {
-      try AtomicFile.move(path, to: place)
+      try FileSystem.move(path, to: place)
     } catch {
       logger.warning("cannot rename stored registration", metadata: ["error": "\(error)"])
     }
@@ -194,7 +195,7 @@ struct RegistrationStore: Sendable {
       "stored registration is invalid, moving it aside",
       metadata: ["file": "\(path)", "aside": "\(aside)", "reason": "\(reason)"])
     do {
-      try AtomicFile.move(path, to: aside)
+      try FileSystem.move(path, to: aside)
     } catch {
       logger.warning("cannot move the invalid registration aside", metadata: ["error": "\(error)"])
     }

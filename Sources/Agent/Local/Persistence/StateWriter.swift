@@ -1,5 +1,5 @@
-import Dispatch
 import Logging
+import ProconsulSystem
 import Synchronization
 
 /// Persists the states of TTL checks in the background: a heartbeat does not wait for the disk, and of several in a row only
@@ -11,12 +11,12 @@ final class StateWriter: Sendable {
   }
 
   private let store: RegistrationStore
-  private let queue: DispatchQueue
+  private let writer: WorkerThread
   private let pending = Mutex(Pending())
 
-  init(_ store: RegistrationStore, on queue: DispatchQueue) {
+  init(_ store: RegistrationStore, on writer: WorkerThread) {
     self.store = store
-    self.queue = queue
+    self.writer = writer
   }
 
   func save(_ state: PersistedCheckState) {
@@ -25,17 +25,17 @@ final class StateWriter: Sendable {
       defer { pending.isScheduled = true }
       return !pending.isScheduled
     }
-    if schedule { queue.async { self.writePending() } }
+    if schedule { writer.run { self.writePending() } }
   }
 
   /// Removes the state of a check, written or not. Must be called on the queue, where no write is in progress.
-  func remove(checkID id: String) throws(FileError) {
+  func remove(checkID id: String) throws(SystemError) {
     pending.withLock { $0.states[id] = nil }
     try store.remove(.states, id: id)
   }
 
   /// Waits until all submitted states are on the disk.
-  func flush() { queue.sync { writePending() } }
+  func flush() { writer.runAndWait { self.writePending() } }
 
   private func writePending() {
     let states = pending.withLock { pending in
@@ -43,7 +43,7 @@ final class StateWriter: Sendable {
       return pending.states
     }
     for (id, state) in states {
-      do throws(FileError) {
+      do throws(SystemError) {
         try store.save(state)
       } catch {
         store.logger.warning("cannot persist check state", metadata: ["check": "\(id)", "error": "\(error)"])

@@ -1,4 +1,4 @@
-import Glibc
+import ProconsulSystem
 
 /// The family of an IP address in text form, under the name that tagged addresses use.
 enum AddressFamily: String {
@@ -6,10 +6,9 @@ enum AddressFamily: String {
 
   /// Nil for anything other than an IP address, such as a host name.
   init?(of text: String) {
-    var address = in6_addr()
-    if inet_pton(AF_INET, text, &address) == 1 {
+    if Platform.parseIPv4(text) != nil {
       self = .ipv4
-    } else if inet_pton(AF_INET6, text, &address) == 1 {
+    } else if Platform.parseIPv6(text) != nil {
       self = .ipv6
     } else {
       return nil

@@ -1,5 +1,5 @@
-import Model
-import ProconsulChecks
+package import Model
+package import ProconsulChecks
 
 /// A validated check registration: its catalog entry and the definition that the agent runs.
 package struct CheckRegistration: Sendable, Equatable {

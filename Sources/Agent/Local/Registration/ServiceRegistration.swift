@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A validated service registration: its catalog entry, its checks and its sidecar.
 package struct ServiceRegistration: Sendable, Equatable {

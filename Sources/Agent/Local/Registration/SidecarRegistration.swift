@@ -1,5 +1,5 @@
 import Basics
-import Model
+package import Model
 
 /// The proxy that a service requests with `connect { sidecar_service { … } }`, with defaults filled in.
 package struct SidecarRegistration: Sendable, Equatable {

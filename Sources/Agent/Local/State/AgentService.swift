@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A service of this agent as `/v1/agent/…` shows it. Types and fields have the names that Consul's client library gives them,
 /// which are part of `ContentHash`.

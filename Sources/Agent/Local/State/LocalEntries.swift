@@ -1,6 +1,6 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulChecks
-import ProconsulSubjects
 
 /// A service of this agent.
 struct LocalService: Sendable, Equatable {

@@ -1,6 +1,6 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulChecks
-import ProconsulSubjects
 
 /// The services and checks of one agent, and their assumed state in the catalog. A value: time is passed in as monotonic
 /// nanoseconds.

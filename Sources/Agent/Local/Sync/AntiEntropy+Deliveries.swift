@@ -1,4 +1,5 @@
 import NIOCore
+import Synchronization
 
 /// Changes that a client waits for. They do not queue behind other pending changes: each is sent separately as soon as
 /// possible, also during a round.

@@ -1,6 +1,7 @@
 import Logging
 import Model
 import NIOCore
+import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization

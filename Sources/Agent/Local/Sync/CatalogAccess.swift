@@ -1,7 +1,7 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulSubjects
 
 /// The catalog operations that synchronisation needs. Completions run on `loop`.
 protocol CatalogAccess: Sendable {

@@ -1,6 +1,6 @@
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulSubjects
 import Synchronization
 
 /// Carries a write to the leader of the agent's datacenter.

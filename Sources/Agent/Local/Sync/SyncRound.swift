@@ -12,7 +12,7 @@ final class SyncRound: Sendable {
   /// Maximum number of concurrent writes.
   static let parallelWrites = 8
 
-  private struct Progress {
+  private struct RoundState {
     var phases: [[SyncAction]]
     var underWay = 0
     var failed = false
@@ -20,7 +20,7 @@ final class SyncRound: Sendable {
     var completion: (@Sendable (Bool) -> Void)?
   }
 
-  private let progress: Mutex<Progress>
+  private let progress: Mutex<RoundState>
   private let perform: @Sendable (SyncAction, @escaping @Sendable (Bool) -> Void) -> Void
 
   /// - Parameters:
@@ -33,7 +33,7 @@ final class SyncRound: Sendable {
     var phases: [[SyncAction]] = [[], [], []]
     for action in actions { phases[action.phase].append(action) }
     // Actions are taken from the end of a list.
-    progress = Mutex(Progress(phases: phases.map { $0.reversed() }, completion: completion))
+    progress = Mutex(RoundState(phases: phases.map { $0.reversed() }, completion: completion))
     self.perform = perform
   }
 

@@ -1,6 +1,6 @@
 import Basics
-import Glibc
 import Model
+import ProconsulSystem
 
 /// Schedules full syncs and the sync of single changes. A value: time is passed in as monotonic nanoseconds, randomness as a
 /// function.
@@ -53,7 +53,7 @@ package struct SyncSchedule: Sendable {
   }
 
   /// Prevents overflow, however large the cluster.
-  private static let intervalMaximum: UInt64 = 1 << 52
+  private static let intervalMax: UInt64 = 1 << 52
 
   private enum Activity { case idle, comparing, sending }
 
@@ -80,7 +80,7 @@ package struct SyncSchedule: Sendable {
   private var due: UInt64?
 
   init(interval: GoDuration = .minutes(1)) {
-    self.interval = min(UInt64(max(interval.nanoseconds, 1)), Self.intervalMaximum)
+    self.interval = min(UInt64(max(interval.nanoseconds, 1)), Self.intervalMax)
   }
 
   /// Whether writes may be sent.
@@ -198,6 +198,6 @@ package struct SyncSchedule: Sendable {
   /// The factor for intervals: 1 for up to 128 nodes, 2 for up to 256, 3 for up to 512 …
   package static func scale(clusterSize: Int) -> UInt64 {
     guard clusterSize > clusterUnit else { return 1 }
-    return UInt64(log2(Double(clusterSize) / Double(clusterUnit)).rounded(.up)) + 1
+    return UInt64(Platform.binaryLogarithm(Double(clusterSize) / Double(clusterUnit)).rounded(.up)) + 1
   }
 }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulChecks
 
 /// A request to the catalog with the revisions of its entries.

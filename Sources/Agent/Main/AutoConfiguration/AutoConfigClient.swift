@@ -3,10 +3,10 @@ import Logging
 import Model
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulRPC
 import ProconsulServer
-import ProconsulSubjects
 import ProconsulTelemetry
 import TransportSecurity
 

@@ -2,8 +2,8 @@ import Basics
 import Model
 import ProconsulAgentConfiguration
 import ProconsulAuthentication
+import ProconsulCA
 import ProconsulServer
-import ProconsulSubjects
 import TransportSecurity
 
 extension AutoConfigService {

@@ -1,6 +1,7 @@
 import Model
+import ProconsulACL
 import ProconsulAgentConfiguration
-import ProconsulSubjects
+import ProconsulCA
 
 // The settings that servers send to new agents, for both sides.
 

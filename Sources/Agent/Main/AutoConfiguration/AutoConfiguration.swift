@@ -1,9 +1,9 @@
 import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulServer
-import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 

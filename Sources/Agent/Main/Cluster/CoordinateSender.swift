@@ -2,15 +2,15 @@ import Logging
 import Model
 import NIOCore
 import ProconsulAgentConfiguration
+import ProconsulBaseSubjects
 import ProconsulGossip
 import ProconsulKernel
-import ProconsulSubjects
 import ProconsulTelemetry
 
 /// Periodically sends this agent's network coordinate to the servers.
 struct CoordinateSender: Sendable {
   /// The longest interval, however many agents there are.
-  private static let pauseMaximum = GoDuration.hours(24)
+  private static let pauseMax = GoDuration.hours(24)
 
   let nodeName: String
   let pool: GossipPool
@@ -24,7 +24,7 @@ struct CoordinateSender: Sendable {
     while !Task.isCancelled {
       let scaled = Double(pool.memberCount) / settings.rateTarget * 1_000_000_000
       let pause = min(
-        max(Double(settings.intervalMinimum.nanoseconds), scaled), Double(Self.pauseMaximum.nanoseconds))
+        max(Double(settings.intervalMinimum.nanoseconds), scaled), Double(Self.pauseMax.nanoseconds))
       // Up to 50 % jitter, so that agents started together do not send together.
       try? await Task.sleep(for: .nanoseconds(Int64(pause * Double.random(in: 1...1.5))))
       guard !Task.isCancelled, let coordinate = pool.coordinate else { continue }

@@ -1,11 +1,12 @@
 import Model
 import ProconsulAgentConfiguration
+import ProconsulBaseSubjects
 import ProconsulGossip
 import ProconsulKernel
 import ProconsulLocalAgent
+import ProconsulOperator
 import ProconsulRPC
 import ProconsulServer
-import ProconsulSubjects
 
 /// The operations on the pools that requests need.
 extension GossipPools: GossipServices {

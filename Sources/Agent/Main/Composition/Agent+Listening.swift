@@ -1,10 +1,7 @@
 import NIOCore
 import ProconsulDNS
 import ProconsulHTTPServer
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 // Reports sockets that cannot be opened in the same way for all listeners.
 
@@ -37,7 +34,7 @@ extension Agent {
 
 extension AgentError {
   static func listen(what: String, address: String, option: String, _ error: any Error) -> AgentError {
-    let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
+    let reason = systemMessage(of: error)
     return .listen(what: what, address: address, option: option, reason: reason)
   }
 }

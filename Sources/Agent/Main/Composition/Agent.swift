@@ -2,8 +2,10 @@ import Logging
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulACL
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
+import ProconsulCA
 import ProconsulChecks
 import ProconsulControlPlane
 import ProconsulDNS
@@ -14,7 +16,6 @@ import ProconsulLocalAgent
 import ProconsulRPC
 import ProconsulRoutes
 import ProconsulServer
-import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 import TransportSecurity

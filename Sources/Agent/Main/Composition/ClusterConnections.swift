@@ -3,12 +3,14 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulGRPC
 import ProconsulKernel
+import ProconsulOperator
+import ProconsulPeering
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
-import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 import TransportSecurity
@@ -98,12 +100,12 @@ struct ClusterConnections: Sendable {
     raft.addressOf = { [members] in members.server(id: $0)?.rpcAddress }
     raft.compatibility = CompatibilityFilter(
       members: members, folder: dataDirectory ?? "/tmp", logger: LogOutput.logger("agent.server.raft"))
-    let history = dataDirectory.map { HistoryFile(dataDirectory: $0, logger: LogOutput.logger("agent.server")) }
-    raft.history = HistoryTransfer(history, members: members)
+    let attachment = ServerSetup.attachmentFile(in: dataDirectory)
+    raft.attachment = AttachmentTransfer(attachment, members: members)
     let connections = RaftConnections(id: nodeID, address: address, group: loops.cluster, settings: raft)
     let server = try ServerSetup.make(
       configuration, nodeID: nodeID, members: members, usesTLS: security.usesTLSForRPC, dataDirectory: dataDirectory,
-      history: history,
+      attachment: attachment,
       autoConfiguration: try AutoConfigService(
         configuration, security: security, keyrings: keyrings, members: members),
       overload: overload, peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },

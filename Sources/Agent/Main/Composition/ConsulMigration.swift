@@ -1,3 +1,5 @@
+import Basics
+import Logging
 import ProconsulAgentConfiguration
 import ProconsulGossip
 import ProconsulRaft

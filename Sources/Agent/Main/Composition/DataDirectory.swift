@@ -1,8 +1,5 @@
 import ProconsulAgentConfiguration
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// The directory for state that must survive a restart.
 enum DataDirectory {
@@ -14,9 +11,7 @@ enum DataDirectory {
     let path = configuration.dataDirectory
     guard !path.isEmpty else { return nil }
     try make(path)
-    guard access(path, R_OK | W_OK | X_OK) == 0 else {
-      throw .unusableFile(path: path, reason: String(cString: strerror(errno)))
-    }
+    do { try FileSystem.require([.read, .write, .execute], to: path) } catch { throw AgentError(error) }
     return path
   }
 
@@ -25,9 +20,11 @@ enum DataDirectory {
     var prefix = path.hasPrefix("/") ? "" : "."
     for part in path.split(separator: "/") {
       prefix += "/\(part)"
-      if mkdir(prefix, 0o700) != 0, errno != EEXIST {
-        throw .unusableFile(path: prefix, reason: String(cString: strerror(errno)))
-      }
+      do { try FileSystem.ensureDirectory(prefix, permissions: 0o700) } catch { throw AgentError(error) }
     }
   }
+}
+
+extension AgentError {
+  init(_ error: SystemError) { self = .unusableFile(path: error.path, reason: error.message) }
 }

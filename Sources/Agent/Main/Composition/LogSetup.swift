@@ -1,5 +1,7 @@
+import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// Creates the configured log sinks other than the console.

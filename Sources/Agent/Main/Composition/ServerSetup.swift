@@ -1,24 +1,27 @@
+import Logging
 import Model
 import NIOCore
+import ProconsulACL
 import ProconsulAgentConfiguration
 import ProconsulAuthorities
 import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulKernel
+import ProconsulPeering
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
+import ProconsulSubjectAPI
 import ProconsulSubjects
+import ProconsulSystem
 import ProconsulTelemetry
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// Creates the server of an agent from its configuration.
 enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
-    dataDirectory: String?, history: HistoryFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
+    dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
     peering: PeeringSettings?,
     transport: any RaftTransport,
     loop: any EventLoop
@@ -31,8 +34,8 @@ enum ServerSetup {
     if configuration.sessionTTLMin > .zero { settings.sessionTTLMinimum = configuration.sessionTTLMin }
     settings.autopilot = AutopilotConfiguration(configuration.autopilot)
     settings.requestLimits = RequestLimits(configuration.limits)
-    settings.historyRules = historyRules(configuration)
-    settings.historyFile = history
+    settings.subjects = configuration.subjectSettings
+    settings.attachment = attachment
     settings.comparison.interval = configuration.raft.comparisonInterval
     settings.comparison.build = "\(Release.productVersion) \(Commit.revision)"
     settings.comparison.file = dataDirectory.map { SuspensionFile(dataDirectory: $0) }
@@ -53,7 +56,7 @@ enum ServerSetup {
     let stop: @Sendable (String) -> Never = { reason in
       LogOutput.logger("agent.server").critical("\(reason)")
       LogOutput.flush()
-      exit(1)
+      CurrentProcess.exit(1)
     }
     settings.stop = stop
     do {
@@ -110,8 +113,9 @@ enum ServerSetup {
     }
   }
 
-  static func historyRules(_ configuration: RuntimeConfiguration) -> [RetentionRule] {
-    configuration.keyHistory.map { RetentionRule(prefix: $0.prefix, duration: $0.retention, sizeLimit: $0.sizeLimit) }
+  static func attachmentFile(in dataDirectory: String?) -> AttachmentFile? {
+    guard let dataDirectory, let attachment = Subjects.snapshotAttachment else { return nil }
+    return AttachmentFile(attachment, dataDirectory: dataDirectory, logger: LogOutput.logger("agent.server"))
   }
 
   static func snapshots(_ configuration: RuntimeConfiguration) -> SnapshotPolicy {

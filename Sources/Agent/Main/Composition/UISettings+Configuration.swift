@@ -7,10 +7,11 @@ import ProconsulWebUI
 
 extension UISettings {
   private static let embedded: [String: Asset] = (0..<webui_asset_count()).reduce(into: [:]) { assets, index in
-    let asset = webui_asset_at(index)
-    assets[String(cString: asset.name)] = Asset(
-      plain: UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain),
-      gzip: UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip))
+    assets[String(cString: webui_asset_at(index).name)] = Asset { isCompressed in
+      let asset = webui_asset_at(index)
+      if isCompressed { return UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip) }
+      return UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain)
+    }
   }
 
   private static let sidecarReader: TrafficTap.Reader = { host, port, identity, onLine in

@@ -1,10 +1,12 @@
 import Model
-import NIOCore
+package import NIOCore
 import ProconsulAgentConfiguration
-import ProconsulHTTPAPI
+package import ProconsulHTTPAPI
+import ProconsulLocalAgent
 import ProconsulServer
 import ProconsulTelemetry
 import Synchronization
+import TransportSecurity
 
 extension Agent: AgentControl {
   package var nodeName: String { configuration.nodeName }

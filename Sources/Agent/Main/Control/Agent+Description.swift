@@ -1,11 +1,11 @@
-import Model
+package import Model
 import ProconsulAgentConfiguration
+import ProconsulGossip
 import ProconsulHTTPAPI
+import ProconsulLocalAgent
+import ProconsulRaft
 import ProconsulServer
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 // `/v1/agent/self`: configuration, statistics and coordinate of the agent.
 extension Agent {
@@ -114,14 +114,15 @@ extension Agent {
   }
 
   private var runtimeStatistics: [(String, String)] {
-    let cores = String(sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+    let cores = String(HostMachine.processorCount)
     #if arch(x86_64)
       let architecture = "amd64"
     #else
       let architecture = "arm64"
     #endif
     return [
-      ("arch", architecture), ("cpu_count", cores), ("goroutines", "0"), ("max_procs", cores), ("os", "linux"),
+      ("arch", architecture), ("cpu_count", cores), ("goroutines", "0"), ("max_procs", cores),
+      ("os", SystemInterface.operatingSystem),
       ("version", "swift"),
     ]
   }

@@ -1,16 +1,17 @@
 import Basics
 import CoreMetrics
-import Model
+package import Model
 import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulDNS
-import ProconsulHTTPAPI
+package import ProconsulHTTPAPI
+import ProconsulOperator
 import ProconsulServer
+import ProconsulStore
+import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import TransportSecurity
 
 extension MetricsSettings {
   init(_ telemetry: RuntimeConfiguration.Telemetry) {
@@ -69,7 +70,7 @@ extension Agent {
   private func collectMetrics(into registry: MetricsRegistry) {
     registry.gauge("version", [MetricLabel("version", Release.version), MetricLabel("pre_release", "")]).set(1)
     if let expiry = security.certificateExpiry {
-      registry.gauge("agent.tls.cert.expiry").set(Double(expiry - Int(time(nil))))
+      registry.gauge("agent.tls.cert.expiry").set(Double(expiry - Int(WallClock.seconds)))
     }
     registry.gauge("leaf-certs.entries_count").set(Double(leaves.count))
     guard let server else { return }
@@ -91,7 +92,7 @@ extension Agent {
   func printMetrics() {
     let settings = MetricsSettings(configuration.telemetry)
     Self.onOwnThread {
-      let console = DescriptorSink(descriptor: STDERR_FILENO, level: .info)
+      let console = DescriptorSink(to: .standardError, level: .info)
       for interval in MetricsRegistry.shared.recentIntervals { console.writeText(interval.text(settings)) }
     }
   }

@@ -2,10 +2,6 @@ import Model
 import ProconsulHTTPAPI
 import ProconsulRaft
 
-#if canImport(Glibc)
-  import Glibc
-#endif
-
 extension Agent {
   func raftStatistics(_ status: RaftStatus) -> [(String, String)] {
     let servers = status.latestConfiguration.servers.map {

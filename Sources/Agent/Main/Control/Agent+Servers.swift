@@ -1,9 +1,11 @@
 import Model
-import NIOCore
-import ProconsulHTTPAPI
-import ProconsulKernel
+package import NIOCore
+package import ProconsulACL
+package import ProconsulBaseSubjects
+package import ProconsulHTTPAPI
+package import ProconsulKernel
+package import ProconsulOperator
 import ProconsulRPC
-import ProconsulSubjects
 
 /// API requests about the servers themselves. Client agents, and requests for other datacenters, call a server there.
 extension Agent {

@@ -1,13 +1,16 @@
 import Basics
-import Glibc
 import Model
-import NIOCore
+package import NIOCore
 import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulKernel
+package import ProconsulOperator
+import ProconsulPeering
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
-import ProconsulSubjects
+import ProconsulSystem
 import ProconsulTelemetry
 import TransportSecurity
 
@@ -105,10 +108,9 @@ extension ServerStats {
       authorityStopsSigning = problem.stopsSigning
     }
     if let expiry = security.fileCertificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
-    var disk = statvfs()
-    if statvfs(dataDirectory, &disk) == 0 {
-      diskBytes = UInt64(disk.f_blocks &* disk.f_frsize)
-      diskBytesFree = UInt64(disk.f_bavail &* disk.f_frsize)
+    if let disk = FileSystem.usage(at: dataDirectory) {
+      diskBytes = disk.size
+      diskBytesFree = disk.available
     }
     let process = ProcessStatus.read()
     descriptors = process.openDescriptors

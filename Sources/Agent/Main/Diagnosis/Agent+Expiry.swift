@@ -1,9 +1,12 @@
 import Basics
 import Logging
 import Model
+import ProconsulAgentConfiguration
+import ProconsulCA
 import ProconsulServer
 import ProconsulTelemetry
 import Synchronization
+import TransportSecurity
 
 extension Agent {
   /// Carries out `telemetry.certificate`, whenever metrics are collected.

@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+import ProconsulOperator
 
 // The provider of the mesh's CA, as the leader sees it.
 

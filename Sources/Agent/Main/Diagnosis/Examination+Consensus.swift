@@ -1,4 +1,5 @@
 import Model
+import ProconsulOperator
 import ProconsulRaft
 import ProconsulServer
 

@@ -1,3 +1,5 @@
+import ProconsulOperator
+
 extension Examination {
   /// Whether the queries of the examining agent find servers; no finding if it has none.
   var discovery: [Finding] {

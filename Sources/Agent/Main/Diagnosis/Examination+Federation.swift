@@ -1,4 +1,5 @@
 import Model
+import ProconsulOperator
 import ProconsulServer
 
 // Other datacenters, as the examining server sees them.

@@ -1,6 +1,6 @@
 import Model
+import ProconsulOperator
 import ProconsulRaft
-import ProconsulSubjects
 
 // Disks, clocks, certificates, descriptors and load. docs/operating/monitoring.md lists the thresholds.
 

@@ -1,5 +1,6 @@
 import Model
-import ProconsulSubjects
+import ProconsulOperator
+import ProconsulPeering
 
 // Cluster peerings, as the leader sees them.
 

@@ -1,4 +1,6 @@
 import Model
+import ProconsulOperator
+import ProconsulProxySpec
 
 extension Examination {
   /// Whether the proxies of the examining agent enforce their configuration; no finding if it has none.

@@ -1,7 +1,8 @@
 import Model
+import ProconsulOperator
+import ProconsulPeering
 import ProconsulProxySpec
 import ProconsulServer
-import ProconsulSubjects
 
 /// What one agent could learn about its datacenter. A pure core that turns it into findings.
 struct Examination {

@@ -1,13 +1,15 @@
 import Basics
 import ProconsulCloudJoin
 import ProconsulProcesses
+import ProconsulSystem
 import Subprocess
+import SystemPackage
 
 /// Runs a program for `exec=` or for a kubeconfig. Cancelling the task kills it and its children.
 enum DiscoveryProgram {
   /// In bytes.
-  private static let outputLimit = 1 << 20
-  private static let errorLimit = 64 << 10
+  private static let outputMax = 1 << 20
+  private static let errorMax = 64 << 10
 
   static func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult {
     guard let name = command.first else { throw DiscoveryError("there is no program to run") }
@@ -30,9 +32,9 @@ enum DiscoveryProgram {
       var output: [UInt8] = []
       for try await chunk in execution.standardOutput {
         chunk.withUnsafeBytes { output += $0 }
-        guard output.count <= outputLimit else {
+        guard output.count <= outputMax else {
           try? execution.send(signal: .kill, toProcessGroup: true)
-          throw DiscoveryError("the program printed more than \(outputLimit) bytes")
+          throw DiscoveryError("the program printed more than \(outputMax) bytes")
         }
       }
       return (output: output, errors: try await errors)
@@ -50,7 +52,7 @@ enum DiscoveryProgram {
   private static func beginning(of stream: SubprocessOutputSequence) async throws -> [UInt8] {
     var kept: [UInt8] = []
     for try await chunk in stream {
-      chunk.withUnsafeBytes { kept += $0.prefix(errorLimit - kept.count) }
+      chunk.withUnsafeBytes { kept += $0.prefix(errorMax - kept.count) }
     }
     return kept
   }

@@ -5,12 +5,13 @@ import ProconsulCloudJoin
 import ProconsulDNS
 import ProconsulFiles
 import ProconsulOutbound
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// This machine and its network.
 struct SystemDiscoveryHost: DiscoveryHost {
   /// In bytes. A kubeconfig has some kilobytes for each cluster.
-  private static let fileLimit = 4 << 20
+  private static let fileMax = 4 << 20
 
   let variables = Environment.all
 
@@ -19,9 +20,9 @@ struct SystemDiscoveryHost: DiscoveryHost {
   func read(_ path: String) async throws -> [UInt8]? {
     do {
       return try await NIOThreadPool.singleton.runIfActive {
-        try Files.read(path, limit: Self.fileLimit, waitsForPipes: false)
+        try Files.read(path, limit: Self.fileMax, waitsForPipes: false)
       }
-    } catch let error as Files.Failure where error.isMissing {
+    } catch let error as SystemError where error.isMissing {
       return nil
     }
   }

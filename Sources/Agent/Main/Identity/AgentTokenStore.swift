@@ -1,9 +1,9 @@
 import Model
+import ProconsulACL
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulHTTPAPI
 import ProconsulServer
-import ProconsulSubjects
 import Synchronization
 
 /// Persists agent tokens set at runtime in `acl-tokens.json` in the data directory, if `acl.enable_token_persistence` is set.

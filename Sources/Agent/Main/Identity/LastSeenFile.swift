@@ -1,10 +1,7 @@
+import Basics
 import Logging
 import Model
 import ProconsulAgentConfiguration
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// Records when this server last ran, in `server_metadata.json` in the data directory. A server that was offline for longer
 /// than `server_rejoin_age_max` does not rejoin: it may have been decommissioned, and its stale state would disrupt the others.
@@ -54,5 +51,5 @@ struct LastSeenFile: Sendable {
     }
   }
 
-  static var now: Int64 { Int64(time(nil)) }
+  static var now: Int64 { WallClock.seconds }
 }

@@ -1,10 +1,7 @@
 import Basics
 import Crypto
 import Model
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// The node id, which persists with the data directory.
 enum NodeIdentity {
@@ -39,7 +36,7 @@ enum NodeIdentity {
   /// An id derived from the machine's id by a one-way hash; nil for machines without one.
   ///
   /// - Parameter sources: files with the machine's id, in order of preference.
-  static func hostID(_ sources: [String] = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id"]) -> String? {
+  static func hostID(_ sources: [String] = HostMachine.identifierFiles) -> String? {
     for source in sources {
       guard let text = try? SmallFile.read(source) else { continue }
       let id = text.filter { !$0.isWhitespace }.lowercased()
@@ -50,9 +47,5 @@ enum NodeIdentity {
   }
 
   /// The host name, for agents without a configured name.
-  static var hostName: String {
-    var buffer = [CChar](repeating: 0, count: 256)
-    guard gethostname(&buffer, buffer.count - 1) == 0 else { return "localhost" }
-    return String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-  }
+  static var hostName: String { HostMachine.name ?? "localhost" }
 }

@@ -1,8 +1,5 @@
 import ProconsulAgentConfiguration
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// Permissions of the agent's Unix sockets (`unix_sockets`).
 struct SocketPermissions: Equatable {
@@ -30,7 +27,7 @@ struct SocketPermissions: Equatable {
       mode = bits
     }
     if !settings.user.isEmpty {
-      guard let id = UInt32(settings.user) ?? Self.userID(settings.user) else {
+      guard let id = UInt32(settings.user) ?? HostMachine.userID(named: settings.user) else {
         throw .configuration("failed to look up user \"\(settings.user)\" of the socket")
       }
       user = id
@@ -41,13 +38,5 @@ struct SocketPermissions: Equatable {
       }
       group = id
     }
-  }
-
-  private static func userID(_ name: String) -> UInt32? {
-    var entry = passwd()
-    var found: UnsafeMutablePointer<passwd>?
-    var buffer = [CChar](repeating: 0, count: 16 * 1024)
-    guard getpwnam_r(name, &entry, &buffer, buffer.count, &found) == 0, found != nil else { return nil }
-    return entry.pw_uid
   }
 }

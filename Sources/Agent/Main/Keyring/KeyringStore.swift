@@ -1,3 +1,4 @@
+import Logging
 import Model
 import ProconsulAgentConfiguration
 import ProconsulTelemetry

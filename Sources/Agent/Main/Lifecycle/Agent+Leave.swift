@@ -1,5 +1,12 @@
+import Logging
+import Model
+import NIOCore
 import ProconsulAgentConfiguration
+import ProconsulHTTPServer
+import ProconsulLocalAgent
+import ProconsulRaft
 import ProconsulServer
+import Synchronization
 
 extension Agent {
   /// How long a server waits to be removed from the Raft configuration.

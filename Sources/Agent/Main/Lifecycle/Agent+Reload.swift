@@ -1,12 +1,16 @@
 import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulControlPlane
 import ProconsulDNS
 import ProconsulHTTPAPI
+import ProconsulKernel
 import ProconsulLocalAgent
+import ProconsulRaft
 import ProconsulRoutes
 import ProconsulServer
 import ProconsulTelemetry
+import Synchronization
 import TransportSecurity
 
 extension Agent {
@@ -79,7 +83,7 @@ extension Agent {
       let rate = new.limits.xdsUpdateMaxPerSecond
       return { self.state.withLock { $0.proxies }?.plane.updatesPerSecond = rate }
     case .snapshots: return { [server] in server?.raft.setSnapshotPolicy(ServerSetup.snapshots(new)) }
-    case .keyHistory: return { [server] in server?.setHistoryRules(ServerSetup.historyRules(new)) }
+    case .subjects: return { [server] in server?.setSubjectSettings(new.subjectSettings) }
     case .configEntries:
       let entries = try ServerSetup.initialConfigEntries(new)
       return { [server] in server?.setInitialConfigEntries(entries) }

@@ -1,15 +1,12 @@
 import Logging
 import Model
 import NIOCore
-import ProconsulAgentConfiguration
+package import ProconsulAgentConfiguration
 import ProconsulFileDescriptors
 import ProconsulStore
+import ProconsulSystem
 import ProconsulTelemetry
 import UnixSignals
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 extension Agent {
   /// Runs an agent until a signal or an API request stops it.
@@ -19,14 +16,14 @@ extension Agent {
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
     // Until they are trapped, which may be long after: `auto_config` waits for servers.
-    for number in [SIGHUP, SIGUSR1] { signal(number, SIG_IGN) }
+    for signal in [Signal.hangup, .user1] { signal.ignore() }
     var loader = loader
     var loaded = try loader.load()
     var configuration = loaded.configuration
     if let problem = configuration.startProblem { throw problem }
     let level = LogLevel(configuration.logging.level) ?? .info
     let console = DescriptorSink(
-      descriptor: STDOUT_FILENO, level: level,
+      to: .standardOutput, level: level,
       json: configuration.logging.json)
     let sinks: [any AdjustableLogSink] = [console] + (try LogSetup.sinks(configuration.logging, level: level))
     for sink in sinks { LogOutput.shared.add(sink) }
@@ -54,7 +51,9 @@ extension Agent {
     }
     agent.checkDescriptorLimit()
     agent.warnAboutInertOptions(configuration)
-    if !configuration.pidFile.isEmpty { try SmallFile.replace(configuration.pidFile, with: "\(getpid())", mode: 0o644) }
+    if !configuration.pidFile.isEmpty {
+      try SmallFile.replace(configuration.pidFile, with: "\(CurrentProcess.id)", mode: 0o644)
+    }
     defer { if !configuration.pidFile.isEmpty { SmallFile.remove(configuration.pidFile) } }
     let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1)
     agent.startMetrics()

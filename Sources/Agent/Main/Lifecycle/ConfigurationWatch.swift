@@ -1,43 +1,21 @@
 import Logging
 import ProconsulAgentConfiguration
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
+import Synchronization
 
 /// A fingerprint of files, to detect changes that require a reload.
 struct FileStamps: Equatable {
-  private struct Stamp: Equatable {
-    var inode: UInt64
-    var size: Int64
-    var seconds: Int64
-    var nanoseconds: Int64
-  }
-
-  private var stamps: [String: Stamp] = [:]
+  private var stamps: [String: FileStatus] = [:]
 
   /// - Parameter paths: Files, and directories whose files are included.
   init(_ paths: [String]) {
     for path in paths {
       add(path)
-      guard let folder = opendir(path) else { continue }
-      while let entry = readdir(folder) {
-        let name = withUnsafeBytes(of: &entry.pointee.d_name) {
-          String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-        }
-        if name != ".", name != ".." { add("\(path)/\(name)") }
-      }
-      closedir(folder)
+      for name in (try? FileSystem.names(in: path)) ?? [] { add("\(path)/\(name)") }
     }
   }
 
-  private mutating func add(_ path: String) {
-    var found = stat()
-    guard stat(path, &found) == 0 else { return }
-    stamps[path] = Stamp(
-      inode: UInt64(found.st_ino), size: Int64(found.st_size), seconds: Int64(found.st_mtim.tv_sec),
-      nanoseconds: Int64(found.st_mtim.tv_nsec))
-  }
+  private mutating func add(_ path: String) { stamps[path] = try? FileSystem.status(of: path) }
 }
 
 extension Agent {

@@ -1,23 +1,18 @@
-#if canImport(Glibc)
-  // `environ` is a mutable global; this process does not change it.
-  @preconcurrency import Glibc
-#endif
+import ProconsulSystem
 
 /// The process's environment variables.
 enum Environment {
   static subscript(name: String) -> String? {
-    getenv(name).map { String(cString: $0) }
+    CurrentProcess.variable(name)
   }
 
   static var all: [String: String] {
     var variables: [String: String] = [:]
-    var next = environ
-    while let entry = next.pointee {
-      let pair = String(cString: entry)
+    for entry in CurrentProcess.environment {
+      let pair = String(decoding: entry, as: UTF8.self)
       if let equals = pair.utf8.firstIndex(of: UInt8(ascii: "=")) {
         variables[String(pair[..<equals])] = String(pair.utf8[equals...].dropFirst())
       }
-      next += 1
     }
     return variables
   }

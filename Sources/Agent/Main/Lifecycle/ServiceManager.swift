@@ -1,6 +1,5 @@
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
+import SystemPackage
 
 /// The service manager that waits for the agent to be ready: systemd, for units with `Type=notify` (sd_notify(3)).
 enum ServiceManager {
@@ -25,13 +24,13 @@ enum ServiceManager {
 
   /// A unit without `Type=notify` has no socket. Its other variables are inherited by every shell that a service starts.
   static var isPresent: Bool {
-    Environment["NOTIFY_SOCKET"]?.isEmpty == false || Environment["SYSTEMD_EXEC_PID"] == String(getpid())
+    Environment["NOTIFY_SOCKET"]?.isEmpty == false || Environment["SYSTEMD_EXEC_PID"] == String(CurrentProcess.id)
   }
 
   /// How often the agent has to report that it is alive: twice within `WatchdogSec`. Nil without a watchdog.
   static var watchdogInterval: Duration? {
     guard let limit = Environment["WATCHDOG_USEC"].flatMap({ Int64($0) }), limit > 0,
-      Environment["WATCHDOG_PID"].map({ $0 == String(getpid()) }) != false
+      Environment["WATCHDOG_PID"].map({ $0 == String(CurrentProcess.id) }) != false
     else { return nil }
     return .microseconds(limit) / 2
   }
@@ -42,22 +41,11 @@ enum ServiceManager {
   /// - Returns: the error, or nil on success or without a socket.
   static func notify(_ state: String, to socket: String? = Environment["NOTIFY_SOCKET"]) -> String? {
     guard let socket, !socket.isEmpty else { return nil }
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    var name = Array(socket.utf8)
-    if name[0] == UInt8(ascii: "@") { name[0] = 0 }
-    guard name.count < MemoryLayout.size(ofValue: address.sun_path) else { return "the name \(socket) is too long" }
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: name) }
-    let length = MemoryLayout.offset(of: \sockaddr_un.sun_path).map { $0 + name.count } ?? 0
-    let descriptor = Glibc.socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return String(cString: strerror(errno)) }
-    defer { close(descriptor) }
-    let message = Array(state.utf8)
-    let count = withUnsafePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        sendto(descriptor, message, message.count, Int32(MSG_NOSIGNAL), $0, socklen_t(length))
-      }
+    do {
+      try Socket.send(Array(state.utf8), toUnixSocket: socket)
+      return nil
+    } catch {
+      return error.code == .fileNameTooLong ? "the name \(socket) is too long" : error.message
     }
-    return count == message.count ? nil : String(cString: strerror(errno))
   }
 }

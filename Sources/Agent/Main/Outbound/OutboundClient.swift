@@ -2,7 +2,8 @@ import AsyncHTTPClient
 import Basics
 import Model
 import NIOCore
-import ProconsulOutbound
+import NIOHTTP1
+package import ProconsulOutbound
 import Synchronization
 
 /// Sends every HTTP request to another service, so that all follow the same rules for proxies, trust, deadlines and retries.

@@ -1,10 +1,11 @@
 import AsyncHTTPClient
 import Basics
-import Glibc
 import Model
+import NIOCore
 import NIOPosix
 import NIOSSL
 import ProconsulOutbound
+import ProconsulSystem
 import Synchronization
 import TransportSecurity
 
@@ -101,8 +102,7 @@ final class OutboundPools: Sendable {
 
   /// Reading a pipe or a device might never end.
   private static func regular(_ path: String) throws(OutboundFailure) -> String {
-    var status = stat()
-    guard stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG else { return path }
+    guard let kind = FileSystem.kind(of: path), kind != .regular else { return path }
     throw OutboundFailure("\(path) is not a regular file")
   }
 

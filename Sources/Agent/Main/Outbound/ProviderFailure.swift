@@ -4,11 +4,8 @@ import Model
 import NIOCore
 import NIOPosix
 import NIOSSL
+import ProconsulSystem
 import TransportSecurity
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// Describes a failed provider request in Consul's words.
 struct ProviderFailure {
@@ -41,7 +38,8 @@ struct ProviderFailure {
       default: return error.shortDescription
       }
     case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
-      return HandshakeFailure(expected: service, now: Int(clamping: time(nil))).describe(error, certificate: nil)
+      return HandshakeFailure(expected: service, now: Int(clamping: WallClock.seconds)).describe(
+        error, certificate: nil)
     default: return "\(error)"
     }
   }

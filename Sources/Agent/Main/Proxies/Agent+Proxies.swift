@@ -1,16 +1,21 @@
 import Model
-import NIOCore
+package import NIOCore
+import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulControlPlane
 import ProconsulDNS
 import ProconsulGRPC
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulProxyConfiguration
-import ProconsulProxySpec
+package import ProconsulProxySpec
 import ProconsulRPC
+import ProconsulServer
+import ProconsulStore
 import ProconsulTelemetry
+import Synchronization
 
 extension Agent {
   /// Serves the configuration of proxies, and the public gRPC services.

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -8,6 +9,7 @@ import ProconsulGRPC
 import ProconsulHTTPServer
 import ProconsulRPC
 import ProconsulTelemetry
+import SystemPackage
 import TransportSecurity
 
 /// The gRPC listeners for proxies and peered clusters: plaintext (`ports.grpc`) and TLS (`ports.grpc_tls`).
@@ -80,7 +82,7 @@ struct GRPCListeners: Sendable {
     guard let address = channel.remoteAddress?.ipAddress else { return }
     guard limit.acquire(address) else {
       rejections.log("too many connections; see limits.grpc_max_conns_per_client", from: channel.remoteAddress)
-      throw IOError(errnoCode: EMFILE, reason: "too many connections from one client")
+      throw IOError(errnoCode: Errno.tooManyOpenFiles.rawValue, reason: "too many connections from one client")
     }
     channel.closeFuture.whenComplete { _ in limit.release(address) }
   }
@@ -108,7 +110,7 @@ struct GRPCListeners: Sendable {
       rejections.log(
         "no certificate: the mesh has issued none to this server yet, or tls.grpc names no files and has no use_auto_cert",
         from: channel.remoteAddress)
-      throw IOError(errnoCode: ENOENT, reason: "no certificate")
+      throw IOError(errnoCode: Errno.noSuchFileOrDirectory.rawValue, reason: "no certificate")
     }
     try channel.pipeline.syncOperations.addHandlers(
       ServerTLS(context).handlers(timeout: handshakeTimeout, report: handshakes.report))

@@ -1,12 +1,13 @@
 import Basics
 import ConsulClient
-import Glibc
 import Logging
 import Model
 import ProconsulAgentConfiguration
 import ProconsulLocalAgent
+import ProconsulSystem
 import ProconsulTelemetry
 import Subprocess
+import SystemPackage
 
 /// Runs a built-in proxy for each service with `connect { proxy { … } }` in its own process, and restarts it when it exits.
 ///
@@ -63,7 +64,7 @@ actor ManagedProxies {
     func refuse(_ reason: String) {
       logger.error("not starting a managed proxy", metadata: ["proxy": "\(id)", "reason": "\(reason)"])
     }
-    guard geteuid() != 0 || configuration.connect.allowManagedProxyAsRoot else {
+    guard !CurrentProcess.isRoot || configuration.connect.allowManagedProxyAsRoot else {
       return refuse("the agent runs as root, and connect.proxy.allow_managed_root is not set")
     }
     guard let access = configuration.localClientConfiguration else {
@@ -104,7 +105,7 @@ actor ManagedProxies {
     words += ownPlaces.map { "-reserved=\($0)" }
     if !configuration.dataDirectory.isEmpty {
       let folder = configuration.dataDirectory + "/proxies"
-      mkdir(folder, 0o700)
+      try? FileSystem.ensureDirectory(folder, permissions: 0o700)
       words.append("-reserved=\(folder)")
       words.append("-handover-socket=\(folder)/\(StructureHash(id).text)")
     }
@@ -126,7 +127,7 @@ actor ManagedProxies {
     do {
       // The agent's own program, also after an upgrade has replaced its file.
       let result = try await Subprocess.run(
-        .path("/proc/self/exe"),
+        CurrentProcess.executable.map { .path(FilePath($0)) } ?? .name("consul"),
         arguments: Arguments(executablePathOverride: CommandLine.arguments.first, remainingValues: words),
         environment: .custom(environment.compactMapValues(\.self)), platformOptions: platform,
         output: .fileDescriptor(.standardOutput, closeAfterSpawningProcess: false),

@@ -1,7 +1,10 @@
 import ConsulClient
 import Logging
+import Model
 import ProconsulAgentConfiguration
+import ProconsulLocalAgent
 import ProconsulTelemetry
+import Synchronization
 
 extension Agent {
   /// Enables `consul exec` on this machine, or drops its events if the configuration disables it.

@@ -15,7 +15,7 @@ final class RemoteExecutor: Sendable {
   private static let pieceSize = 4096
   private static let writePause = Duration.milliseconds(500)
   /// The maximum number of keys with output: every one goes through Raft.
-  private static let pieceLimit = 1024
+  private static let pieceMax = 1024
 
   private let client: ConsulClient
   private let node: String
@@ -106,13 +106,13 @@ final class RemoteExecutor: Sendable {
     var lastSign = ContinuousClock.now
     while true {
       let (pieces, isOver) = output.take()
-      for piece in pieces where number < Self.pieceLimit {
+      for piece in pieces where number < Self.pieceMax {
         _ = try await put(place.output(node, number), piece, place)
         number += 1
         lastSign = .now
       }
       if isOver { return }
-      if ContinuousClock.now - lastSign >= heartbeat, number < Self.pieceLimit {
+      if ContinuousClock.now - lastSign >= heartbeat, number < Self.pieceMax {
         _ = try await put(place.output(node, number), [], place)
         number += 1
         lastSign = .now

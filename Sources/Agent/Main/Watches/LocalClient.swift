@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import NIOSSL
 import ProconsulAgentConfiguration

@@ -2,6 +2,7 @@ import ConsulClient
 import Model
 import ProconsulOutbound
 import ProconsulProcesses
+import Subprocess
 import Synchronization
 
 /// The handler of a watch, called with each new state.
@@ -27,7 +28,7 @@ enum WatchHandler: Sendable {
   }
 
   /// How much of the program's output is logged, in bytes.
-  private static let outputLimit = 4096
+  private static let outputMax = 4096
 
   init(_ definition: DynamicMap) throws(Problem) {
     if definition["handler_type"]?.string == "http" {
@@ -63,7 +64,7 @@ enum WatchHandler: Sendable {
     let kept = Mutex<[UInt8]>([])
     do {
       let ending = try await program.run(input: update.json + [UInt8(ascii: "\n")]) { piece in
-        kept.withLock { $0 += piece.prefix(outputLimit - $0.count) }
+        kept.withLock { $0 += piece.prefix(outputMax - $0.count) }
       }
       let output = String(decoding: kept.withLock { $0 }, as: UTF8.self)
       switch ending {

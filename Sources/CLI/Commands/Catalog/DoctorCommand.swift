@@ -1,8 +1,9 @@
 import ConsulClient
 import Model
 
-import struct ProconsulSubjects.CatalogCheckup
-import struct ProconsulSubjects.Diagnosis
+import ProconsulOperator
+import struct ProconsulOperator.CatalogCheckup
+import struct ProconsulOperator.Diagnosis
 
 /// `consul catalog doctor`
 enum DoctorCommand {

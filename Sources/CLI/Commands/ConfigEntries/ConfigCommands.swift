@@ -1,5 +1,6 @@
 import ConsulClient
 import Model
+import ProconsulMeshRules
 
 /// `consul config …`: config entries.
 enum ConfigCommands {

@@ -1,8 +1,8 @@
 import ConsulClient
-import Glibc
 import Logging
 import Model
 import ProconsulKubernetes
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// `consul kubernetes …`: what the Helm chart runs besides the servers.
@@ -31,7 +31,7 @@ enum KubernetesCommands {
     guard let threshold = LogLevel(invocation[level]) else {
       throw CommandFailure("Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
     }
-    LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
+    LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: threshold, json: invocation[json]))
     let logger = LogOutput.logger("kubernetes")
     Interrupts.ignoreHangups(logger)
     return logger

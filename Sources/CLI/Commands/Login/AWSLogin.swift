@@ -1,8 +1,9 @@
+import Basics
 import ConsulClient
-import Glibc
 import Model
+import ProconsulAWS
 import ProconsulAgent
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// The flags of `consul login` that create a bearer token from AWS credentials.
 enum AWSLogin {
@@ -52,7 +53,7 @@ enum AWSLogin {
     options.iamEndpoint = invocation[iamEndpoint]
     options.serverID = invocation[serverID]
     options.includesEntity = invocation[includesEntity]
-    let now = Timestamp(unixSeconds: Int64(time(nil)), nanoseconds: 0)
+    let now = Timestamp(unixSeconds: WallClock.seconds, nanoseconds: 0)
     let token = signer(invocation, now: now).then { [options] in $0.bearerToken(options, now: now) }
     return try await explaining("Error creating AWS IAM bearer token") {
       try await token.value(on: OutboundClient.shared)
@@ -60,7 +61,7 @@ enum AWSLogin {
   }
 
   /// Uses credentials from flags, or else from the sources of the AWS tools.
-  private static func signer(_ invocation: Invocation, now: Timestamp) -> Progress<AWSRequestSigner> {
+  private static func signer(_ invocation: Invocation, now: Timestamp) -> ProviderFlow<AWSRequestSigner> {
     let sources = AWSCredentialSources(
       variables: invocation.environment.all, stsEndpoint: invocation[stsEndpoint], now: now)
     let place = invocation[region].isEmpty ? sources.region : invocation[region]

@@ -1,13 +1,15 @@
 import Basics
 import ConsulClient
-import Glibc
 import Model
-import ProconsulAuthentication
+import NIOCore
+import ProconsulACL
+import ProconsulOutbound
+import ProconsulSystem
 import Subprocess
 import SystemPackage
 
 /// An OIDC login: opens the provider's URL in the browser, which then sends the authorization code to a local listener.
-enum BrowserLogin {
+package enum BrowserLogin {
   /// How long the user has to complete the login.
   private static let timeout = Duration.seconds(300)
 
@@ -34,8 +36,10 @@ enum BrowserLogin {
   private static func show(_ url: String, _ invocation: Invocation) throws {
     let named = invocation.environment["BROWSER"] ?? ""
     let hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY"].contains { invocation.environment[$0]?.isEmpty == false }
-    let program = !named.isEmpty ? named : hasDesktop ? "xdg-open" : nil
-    guard program != nil || isatty(1) == 1 || isatty(2) == 1 else {
+    let desktopOpener = hasDesktop ? "xdg-open" : nil
+    let opener = SystemInterface.current == .darwin ? "open" : desktopOpener
+    let program = named.isEmpty ? opener : named
+    guard program != nil || OpenFile.standardOutput.isTerminal || OpenFile.standardError.isTerminal else {
       throw CommandFailure(
         "An OIDC login needs a browser: no desktop found, BROWSER is not set, and there is no terminal to show the URL")
     }
@@ -56,104 +60,64 @@ enum BrowserLogin {
 /// Listens on a local address for the redirect from the provider.
 final class CallbackListener: Sendable {
   /// Maximum length of the request line in bytes.
-  private static let lineLimit = 16 << 10
+  private static let lineMax = 16 << 10
 
   struct Callback: Sendable {
     var state: String
     var code: Secret
   }
 
-  private let descriptor: Int32
+  private let listener: Socket
 
   /// - Parameter address: `host:port`; the host must be this machine.
   init(_ address: String) throws {
     guard let (host, port) = HostAndPort.split(address) else {
       throw CommandFailure("Invalid address \(address.goQuoted) for the OIDC callback: expected HOST:PORT")
     }
-    var place = sockaddr_in()
-    place.sin_family = sa_family_t(AF_INET)
-    place.sin_port = port.bigEndian
     let name = host == "localhost" ? "127.0.0.1" : host
-    guard inet_pton(AF_INET, name, &place.sin_addr) == 1, name.hasPrefix("127.") || name == "0.0.0.0" else {
+    guard name.hasPrefix("127.") || name == "0.0.0.0", let local = try? SocketAddress(ipAddress: name, port: Int(port))
+    else {
       throw CommandFailure("Invalid address \(address.goQuoted) for the OIDC callback: use localhost")
     }
-    descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    var yes: Int32 = 1
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
-    let bound = withUnsafePointer(to: &place) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+    do {
+      listener = try Socket.open(.stream, family: .inet) { (socket) throws(SystemError) in
+        socket.allowAddressReuse()
+        try socket.bind(to: local)
+        try socket.listen(backlog: 8)
       }
-    }
-    guard descriptor >= 0, bound == 0, listen(descriptor, 8) == 0 else {
-      let code = errno
-      if descriptor >= 0 { Glibc.close(descriptor) }
-      throw CommandFailure("Error listening on \(address): \(errnoText(code))")
+    } catch {
+      throw CommandFailure("Error listening on \(address): \(error.reason)")
     }
   }
 
-  func close() { Glibc.close(descriptor) }
+  func close() { listener.close() }
 
   /// Waits, on its own thread, for the first request with a code or an error from the provider.
   func wait(_ timeout: Duration) async throws -> Callback {
-    try await withCheckedThrowingContinuation { continuation in
-      let box = Waiting { continuation.resume(with: Result { try self.accept(until: .now + timeout) }) }
-      var thread = pthread_t()
-      let started = pthread_create(
-        &thread, nil,
-        { argument in
-          if let argument { Unmanaged<Waiting>.fromOpaque(argument).takeRetainedValue().work() }
-          return nil
-        }, Unmanaged.passRetained(box).toOpaque())
-      guard started == 0 else {
-        Unmanaged.passUnretained(box).release()
-        return continuation.resume(throwing: CommandFailure("Error logging in: cannot start a thread"))
-      }
-      pthread_detach(thread)
-    }
-  }
-
-  private final class Waiting: Sendable {
-    let work: @Sendable () -> Void
-    init(_ work: @escaping @Sendable () -> Void) { self.work = work }
+    try await SystemThread.run(name: "login") { try self.accept(until: .now + timeout) }
   }
 
   private func accept(until deadline: ContinuousClock.Instant) throws -> Callback {
     while true {
-      guard Self.isReadable(descriptor, until: deadline) else {
+      guard listener.waitUntilReadable(deadline: deadline) else {
         throw CommandFailure("Error logging in: timed out waiting for the browser")
       }
-      let connection = Glibc.accept(descriptor, nil, nil)
-      guard connection >= 0 else { continue }
-      defer { Glibc.close(connection) }
+      guard let connection = try? listener.accept() else { continue }
+      defer { connection.close() }
       let soon = min(deadline, .now + .seconds(10))
       guard let target = Self.target(connection, until: soon) else { continue }
       if let callback = try Self.answer(connection, target) { return callback }
     }
   }
 
-  private static func isReadable(_ descriptor: Int32, until deadline: ContinuousClock.Instant) -> Bool {
-    while true {
-      let left = ContinuousClock.now.duration(to: deadline).components
-      guard left.seconds >= 0 else { return false }
-      let milliseconds = left.seconds &* 1000 &+ left.attoseconds / 1_000_000_000_000_000
-      guard milliseconds > 0 else { return false }
-      var poller = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-      let ready = poll(&poller, 1, Int32(clamping: milliseconds))
-      if ready > 0 { return true }
-      if ready < 0, errno != EINTR { return false }
-    }
-  }
-
   /// The path and query of a request, `GET TARGET HTTP/1.1`; nil for anything else.
-  private static func target(_ connection: Int32, until deadline: ContinuousClock.Instant) -> String? {
+  private static func target(_ connection: Socket, until deadline: ContinuousClock.Instant) -> String? {
     var bytes: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 4096)
     while !bytes.contains(0x0A) {
-      guard bytes.count < lineLimit, isReadable(connection, until: deadline) else { return nil }
-      let count = read(connection, &buffer, buffer.count)
-      guard count > 0 else { return nil }
-      bytes += buffer[..<count]
+      guard bytes.count < lineMax, connection.waitUntilReadable(deadline: deadline),
+        let more = try? connection.receive(upTo: 4096), !more.isEmpty
+      else { return nil }
+      bytes += more
     }
     let line = String(decoding: bytes.prefix { $0 != 0x0A }, as: UTF8.self)
     let words = line.split(separator: " ")
@@ -161,7 +125,7 @@ final class CallbackListener: Sendable {
   }
 
   /// Answers the browser; nil for other requests, such as icons.
-  private static func answer(_ connection: Int32, _ target: String) throws -> Callback? {
+  private static func answer(_ connection: Socket, _ target: String) throws -> Callback? {
     let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts[0] == "/oidc/callback", parts.count == 2 else {
       send(connection, "404 Not Found", "There is nothing here.")
@@ -181,12 +145,11 @@ final class CallbackListener: Sendable {
     return Callback(state: state, code: Secret(code))
   }
 
-  private static func send(_ connection: Int32, _ status: String, _ text: String) {
+  private static func send(_ connection: Socket, _ status: String, _ text: String) {
     let page = "<!doctype html><meta charset=utf-8><title>Login</title><p>\(text)</p>\n"
     let head =
       "HTTP/1.1 \(status)\r\nContent-Type: text/html; charset=utf-8\r\nContent-Length: \(page.utf8.count)\r\n"
       + "Connection: close\r\n\r\n"
-    let bytes = Array((head + page).utf8)
-    _ = bytes.withUnsafeBytes { Glibc.send(connection, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+    try? connection.send(Array((head + page).utf8))
   }
 }

@@ -1,6 +1,6 @@
 import ConsulClient
-import Glibc
 import Model
+import ProconsulSystem
 
 /// `consul login` and `consul logout`: exchanges an external identity for an ACL token, and deletes it.
 enum LoginCommand {
@@ -100,18 +100,13 @@ enum LoginCommand {
 /// Writes a secret atomically to a file readable only by its owner.
 enum SecretFile {
   static func write(_ secret: Secret, to path: String) throws {
-    let temporary = "\(path).tmp-\(getpid())"
-    let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
-    let bytes = Array(secret.revealed.utf8)
-    let written = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-    // An existing file may have had other permissions.
-    let isDone = written == bytes.count && fchmod(descriptor, 0o600) == 0 && fsync(descriptor) == 0
-    let code = errno
-    close(descriptor)
-    guard isDone, rename(temporary, path) == 0 else {
-      unlink(temporary)
-      throw FileError(operation: "write", path: path, code: isDone ? errno : code)
+    let temporary = "\(path).tmp-\(CurrentProcess.id)"
+    // One that was left behind may have other permissions.
+    try? FileSystem.removeFile(temporary)
+    do {
+      try FileSystem.replace(path, by: Array(secret.revealed.utf8), through: temporary)
+    } catch {
+      throw SystemError(error.operation == "open" ? "open" : "write", path, code: error.code)
     }
   }
 }

@@ -1,7 +1,8 @@
 import ConsulClient
 import Model
 
-import struct ProconsulSubjects.Diagnosis
+import ProconsulOperator
+import struct ProconsulOperator.Diagnosis
 import struct ProconsulKernel.RequestReport
 
 /// `consul operator diagnose` and `consul operator requests`: the first two commands of an incident.

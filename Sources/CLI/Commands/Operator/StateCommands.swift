@@ -1,7 +1,8 @@
 import ConsulClient
 import Model
 
-import struct ProconsulSubjects.StateComparison
+import ProconsulComparison
+import struct ProconsulComparison.StateComparison
 
 /// `consul operator state …`: finds and repairs servers whose state differs from that of the others.
 enum StateCommands {

@@ -1,7 +1,7 @@
 import ConsulClient
-import Glibc
 import Model
 import ProconsulSnapshotArchive
+import ProconsulSystem
 
 /// `consul snapshot …`: snapshots of the servers' state.
 enum SnapshotCommands {
@@ -82,8 +82,9 @@ enum SnapshotCommands {
       if !invocation[appended].isEmpty { file = try await name(file, with: invocation[appended], client) }
       let unverified = "\(file).unverified"
       let metadata = try await SnapshotFile(unverified).download(client, invocation.queryOptions)
-      guard rename(unverified, file) == 0 else {
-        let error = FileError(operation: "rename", path: unverified, code: errno)
+      do {
+        try FileSystem.move(unverified, to: file)
+      } catch {
         throw CommandFailure("Error renaming \"\(unverified)\" to \"\(file)\": \(error)")
       }
       invocation.console.out("Saved and verified snapshot to index \(metadata.index)")

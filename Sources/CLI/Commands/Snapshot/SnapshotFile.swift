@@ -1,8 +1,8 @@
 import ConsulClient
-import Glibc
 import Model
 import ProconsulFiles
 import ProconsulSnapshotArchive
+import ProconsulSystem
 
 /// A snapshot file: an archive or, in the data directory of a server, a `state.bin` beside its `meta.json`. Read in chunks, so
 /// that its size does not matter.
@@ -16,13 +16,13 @@ struct SnapshotFile {
     let archive = try await explaining("Error saving snapshot") { try await client.snapshots.save(options) }
     do {
       try await explaining("Error writing unverified snapshot file") {
-        let output = try OutputFile(path)
+        let output = try OpenFile(path, .overwrite)
         for try await piece in archive { try output.write(piece) }
-        try output.finish()
+        try output.synchronize()
       }
       return try await explaining("Error verifying snapshot file") { try read { _ in } }
     } catch {
-      unlink(path)
+      try? FileSystem.removeFile(path)
       throw error
     }
   }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulAWS
 import ProconsulSnapshotArchive
 
 extension SnapshotCommands {

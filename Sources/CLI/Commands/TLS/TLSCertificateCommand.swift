@@ -1,7 +1,7 @@
 import ConsulClient
-import Glibc
 import Model
 import ProconsulCertificates
+import ProconsulSystem
 
 /// `consul tls cert create`: a certificate for a server, a client or the command line.
 enum TLSCertificateCommand {
@@ -140,7 +140,7 @@ enum TLSCertificateCommand {
   /// The first number without an existing certificate or key file.
   private static func freeName(_ prefix: String) -> String {
     var number = 0
-    while access("\(prefix)-\(number).pem", F_OK) == 0 || access("\(prefix)-\(number)-key.pem", F_OK) == 0 {
+    while FileSystem.exists("\(prefix)-\(number).pem") || FileSystem.exists("\(prefix)-\(number)-key.pem") {
       number += 1
     }
     return "\(prefix)-\(number)"

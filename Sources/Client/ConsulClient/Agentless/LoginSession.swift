@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A token from an auth method. It is obtained when it is first needed, and again when the servers no longer know it.
 package actor LoginSession {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// A request to the HTTP API, independent of the agent's address.
 public struct APIRequest: Sendable {

@@ -11,11 +11,10 @@ enum ConnectionFailure: String, Error {
 }
 
 /// One HTTP/1.1 connection, which carries one request at a time.
-final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
-  // Sendable: mutable state is used on the channel's event loop only.
+final class AgentConnection: ChannelInboundHandler, Sendable {
   typealias InboundIn = HTTPClientResponsePart
 
-  private struct Exchange {
+  private struct PendingRequest {
     let head: EventLoopPromise<HTTPResponseHead>
     let body: BodyStream.Continuation
     var isSent = false
@@ -25,19 +24,26 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
   /// Shorter than the idle timeouts of common load balancers.
   private static let idleTime = TimeAmount.seconds(30)
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    var request: PendingRequest?
+    var requestCount = 0
+    /// Ends a handshake or a request that takes too long, and an idle connection.
+    var timer: Scheduled<Void>?
+    var failure: (any Error)?
+  }
+
   let channel: any Channel
   private let handshake: EventLoopPromise<Void>
   private let becameIdle: @Sendable (AgentConnection) -> Void
-  private var exchange: Exchange?
-  private var requestCount = 0
-  /// Ends a handshake or a request that takes too long, and an idle connection.
-  private var timer: Scheduled<Void>?
-  private var failure: (any Error)?
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
 
   init(_ channel: any Channel, becameIdle: @escaping @Sendable (AgentConnection) -> Void) {
     self.channel = channel
     self.becameIdle = becameIdle
     handshake = channel.eventLoop.makePromise()
+    box = .makeBoxSendingValue(Confined(), eventLoop: channel.eventLoop)
   }
 
   /// Completes with the TLS handshake.
@@ -52,10 +58,13 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
     let loop = channel.eventLoop
     let (body, continuation) = BodyStream.makeStream()
     let head = loop.makePromise(of: HTTPResponseHead.self)
-    let number = try await loop.submit { self.begin(Exchange(head: head, body: continuation), request, bytes, timeout) }
-      .get()
+    let number = try await loop.submit {
+      self.begin(PendingRequest(head: head, body: continuation), request, bytes, timeout)
+    }
+    .get()
     let abandon: @Sendable () -> Void = { [self] in
-      loop.execute { [self] in if requestCount == number, exchange != nil { fail(CancellationError()) } }
+      loop.execute { [self] in if confined.requestCount == number, confined.request != nil { fail(CancellationError()) }
+      }
     }
     continuation.onTermination = { if case .cancelled = $0 { abandon() } }
     return (
@@ -64,30 +73,31 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
   }
 
   /// - Returns: the number of the request.
-  private func begin(_ new: Exchange, _ request: HTTPRequestHead, _ bytes: [UInt8], _ timeout: TimeAmount?) -> Int {
-    exchange = new
-    requestCount += 1
-    if let failure {
+  private func begin(_ new: PendingRequest, _ request: HTTPRequestHead, _ bytes: [UInt8], _ timeout: TimeAmount?) -> Int
+  {
+    confined.request = new
+    confined.requestCount += 1
+    if let failure = confined.failure {
       fail(failure)
-      return requestCount
+      return confined.requestCount
     }
     close(after: timeout)
     channel.write(HTTPClientRequestPart.head(request), promise: nil)
     if !bytes.isEmpty { channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: bytes))), promise: nil) }
-    channel.writeAndFlush(HTTPClientRequestPart.end(nil)).whenSuccess { self.exchange?.isSent = true }
-    return requestCount
+    channel.writeAndFlush(HTTPClientRequestPart.end(nil)).whenSuccess { self.confined.request?.isSent = true }
+    return confined.requestCount
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    guard let current = exchange else { return fail(ConnectionFailure.closed) }
+    guard let current = confined.request else { return fail(ConnectionFailure.closed) }
     switch unwrapInboundIn(data) {
     case .head(let head):
       close(after: nil)
-      exchange?.keepsAlive = head.isKeepAlive
+      confined.request?.keepsAlive = head.isKeepAlive
       current.head.succeed(head)
     case .body(let bytes): current.body.yield(Array(bytes.readableBytesView))
     case .end:
-      exchange = nil
+      confined.request = nil
       if current.keepsAlive, current.isSent {
         close(after: Self.idleTime)
         becameIdle(self)
@@ -109,15 +119,15 @@ final class AgentConnection: ChannelInboundHandler, @unchecked Sendable {
   func handlerRemoved(context: ChannelHandlerContext) { fail(ConnectionFailure.closed) }
 
   private func close(after time: TimeAmount?) {
-    timer?.cancel()
-    timer = time.map { channel.eventLoop.scheduleTask(in: $0) { self.fail(ConnectionFailure.timedOut) } }
+    confined.timer?.cancel()
+    confined.timer = time.map { channel.eventLoop.scheduleTask(in: $0) { self.fail(ConnectionFailure.timedOut) } }
   }
 
   private func fail(_ error: any Error) {
-    let first = failure ?? error
-    let current = exchange
-    failure = first
-    exchange = nil
+    let first = confined.failure ?? error
+    let current = confined.request
+    confined.failure = first
+    confined.request = nil
     close(after: nil)
     handshake.fail(first)
     current?.head.fail(first)

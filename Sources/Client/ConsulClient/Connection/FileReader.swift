@@ -1,6 +1,8 @@
 import Basics
 import Model
 import ProconsulFiles
+import ProconsulSystem
+import SystemPackage
 
 /// A failed file operation with the system's error message: `open ca.pem: no such file or directory`.
 public struct FileError: Error, Equatable, CustomStringConvertible {
@@ -18,10 +20,12 @@ public struct FileError: Error, Equatable, CustomStringConvertible {
     problem = nil
   }
 
+  init(_ error: SystemError) { self.init(operation: error.operation, path: error.path, code: error.code.rawValue) }
+
   init(path: String, _ problem: TextFile.Problem) {
     operation = "read"
     self.path = path
-    code = Platform.illegalByteSequence
+    code = Errno.illegalByteSequence.rawValue
     self.problem = problem
   }
 
@@ -39,7 +43,7 @@ package enum FileReader {
     do {
       return try Files.read(path, limit: sizeMax)
     } catch {
-      throw FileError(operation: error.operation, path: path, code: error.code)
+      throw FileError(error)
     }
   }
 
@@ -65,9 +69,9 @@ package enum FileReader {
   /// The names in a directory, sorted, without `.` and `..`.
   package static func list(_ path: String) throws(FileError) -> [String] {
     do {
-      return try Platform.names(inDirectory: path)
+      return try FileSystem.names(in: path)
     } catch {
-      throw FileError(operation: "open", path: path, code: error.code)
+      throw FileError(error)
     }
   }
 
@@ -75,7 +79,7 @@ package enum FileReader {
     do {
       return try Files.read(descriptor: descriptor, name: name, limit: sizeMax)
     } catch {
-      throw FileError(operation: error.operation, path: name, code: error.code)
+      throw FileError(error)
     }
   }
 }

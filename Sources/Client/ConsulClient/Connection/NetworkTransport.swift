@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulSystem
 
 /// HTTP/1.1 over TCP, TLS or a Unix domain socket.
 struct NetworkTransport: Transport {

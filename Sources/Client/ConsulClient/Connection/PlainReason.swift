@@ -2,6 +2,7 @@ import Basics
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulSystem
 
 #if TLS
   import NIOSSL

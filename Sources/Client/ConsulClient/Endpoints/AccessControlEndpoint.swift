@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/acl`: tokens, policies, roles and templated policies.
 public struct AccessControlEndpoint: Sendable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// The agent's own services and checks.
 extension AgentEndpoint {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// A member of a gossip pool.
 public struct AgentMember: Sendable, Equatable {

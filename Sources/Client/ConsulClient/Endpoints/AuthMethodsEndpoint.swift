@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// Auth methods, binding rules, and logging in and out with them.
 extension AccessControlEndpoint {

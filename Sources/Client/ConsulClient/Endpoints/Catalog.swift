@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// A node in the catalog, listed by itself or with a service instance.
 public struct CatalogNode: Sendable, Equatable {

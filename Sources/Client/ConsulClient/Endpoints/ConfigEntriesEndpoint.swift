@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/config`: config entries.
 public struct ConfigEntriesEndpoint: Sendable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/coordinate`: network coordinates.
 public struct Coordinates: Sendable {

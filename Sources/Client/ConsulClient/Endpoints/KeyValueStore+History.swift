@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// A change of one key.
 public struct KVChange: Sendable, Equatable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// An entry of the key/value store.
 public struct KVPair: Sendable, Equatable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/connect`: the service mesh.
 public struct MeshEndpoint: Sendable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/operator`: Raft, autopilot, keyring and usage.
 public struct OperatorEndpoint: Sendable {

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// `/v1/query`
 public struct PreparedQueries: Sendable {

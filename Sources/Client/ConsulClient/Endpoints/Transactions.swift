@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 extension Consul {
   /// One step of a transaction.

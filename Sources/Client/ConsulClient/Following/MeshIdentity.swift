@@ -1,7 +1,7 @@
 #if TLS
   import Model
   import NIOCore
-  import NIOSSL
+  public import NIOSSL
   import Synchronization
   import TransportSecurity
 

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// A command for agents to run (`consul exec`), and the keys for it and its answers:
 ///

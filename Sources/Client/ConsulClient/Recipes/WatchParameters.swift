@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// Why the parameters of a watch are invalid.
 public enum WatchError: Error, Equatable, CustomStringConvertible {

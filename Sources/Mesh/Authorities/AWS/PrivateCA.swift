@@ -1,7 +1,7 @@
 import Basics
 import Model
+import ProconsulCA
 import ProconsulCertificates
-import ProconsulSubjects
 
 /// One CA in AWS Private CA.
 struct PrivateCA: Sendable {

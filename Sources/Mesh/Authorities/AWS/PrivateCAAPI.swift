@@ -1,10 +1,10 @@
 import Basics
 import Crypto
 import Model
-import ProconsulAuthentication
+import ProconsulAWS
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// Calls AWS Private CA with the server's credentials, and turns its failures into a cause and a remedy.
 actor PrivateCAAPI {

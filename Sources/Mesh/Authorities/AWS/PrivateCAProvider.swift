@@ -1,9 +1,9 @@
 import Basics
 import Logging
 import Model
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulMeshRules
-import ProconsulSubjects
 import Synchronization
 
 /// The provider `aws-pca`: each datacenter has one CA in AWS Private CA, the root in the primary and a subordinate elsewhere.

@@ -1,13 +1,13 @@
 import Basics
-import Glibc
 import Model
+import ProconsulCA
 import ProconsulFiles
-import ProconsulSubjects
+import ProconsulSystem
 
 /// Reads the files that a login sends to Vault. Whoever may set the CA configuration chooses both the file and the address, so
 /// only files that are meant for this can be read (CVE-2026-2808). All calls block.
 struct CredentialFiles: Sendable {
-  static let sizeLimit = 5 << 20
+  static let sizeMax = 5 << 20
 
   /// Files that the server's own configuration names, wherever they are.
   let named: [String]
@@ -20,20 +20,18 @@ struct CredentialFiles: Sendable {
     // Judged before the file system is asked, so that the answer does not tell which other files exist.
     guard isNamed || (Self.is(path, below: folders) && !path.split(separator: "/").contains("..")), !path.contains("\0")
     else { throw outside(path) }
-    guard let real = Self.resolved(path) else { throw unreadable(path, errnoText(errno)) }
-    guard isNamed || Self.is(real, below: folders.compactMap(Self.resolved)) else { throw outside(path) }
-    let descriptor = open(real, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-    guard descriptor >= 0 else { throw unreadable(path, errnoText(errno)) }
-    defer { close(descriptor) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-      throw unreadable(path, "it is not a regular file")
-    }
     let bytes: [UInt8]
     do {
-      bytes = try Files.read(descriptor: descriptor, name: path, limit: Self.sizeLimit)
+      let real = try FileSystem.resolve(path)
+      guard isNamed || Self.is(real, below: folders.compactMap { try? FileSystem.resolve($0) }) else {
+        throw outside(path)
+      }
+      let file = try OpenFile(real, [.read, .noFollow, .nonBlocking])
+      defer { withExtendedLifetime(file) {} }
+      guard try file.status().kind == .regular else { throw unreadable(path, "it is not a regular file") }
+      bytes = try Files.read(descriptor: file.descriptor, name: path, limit: Self.sizeMax)
     } catch {
-      throw unreadable(path, error.reason)
+      throw error as? CAProviderError ?? unreadable(path, (error as? SystemError)?.reason ?? "\(error)")
     }
     guard let first = bytes.firstIndex(where: { $0 > 0x20 }), let last = bytes.lastIndex(where: { $0 > 0x20 }) else {
       throw unreadable(path, "it is empty")
@@ -43,12 +41,6 @@ struct CredentialFiles: Sendable {
 
   private static func `is`(_ path: String, below folders: [String]) -> Bool {
     folders.contains { path.utf8.starts(with: "\($0)/".utf8) }
-  }
-
-  private static func resolved(_ path: String) -> String? {
-    guard let real = realpath(path, nil) else { return nil }
-    defer { free(real) }
-    return String(cString: real)
   }
 
   private func outside(_ path: String) -> CAProviderError {

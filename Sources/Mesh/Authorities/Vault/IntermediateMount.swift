@@ -1,9 +1,9 @@
 import Basics
 import Model
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// The PKI secrets engine that holds a datacenter's intermediates and signs its leaf certificates.
 struct IntermediateMount: Sendable {
@@ -17,7 +17,7 @@ struct IntermediateMount: Sendable {
   /// Not Consul's `leaf-cert`, which copies whatever names a CSR asks for. That role stays as it is, for servers that run Consul.
   static let role = "mesh-leaf"
   /// How many issuers are read in search of one.
-  private static let issuerLimit = 200
+  private static let issuerMax = 200
 
   let mount: VaultOptions.Mount
   let session: VaultSession
@@ -83,7 +83,7 @@ struct IntermediateMount: Sendable {
     let serial = HexadecimalPairs.text(certificate.serialBytes)
     // Older releases do not list serial numbers.
     let candidates = ids.compactMap(\.string).filter { (details?[$0]?["serial_number"]?.string ?? serial) == serial }
-    for id in candidates.prefix(Self.issuerLimit) {
+    for id in candidates.prefix(Self.issuerMax) {
       // A listed issuer that cannot be read is not known to be lost.
       let response = try await session.send(call(.get, "issuer/\(try Self.identifier(id))"))
       if let issuer = try Self.issuer(id, response, ifItIs: certificate) { return issuer }

@@ -1,8 +1,8 @@
 import Model
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// The PKI secrets engine that holds the mesh's root. It is filled if it is empty, and never changed or unmounted.
 struct RootMount: Sendable {

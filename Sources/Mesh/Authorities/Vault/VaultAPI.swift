@@ -1,7 +1,7 @@
 import Model
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// A call of Vault's HTTP API.
 struct VaultCall: Sendable {

@@ -1,9 +1,9 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulAWS
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// Gathers what a server sends to an auth method of Vault: from the configuration, from files, or from its cloud.
 struct VaultLogin: Sendable {

@@ -1,7 +1,7 @@
 import Model
+import ProconsulCA
 import ProconsulCertificates
 import ProconsulMeshRules
-import ProconsulSubjects
 import Synchronization
 
 /// The provider `vault`: the root is in one PKI secrets engine, and each datacenter's intermediate in another.

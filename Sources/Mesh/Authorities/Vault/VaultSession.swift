@@ -1,9 +1,8 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 
 /// Calls Vault with a valid token: renews it half way, and with an auth method logs in again when it ends or is revoked.
 actor VaultSession {

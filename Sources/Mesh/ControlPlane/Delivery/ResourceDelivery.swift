@@ -1,3 +1,4 @@
+import Model
 import ProconsulXDS
 
 /// Moves one Envoy from its current to its desired configuration without dropping traffic. A pure state machine for

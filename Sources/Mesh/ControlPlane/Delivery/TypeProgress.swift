@@ -1,3 +1,4 @@
+import Model
 import ProconsulXDS
 
 /// Names of resources and their versions.

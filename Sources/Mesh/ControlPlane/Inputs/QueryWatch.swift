@@ -102,7 +102,7 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
   private func runQuery() {
     let position: ReadPosition? = state.withLock { state in
       state.pause = nil
-      state.dueAt = loop.now + .nanoseconds(BlockingTime.maximumWait.nanoseconds)
+      state.dueAt = loop.now + .nanoseconds(BlockingTime.waitMax.nanoseconds)
       if state.isStopped { return nil }
       return waits ? state.answer?.position ?? .start : .start
     }

@@ -1,8 +1,9 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulKernel
 import ProconsulProxyConfiguration
-import ProconsulSubjects
 import Synchronization
 
 /// The watches that proxies depend on. Each query is watched once for all proxies with the same token.
@@ -70,7 +71,7 @@ final class QueryWatches: Sendable {
       [leaves, loop] in
       QueryWatch("ConnectCA.Sign", on: loop, waits: true) { position, loop, completion in
         leaves.certificate(
-          for: service, hosts: hosts, token: token, minIndex: position.index, maxTime: BlockingTime.maximumWait,
+          for: service, hosts: hosts, token: token, minIndex: position.index, maxTime: BlockingTime.waitMax,
           on: loop,
           completion)
       }

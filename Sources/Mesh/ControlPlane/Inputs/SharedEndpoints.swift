@@ -1,3 +1,4 @@
+import ProconsulProxyConfiguration
 import ProconsulProxySpec
 import ProconsulXDS
 

@@ -1,5 +1,6 @@
 import Model
 import ProconsulGRPC
+import ProconsulXDS
 
 /// A request of state-of-the-world xDS (envoy.service.discovery.v3), limited to the fields used here. It lists all names
 /// of one type that the client wants, and may accept or reject a response.

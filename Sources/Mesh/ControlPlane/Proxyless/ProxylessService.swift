@@ -1,11 +1,14 @@
 import Logging
 import Model
 import NIOCore
+import NIOHPACK
 import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulGRPC
 import ProconsulKernel
 import ProconsulProxyConfiguration
-import ProconsulSubjects
+import ProconsulProxySpec
+import ProconsulTelemetry
 import ProconsulXDS
 import Synchronization
 

@@ -1,3 +1,4 @@
+import Logging
 import Model
 import NIOCore
 import ProconsulAuthorization
@@ -7,9 +8,7 @@ import Synchronization
 
 /// The xDS stream of one gRPC client. After each request, each change of an input and each check of the token, it
 /// reads what the client's names stand for, and sends what is new.
-final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
-  // Sendable: mutable state is used on the event loop of the call only, except for `isRefreshDue`.
-
+final class ProxylessStream: GRPCCallHandler, Sendable {
   private typealias ServiceKey = SharedComputations<String, ServiceOutcome>.Key
   private typealias EndpointKey = SharedComputations<ProxylessEndpoints, EndpointOutcome>.Key
 
@@ -19,28 +18,38 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
   /// conclude that its service does not exist.
   private static let patience = TimeAmount.seconds(8)
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    /// The client's own token; "" for the agent's default.
+    var token: String
+    /// Nil until the first request.
+    var nodeID: String?
+    /// Nil until the token has been looked up.
+    var access: ProxyAccess?
+    var isLookingUpToken = false
+    var delivery = ProxylessDelivery()
+    var resources = ProxylessResources()
+    var followedServices: Set<ServiceKey> = []
+    var followedEndpoints: Set<EndpointKey> = []
+    var hasResponded = false
+    /// Nil while nothing is pending.
+    var waitsSince: NIODeadline? = .now()
+
+    init(token: String) {
+      self.token = token
+    }
+  }
+
   private let service: ProxylessService
   private let call: GRPCServerCall
-  /// The client's own token; "" for the agent's default.
-  private var token: String
-  /// Nil until the first request.
-  private var nodeID: String?
-  /// Nil until the token has been looked up.
-  private var access: ProxyAccess?
-  private var isLookingUpToken = false
-  private var delivery = ProxylessDelivery()
-  private var resources = ProxylessResources()
-  private var followedServices: Set<ServiceKey> = []
-  private var followedEndpoints: Set<EndpointKey> = []
-  private var hasResponded = false
-  /// Nil while nothing is pending.
-  private var waitsSince: NIODeadline? = .now()
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
   private let isRefreshDue = Atomic(false)
 
   init(_ service: ProxylessService, _ call: GRPCServerCall, token: String) {
     self.service = service
     self.call = call
-    self.token = token
+    box = .makeBoxSendingValue(Confined(token: token), eventLoop: call.loop)
   }
 
   // MARK: The client
@@ -48,11 +57,11 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
   func received(_ message: ByteBuffer) {
     do throws(GRPCStatus) {
       let request = try DiscoveryRequest(message: message.readableBytesView)
-      if nodeID == nil { try begin(request.node ?? EnvoyNode()) }
-      if let rejection = try delivery.received(request) {
+      if confined.nodeID == nil { try begin(request.node ?? EnvoyNode()) }
+      if let rejection = try confined.delivery.received(request) {
         service.log.warn(
           "a gRPC client rejected its configuration",
-          ["client": "\(nodeID ?? "")", "type": "\(rejection.type.plural)", "reason": "\(rejection.reason)"])
+          ["client": "\(confined.nodeID ?? "")", "type": "\(rejection.type.plural)", "reason": "\(rejection.reason)"])
       }
       scheduleRefresh()
     } catch {
@@ -64,8 +73,8 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
     guard node.userAgent != "envoy" else {
       throw GRPCStatus(.unimplemented, "state-of-the-world xDS is for gRPC clients; Envoy needs api_type DELTA_GRPC")
     }
-    nodeID = node.id.shortened(to: 256)
-    if token.isEmpty { token = node.metadata[Self.tokenKey] }
+    confined.nodeID = node.id.shortened(to: 256)
+    if confined.token.isEmpty { confined.token = node.metadata[Self.tokenKey] }
     lookUpToken()
   }
 
@@ -79,9 +88,9 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
   func check() {
     call.onLoop { [self] in
       guard call.isOpen else { return release() }
-      if nodeID != nil { lookUpToken() }
-      guard access == nil, isOverdue else { return }
-      let reason = nodeID == nil ? "the client has sent no request" : "no server has answered about the token"
+      if confined.nodeID != nil { lookUpToken() }
+      guard confined.access == nil, isOverdue else { return }
+      let reason = confined.nodeID == nil ? "the client has sent no request" : "no server has answered about the token"
       finish(GRPCStatus(.unavailable, reason))
     }
   }
@@ -98,15 +107,17 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
     service.remove(self)
   }
 
-  private var isOverdue: Bool { waitsSince.map { NIODeadline.now() - $0 > Self.patience } ?? false }
+  private var isOverdue: Bool { confined.waitsSince.map { NIODeadline.now() - $0 > Self.patience } ?? false }
 
   private func lookUpToken() {
-    guard !isLookingUpToken, let token = token.isEmpty ? service.defaultToken : token else { return }
-    isLookingUpToken = true
+    guard !confined.isLookingUpToken, let token = confined.token.isEmpty ? service.defaultToken : confined.token else {
+      return
+    }
+    confined.isLookingUpToken = true
     let access = ProxyAccess(resolver: service.resolver, token: token)
     access.check(nil, on: call.loop) { [self] _ in
-      isLookingUpToken = false
-      self.access = access
+      confined.isLookingUpToken = false
+      self.confined.access = access
       scheduleRefresh()
     }
   }
@@ -123,30 +134,30 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
   }
 
   private func refresh() {
-    guard call.isOpen, let access else { return }
+    guard call.isOpen, let access = confined.access else { return }
     do throws(GRPCStatus) {
       try updateResources(access)
     } catch {
       return finish(error)
     }
-    if let refusal = access.refusal(of: nil) ?? resources.refusal {
+    if let refusal = access.refusal(of: nil) ?? confined.resources.refusal {
       // A client outlives its stream with what it has, so it loses its endpoints first. A new stream gets only the
       // status: clients show that to the caller, and pause before the next attempt.
-      if hasResponded { respond() }
+      if confined.hasResponded { respond() }
       return finish(refusal)
     }
     if call.isWritable { respond() }
-    if isOverdue, let pending = resources.pendingServices.first {
+    if isOverdue, let pending = confined.resources.pendingServices.first {
       let advice = "check that the servers are reachable, and that connect.enabled is true there"
       return finish(GRPCStatus(.unavailable, "no discovery chain for \(pending.goQuoted); \(advice)"))
     }
-    waitsSince = resources.isWaiting ? waitsSince ?? .now() : nil
+    confined.waitsSince = confined.resources.isWaiting ? confined.waitsSince ?? .now() : nil
   }
 
   private func respond() {
-    for response in delivery.responses(resources.lookup) {
+    for response in confined.delivery.responses(confined.resources.lookup) {
       call.send(ByteBuffer(grpcMessage: response.encoded))
-      hasResponded = true
+      confined.hasResponded = true
     }
   }
 
@@ -154,7 +165,7 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
     var services: Set<ServiceKey> = []
     var endpoints: Set<EndpointKey> = []
     defer { follow(services: services, endpoints: endpoints) }
-    try resources.update(for: delivery, isPatient: !isOverdue) { name in
+    try confined.resources.update(for: confined.delivery, isPatient: !isOverdue) { name in
       // The servers check this, too. A token without the permission must not make the agent watch anything.
       if let refusal = access.refusal(of: .serviceRead(name)) { return .refused(refusal) }
       let key = ServiceKey(subject: name, token: access.token)
@@ -169,9 +180,9 @@ final class ProxylessStream: GRPCCallHandler, @unchecked Sendable {
 
   /// Releases all others.
   private func follow(services: Set<ServiceKey>, endpoints: Set<EndpointKey>) {
-    for key in followedServices.subtracting(services) { service.services.release(key, self) }
-    for key in followedEndpoints.subtracting(endpoints) { service.endpoints.release(key, self) }
-    followedServices = services
-    followedEndpoints = endpoints
+    for key in confined.followedServices.subtracting(services) { service.services.release(key, self) }
+    for key in confined.followedEndpoints.subtracting(endpoints) { service.endpoints.release(key, self) }
+    confined.followedServices = services
+    confined.followedEndpoints = endpoints
   }
 }

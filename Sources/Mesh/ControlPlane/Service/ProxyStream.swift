@@ -7,6 +7,7 @@ import ProconsulGRPC
 import ProconsulKernel
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
+import ProconsulTelemetry
 import ProconsulXDS
 import Synchronization
 
@@ -16,9 +17,7 @@ import Synchronization
 ///     registration, results ─▶ Computation ─▶ take(plan) ─┐
 ///     SharedEndpoints ─▶ endpointsChanged ────────────────┼─▶ ResourceDelivery ─▶ responses
 ///     Envoy's requests ─▶ received ───────────────────────┘
-final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
-  // Sendable: mutable state is used on the event loop of the call only, except for `shared`.
-
+final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   /// The state that other threads read.
   struct Shared: Sendable {
     var status = ConnectedProxy()
@@ -34,33 +33,40 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     var encoded: EncodedResource?
   }
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    var node: EnvoyNode?
+    var registration: (any PendingQuery)?
+    var computation: Computation<PlanResult>?
+    var delivery = ResourceDelivery()
+    /// The next configuration, held back until the endpoints of all its clusters are known.
+    var next: ProxyPlan?
+    /// The desired resources. Released once the proxy has them all, to save memory, and rebuilt on demand.
+    var resources: [EnvoyResourceType: [String: EncodedResource]]?
+    var endpoints: [String: Endpoints] = [:]
+    /// The time of the last progress while delivery is incomplete.
+    var waitsSince: NIODeadline?
+    /// The time of the last NACK; nil once the resource has been resent.
+    var refusedAt: NIODeadline?
+    var retries = 0
+    /// Whether rejected resources are being resent. The previous problems stay in the status until Envoy responds.
+    var isRetrying = false
+    var retried: (problems: [String], closed: [String])?
+  }
+
   private let plane: ControlPlane
   private let call: GRPCServerCall
   let access: ProxyAccess
   private let openedAt = NIODeadline.now()
   private let shared = Mutex(Shared())
-  private var node: EnvoyNode?
-  private var registration: (any PendingQuery)?
-  private var computation: Computation<PlanResult>?
-  private var delivery = ResourceDelivery()
-  /// The next configuration, held back until the endpoints of all its clusters are known.
-  private var next: ProxyPlan?
-  /// The desired resources. Released once the proxy has them all, to save memory, and rebuilt on demand.
-  private var resources: [EnvoyResourceType: [String: EncodedResource]]?
-  private var endpoints: [String: Endpoints] = [:]
-  /// The time of the last progress while delivery is incomplete.
-  private var waitsSince: NIODeadline?
-  /// The time of the last NACK; nil once the resource has been resent.
-  private var refusedAt: NIODeadline?
-  private var retries = 0
-  /// Whether rejected resources are being resent. The previous problems stay in the status until Envoy responds.
-  private var isRetrying = false
-  private var retried: (problems: [String], closed: [String])?
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
 
   init(_ plane: ControlPlane, _ call: GRPCServerCall, token: String) {
     self.plane = plane
     self.call = call
     access = ProxyAccess(resolver: plane.resolver, token: token)
+    box = .makeBoxSendingValue(Confined(), eventLoop: call.loop)
   }
 
   var status: ConnectedProxy { shared.withLock { $0.status } }
@@ -74,13 +80,13 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     } catch {
       return call.finish(GRPCStatus(.invalidArgument, "malformed request: \(error)"))
     }
-    if node == nil {
+    if confined.node == nil {
       guard let node = request.node, !node.id.isEmpty else {
         return call.finish(GRPCStatus(.invalidArgument, "the first request must name the node and its id"))
       }
       begin(node)
     }
-    if let verdict = delivery.received(request) { note(verdict) }
+    if let verdict = confined.delivery.received(request) { note(verdict) }
     deliver()
   }
 
@@ -89,10 +95,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   func becameWritable() { deliver() }
 
   func ended() {
-    registration?.cancel()
-    computation?.stop()
-    for endpoints in endpoints.values { plane.endpoints.release(endpoints.key, self) }
-    endpoints = [:]
+    confined.registration?.cancel()
+    confined.computation?.stop()
+    for endpoints in confined.endpoints.values { plane.endpoints.release(endpoints.key, self) }
+    confined.endpoints = [:]
     plane.remove(self)
   }
 
@@ -101,7 +107,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
     var node = node
     // The list has hundreds of names and is no longer needed.
     node.extensions = []
-    self.node = node
+    self.confined.node = node
     if let refusal = node.build?.version.refusal { return call.finish(refusal) }
     shared.withLock { shared in
       shared.status.id = node.id
@@ -131,9 +137,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       guard let self else { return }
       call.onLoop { self.take(result) }
     }
-    self.computation = computation
+    self.confined.computation = computation
     guard isLocal else { return computation.run() }
-    registration = plane.registrations.observe(node.id) { [weak self, weak computation] registration in
+    confined.registration = plane.registrations.observe(node.id) { [weak self, weak computation] registration in
       self?.shared.withLock { $0.registration = registration }
       computation?.run()
     }
@@ -150,39 +156,41 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       access.check(permission, on: call.loop) { [self] refusal in
         if let refusal { return call.finish(refusal) }
         shared.withLock { $0.allowed = permission }
-        computation?.run()
+        confined.computation?.run()
       }
     case .made(let plan): take(plan)
     }
   }
 
   private func take(_ plan: ProxyPlan) {
-    if !delivery.isReady { ControlPlaneMetrics.streamStart.record(Self.milliseconds(since: openedAt)) }
+    if !confined.delivery.isReady { ControlPlaneMetrics.streamStart.record(Self.milliseconds(since: openedAt)) }
     shared.withLock { shared in
       shared.status.kind = plan.kind
       shared.status.service = plan.service
       shared.status.waitsFor = []
     }
-    if isRetrying {
-      retried = (plan.problems, plan.closed)
+    if confined.isRetrying {
+      confined.retried = (plan.problems, plan.closed)
     } else {
       show(problems: plan.problems, closed: plan.closed)
     }
-    next = plan
-    let before = endpoints
-    endpoints = [:]
+    confined.next = plan
+    let before = confined.endpoints
+    confined.endpoints = [:]
     for (cluster, source) in plan.endpoints {
       let key = SharedEndpoints.Key(cluster: cluster, source: source, token: access.token)
       if let known = before[cluster], known.key == key {
-        endpoints[cluster] = known
+        confined.endpoints[cluster] = known
       } else {
-        endpoints[cluster] = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
+        confined.endpoints[cluster] = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
       }
     }
     // Clusters that the proxy keeps continue to get endpoint updates.
-    if plan.isIncomplete { endpoints.merge(before) { new, _ in new } }
-    for (cluster, old) in before where endpoints[cluster]?.key != old.key { plane.endpoints.release(old.key, self) }
-    let refused = EnvoyResourceType.allCases.filter { !delivery[$0].refused.isEmpty }
+    if plan.isIncomplete { confined.endpoints.merge(before) { new, _ in new } }
+    for (cluster, old) in before where confined.endpoints[cluster]?.key != old.key {
+      plane.endpoints.release(old.key, self)
+    }
+    let refused = EnvoyResourceType.allCases.filter { !confined.delivery[$0].refused.isEmpty }
     want()
     // A rejected resource may no longer be desired, in which case no response would refresh its status.
     for type in refused { update(type) { _ in } }
@@ -205,22 +213,22 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
 
   func endpointsChanged(_ key: SharedEndpoints.Key, _ changed: EncodedResource) {
     call.onLoop { [self] in
-      guard call.isOpen, endpoints[key.cluster]?.key == key else { return }
-      endpoints[key.cluster]?.encoded = changed
-      guard next == nil else { return want() }
-      delivery[.endpoints].want(changed.version, of: key.cluster)
+      guard call.isOpen, confined.endpoints[key.cluster]?.key == key else { return }
+      confined.endpoints[key.cluster]?.encoded = changed
+      guard confined.next == nil else { return want() }
+      confined.delivery[.endpoints].want(changed.version, of: key.cluster)
       deliver()
     }
   }
 
   /// Waits for the endpoints of all clusters, since Envoy would otherwise stall while warming them.
   private func want() {
-    guard let next, endpoints.values.allSatisfy({ $0.encoded != nil }) else { return }
-    resources = next.resources
+    guard let next = confined.next, confined.endpoints.values.allSatisfy({ $0.encoded != nil }) else { return }
+    confined.resources = next.resources
     var versions = next.resources.mapValues { $0.mapValues(\.version) }
-    versions[.endpoints] = endpoints.compactMapValues { $0.encoded?.version }
-    delivery.want(versions, keepsOthers: next.isIncomplete)
-    self.next = nil
+    versions[.endpoints] = confined.endpoints.compactMapValues { $0.encoded?.version }
+    confined.delivery.want(versions, keepsOthers: next.isIncomplete)
+    self.confined.next = nil
     deliver()
   }
 
@@ -228,51 +236,51 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
 
   private func deliver() {
     guard call.isOpen, call.isWritable else { return }
-    if resources == nil, delivery.needsResources {
-      computation?.run()
+    if confined.resources == nil, confined.delivery.needsResources {
+      confined.computation?.run()
       return
     }
-    for response in delivery.responses() {
+    for response in confined.delivery.responses() {
       let encoded = response.encoded { name in
-        response.type == .endpoints ? endpoints[name]?.encoded : resources?[response.type]?[name]
+        response.type == .endpoints ? confined.endpoints[name]?.encoded : confined.resources?[response.type]?[name]
       }
       call.send(ByteBuffer(grpcMessage: encoded))
       update(response.type) { $0.sentAt = WallClock.now() }
-      waitsSince = .now()
+      confined.waitsSince = .now()
     }
-    if delivery.isSettled {
-      resources = nil
-      waitsSince = nil
+    if confined.delivery.isSettled {
+      confined.resources = nil
+      confined.waitsSince = nil
     }
-    if next == nil, !delivery.awaitsAck, let (problems, closed) = retried.take() {
-      isRetrying = false
-      retries = 0
+    if confined.next == nil, !confined.delivery.awaitsAck, let (problems, closed) = confined.retried.take() {
+      confined.isRetrying = false
+      confined.retries = 0
       show(problems: problems, closed: closed)
     }
   }
 
   private func note(_ verdict: ResourceDelivery.Verdict) {
-    waitsSince = .now()
+    confined.waitsSince = .now()
     switch verdict {
     case .accepted(let type): update(type) { $0.acceptedAt = WallClock.now() }
     case .refused(let type, let names, let reason):
-      refusedAt = .now()
-      isRetrying = false
-      retried = nil
+      confined.refusedAt = .now()
+      confined.isRetrying = false
+      confined.retried = nil
       log(.warning, "Envoy rejected its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")
       update(type) { resources in
         resources.refusedAt = WallClock.now()
         resources.refusal = reason
       }
       guard [.cluster, .listener, .routes].contains(type) else { return }
-      let versions = delivery[type].refused.values
+      let versions = confined.delivery[type].refused.values
       shared.withLock { for version in versions { $0.refusals[version] = $0.refusals[version] ?? reason } }
-      computation?.run()
+      confined.computation?.run()
     }
   }
 
   private func update(_ type: EnvoyResourceType, _ change: (inout DeliveredResources) -> Void) {
-    let progress = delivery[type]
+    let progress = confined.delivery[type]
     shared.withLock { shared in
       let place = shared.status.resources.firstIndex { $0.type == type.plural } ?? shared.status.resources.endIndex
       if place == shared.status.resources.endIndex {
@@ -302,23 +310,25 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
         if let refusal = $0 { call.finish(refusal) }
       }
-      if let refusedAt, NIODeadline.now() - refusedAt > TimeAmount(Self.backoff.delay(after: retries + 1)) {
-        self.refusedAt = nil
-        retries += 1
-        isRetrying = true
+      if let refusedAt = confined.refusedAt,
+        NIODeadline.now() - refusedAt > TimeAmount(Self.backoff.delay(after: confined.retries + 1))
+      {
+        self.confined.refusedAt = nil
+        confined.retries += 1
+        confined.isRetrying = true
         shared.withLock { $0.refusals = [:] }
-        delivery.retry()
-        computation?.run()
+        confined.delivery.retry()
+        confined.computation?.run()
         deliver()
       }
-      guard let waitsSince else { return }
+      guard let waitsSince = confined.waitsSince else { return }
       let waited = NIODeadline.now() - waitsSince
-      if waited > Self.ackTimeout, delivery.awaitsAck {
+      if waited > Self.ackTimeout, confined.delivery.awaitsAck {
         log(.warning, "no ACK from Envoy, closing the xDS stream", "\(waited.nanoseconds / 1_000_000_000) s")
         return call.finish(GRPCStatus(.deadlineExceeded, "the last response was not acknowledged"))
       }
-      if waited > Self.subscriptionTimeout, !delivery.awaitsAck {
-        delivery.stopWaiting()
+      if waited > Self.subscriptionTimeout, !confined.delivery.awaitsAck {
+        confined.delivery.stopWaiting()
         deliver()
       }
     }
@@ -334,7 +344,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, @unchecked Sendable {
   }
 
   private func log(_ level: Logger.Level, _ text: Logger.Message, _ reason: String) {
-    plane.logger.log(level: level, text, metadata: ["proxy": "\(node?.id ?? "")", "reason": "\(reason)"])
+    plane.logger.log(level: level, text, metadata: ["proxy": "\(confined.node?.id ?? "")", "reason": "\(reason)"])
   }
 }
 

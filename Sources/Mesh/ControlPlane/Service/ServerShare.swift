@@ -1,4 +1,5 @@
 import ProconsulGRPC
+import ProconsulTelemetry
 import Synchronization
 
 /// Balances the streams of catalog-registered proxies, which any server can serve, across the servers.

@@ -1,8 +1,8 @@
 import Model
-import NIOCore
-import ProconsulKernel
+package import NIOCore
+package import ProconsulKernel
 import ProconsulProxyConfiguration
-import ProconsulProxySpec
+package import ProconsulProxySpec
 import Synchronization
 
 extension ControlPlane {

@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 extension Tap {
   /// Reads the events of one sidecar until it closes the connection or the task is cancelled.

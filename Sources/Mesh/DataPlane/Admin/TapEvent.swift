@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// A finished request or TCP connection. Queries, headers and bodies are left out, because they may hold secrets.
 package struct TapEvent: Record {

@@ -2,6 +2,7 @@ import Basics
 import Model
 import NIOSSL
 import ProconsulProxySpec
+import Synchronization
 
 extension Worker {
   /// - Parameter connectFailures: those of all workers.

@@ -1,4 +1,6 @@
 import NIOCore
+import ProconsulProxySpec
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// What open downstream connections have carried so far.
@@ -86,12 +88,12 @@ extension Worker {
   private func addServerMetrics(_ source: String, isFirst: Bool, to samples: inout PrometheusSamples) {
     samples.add("envoy_server_concurrency", source, 1, type: "gauge")
     guard isFirst else { return }
-    let memory = MemoryTable.bytes("/proc/self/status")
+    let memory = ProcessStatus.dataBytes
     let gauges: KeyValuePairs = [
       "live": isDraining ? 0 : 1,
       "uptime": Int((ContinuousClock.now - shared.startedAt).components.seconds),
-      "memory_allocated": Int(memory["RssAnon"] ?? 0),
-      "memory_heap_size": Int(memory["VmData"] ?? 0),
+      "memory_allocated": Int(memory.resident),
+      "memory_heap_size": Int(memory.reserved),
     ]
     for (name, value) in gauges { samples.add("envoy_server_\(name)", source, value, type: "gauge") }
   }

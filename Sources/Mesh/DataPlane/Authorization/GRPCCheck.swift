@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import NIOSSL
 import ProconsulMeshRules
+import ProconsulProxySpec
 
 /// Asks a `GrpcService`, with the method `Check` of `envoy.service.auth.v3.Authorization`. The field numbers are those of its
 /// `CheckRequest` and `AttributeContext`.

@@ -1,6 +1,6 @@
-import Glibc
 import NIOCore
 import ProconsulProxySpec
+import ProconsulSystem
 
 /// An endpoint of a cluster, with what one worker has observed of it.
 final class Instance {
@@ -38,7 +38,7 @@ final class Instance {
   /// The weight that the last observation still has, from 1 down to 0.
   private func decay(at now: NIODeadline) -> Double {
     guard let observedAt else { return 0 }
-    return exp(min((observedAt - now).seconds, 0) / Self.decayTime)
+    return Platform.exponential(min((observedAt - now).seconds, 0) / Self.decayTime)
   }
 
   func observe(latency sample: TimeAmount, at now: NIODeadline) {

@@ -1,4 +1,5 @@
 import ProconsulFiles
+import ProconsulSystem
 
 /// Reads a file of certificates or keys; returns "" for an empty path. Blocks, so it must not run on an event loop.
 func contents(of path: String) throws(ProxyError) -> String {

@@ -1,7 +1,7 @@
-import Glibc
 import Logging
-import Model
+package import Model
 import ProconsulJWT
+import ProconsulSystem
 import Synchronization
 
 /// Where and how to download a JSON Web Key Set.
@@ -95,7 +95,7 @@ extension KeySetRequest {
     self.init(url: remote.uri)
     if remote.requestTimeoutMs > 0 { timeout = .milliseconds(min(remote.requestTimeoutMs, 600_000)) }
     guard let trusted = remote.jwksCluster?.tlsCertificates?.trustedCA else { return }
-    let fromEnvironment = getenv(trusted.environmentVariable).map { String(cString: $0) } ?? ""
+    let fromEnvironment = CurrentProcess.variable(trusted.environmentVariable) ?? ""
     let inline = trusted.inlineString + String(decoding: trusted.inlineBytes.bytes, as: UTF8.self)
     trustedCAs = try contents(of: trusted.filename) + fromEnvironment + inline
   }

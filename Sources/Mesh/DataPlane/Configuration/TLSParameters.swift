@@ -1,4 +1,5 @@
 import Model
+import NIOCore
 import NIOSSL
 import ProconsulProxySpec
 

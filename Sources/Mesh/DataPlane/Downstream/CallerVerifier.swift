@@ -1,5 +1,6 @@
 import Basics
 import Model
+import NIOCore
 import NIOSSL
 import ProconsulProxySpec
 import TransportSecurity

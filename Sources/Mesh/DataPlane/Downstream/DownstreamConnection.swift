@@ -4,6 +4,7 @@ import Model
 import NIOCore
 import NIOSSL
 import NIOTLS
+import ProconsulProxySpec
 
 /// A client's connection to a listener: selects its filter chain, authenticates the client, and enforces intentions for as
 /// long as it stays open.
@@ -49,7 +50,7 @@ final class DownstreamConnection {
   /// Nil if the listener does not enforce intentions.
   private(set) var policy: RBACPolicy?
   /// The requests in flight that `policy` has allowed, by their `StreamInfo`.
-  private var authorizedRequests: [ObjectIdentifier: Exchange] = [:]
+  private var authorizedRequests: [ObjectIdentifier: ProxiedRequest] = [:]
 
   init(_ channel: any Channel, at address: ListenAddress, worker: Worker) throws {
     self.worker = worker
@@ -189,7 +190,7 @@ final class DownstreamConnection {
       return
     }
     let detector = ProtocolDetector.http(connection, maxHeadSize: chain.maxHeadSize) { [self] stream in
-      stream.delegate = Exchange(downstream: stream, source: self, worker: worker)
+      stream.delegate = ProxiedRequest(downstream: stream, source: self, worker: worker)
     }
     connection.setDelegate(detector)
     if worker.isDraining { connection.drain() }
@@ -309,7 +310,7 @@ extension DownstreamConnection: RequestSource {
     return filters.run(request, info: info, policy: policy)
   }
 
-  func exchangeStarted(_ exchange: Exchange) {
+  func exchangeStarted(_ exchange: ProxiedRequest) {
     if policy != nil { authorizedRequests[ObjectIdentifier(exchange.info)] = exchange }
   }
 

@@ -6,7 +6,7 @@ import ProconsulProxySpec
 /// What a listener does with the connections that match: TLS, intentions, and then either TCP proxying or HTTP filters.
 final class FilterChain {
   /// A peered cluster can make up any number of identities.
-  private static let policiesMaximum = 16_384
+  private static let policiesMax = 16_384
 
   let settings: ListenerChain
   let direction: TrafficDirection
@@ -58,7 +58,7 @@ final class FilterChain {
 
   /// The limit on a request's headers, in bytes.
   var maxHeadSize: Int {
-    guard let limit = settings.http?.maxRequestHeadersKB, limit > 0 else { return Head.maxSize }
+    guard let limit = settings.http?.maxRequestHeadersKB, limit > 0 else { return Head.sizeMax }
     return min(limit, RequestHeaderLimit.maximum) << 10
   }
 
@@ -78,7 +78,7 @@ final class FilterChain {
     if let cached = policies[peer.uri] { return cached }
     do throws(Pattern.Invalid) {
       let policy = try RBACPolicy(intentions, for: peer, trustDomain: worker.configuration.snapshot.trustDomain)
-      if policies.count >= Self.policiesMaximum { policies.removeAll() }
+      if policies.count >= Self.policiesMax { policies.removeAll() }
       policies[peer.uri] = policy
       return policy
     } catch {

@@ -15,7 +15,7 @@ final class ProtocolDetector: ConnectionDelegate {
 
   /// Chooses between HTTP/1 and HTTP/2.
   static func http(
-    _ connection: Connection, maxHeadSize: Int = Head.maxSize, onRequest: @escaping (any HTTPStream) -> Void
+    _ connection: Connection, maxHeadSize: Int = Head.sizeMax, onRequest: @escaping (any HTTPStream) -> Void
   ) -> ProtocolDetector {
     ProtocolDetector(connection) { bytes in
       guard let start = bytes.getString(at: bytes.readerIndex, length: 4) else { return nil }

@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulProxySpec
 
 /// Connects a downstream connection to an instance of a cluster, and joins the two in a tunnel.
 struct TCPProxy {
@@ -7,7 +8,7 @@ struct TCPProxy {
   let cluster: Cluster?
   let info: StreamInfo
 
-  func connect(retriesLeft: Int = RetryPolicy.maxTransparentRetries) {
+  func connect(retriesLeft: Int = RetryPolicy.transparentRetriesMax) {
     let worker = downstream.worker
     let start = worker.loop.now
     guard let cluster else {

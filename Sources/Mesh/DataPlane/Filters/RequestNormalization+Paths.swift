@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulProxySpec
 
 extension RequestNormalization {
   enum Outcome { case accept, reject, redirect }

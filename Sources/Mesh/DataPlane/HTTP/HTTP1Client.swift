@@ -19,7 +19,7 @@ final class HTTP1Client: HTTP1Connection, ConnectionDelegate, HTTPStream {
 
   init(_ connection: Connection, onIdle: @escaping (HTTP1Client) -> Void) {
     self.onIdle = onIdle
-    super.init(connection, parser: HTTP1Parser(isRequest: false, maxHeadSize: Head.maxResponseSize))
+    super.init(connection, parser: HTTP1Parser(isRequest: false, maxHeadSize: Head.responseSizeMax))
   }
 
   private var isIdle: Bool {

@@ -12,7 +12,7 @@ struct HTTP1HeadBuilder {
 
   private typealias Bytes = Slice<UnsafeRawBufferPointer>
 
-  private static let maxFieldCount = 256
+  private static let fieldCountMax = 256
 
   private let isRequest: Bool
   private var method = ""
@@ -75,7 +75,7 @@ struct HTTP1HeadBuilder {
       fields[last].value += fields[last].value.isEmpty ? more.elements(separatedBy: "\n").joined() : more
       return "a field is folded"
     }
-    if fields.count >= Self.maxFieldCount { throw HTTP1Error.oversized }
+    if fields.count >= Self.fieldCountMax { throw HTTP1Error.oversized }
     let rawName = line.prefix(while: \.isTokenByte)
     guard !rawName.isEmpty, rawName.count < line.count, line[rawName.count] == UInt8(ascii: ":") else {
       throw HTTP1Error("the name of a field is invalid")

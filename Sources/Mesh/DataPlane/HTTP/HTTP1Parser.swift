@@ -1,6 +1,6 @@
 import Basics
-import Glibc
 import NIOCore
+import ProconsulSystem
 
 /// Why bytes are not an HTTP/1 message.
 struct HTTP1Error: Error, Equatable {
@@ -115,13 +115,13 @@ struct HTTP1Parser {
   private mutating func readLine(in bytes: UnsafeRawBufferPointer, into events: inout Events) throws -> Int {
     guard let start = bytes.baseAddress else { return 0 }
     if case .startLine = state, !builder.mayBeginMessage(bytes) { throw HTTP1Error("it does not begin like HTTP/1") }
-    guard let lineFeed = memchr(start + searched, 10, bytes.count - searched) else {
+    guard let lineFeed = Platform.find(10, in: start + searched, count: bytes.count - searched) else {
       searched = bytes.count
       if size + searched > maxHeadSize + 4 { throw HTTP1Error.oversized }
       return 0
     }
     searched = 0
-    let end = UnsafeRawPointer(lineFeed) - start
+    let end = lineFeed - start
     let hasCarriageReturn = end > 0 && bytes[end - 1] == 13
     if !hasCarriageReturn { try tolerate("a line ends without a carriage return") }
     let line = UnsafeRawBufferPointer(start: start, count: hasCarriageReturn ? end - 1 : end)

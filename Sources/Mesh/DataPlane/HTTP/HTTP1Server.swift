@@ -12,7 +12,7 @@ final class HTTP1Server: HTTP1Connection, ConnectionDelegate, HTTPStream {
     case sending(hasBody: Bool, closesConnection: Bool)
   }
 
-  private static let maxUnparsedInput = 1 << 20
+  private static let unparsedInputMax = 1 << 20
 
   /// Gives the stream a delegate for a new request.
   private let onRequest: (any HTTPStream) -> Void
@@ -24,7 +24,7 @@ final class HTTP1Server: HTTP1Connection, ConnectionDelegate, HTTPStream {
   private var headStartedAt: NIODeadline?
   private var idleTimeout = Timeouts.downstreamIdle
 
-  init(_ connection: Connection, maxHeadSize: Int = Head.maxSize, onRequest: @escaping (any HTTPStream) -> Void) {
+  init(_ connection: Connection, maxHeadSize: Int = Head.sizeMax, onRequest: @escaping (any HTTPStream) -> Void) {
     self.onRequest = onRequest
     super.init(connection, parser: HTTP1Parser(isRequest: true, maxHeadSize: maxHeadSize))
   }
@@ -39,7 +39,7 @@ final class HTTP1Server: HTTP1Connection, ConnectionDelegate, HTTPStream {
     if isIdle, headStartedAt == nil { headStartedAt = connection.worker.coarseNow }
     let error = parse(bytes)
     if !parsed.isEmpty { headStartedAt = nil }
-    if error == .oversized || input.readableBytes > Self.maxUnparsedInput {
+    if error == .oversized || input.readableBytes > Self.unparsedInputMax {
       reject(status: 431, .oversizedHead)
     } else if error != nil {
       reject(status: 400, .malformedRequest)

@@ -58,7 +58,7 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
   }
 
   /// As in Envoy.
-  static let maxConcurrentStreams = 1024
+  static let concurrentStreamsMax = 1024
   /// NIOHTTP2 ends the whole connection at its limit for headers. So that lies this far above the one that ends a stream.
   private static let headSizeMargin = 64 << 10
 
@@ -77,7 +77,7 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
   private var window = ReceiveWindow()
   private var earlyAcknowledgement = EarlyAcknowledgement()
 
-  init(_ connection: Connection, role: Role, maxHeadSize: Int = Head.maxSize) throws {
+  init(_ connection: Connection, role: Role, maxHeadSize: Int = Head.sizeMax) throws {
     self.connection = connection
     self.role = role
     self.maxHeadSize = maxHeadSize
@@ -91,7 +91,7 @@ final class HTTP2Connection: ConnectionDelegate, ChannelInboundHandler {
   private func makeCodec(maxHeadSize: Int) -> NIOHTTP2Handler {
     var settings = NIOHTTP2Handler.ConnectionConfiguration()
     settings.initialSettings = [
-      HTTP2Setting(parameter: .maxConcurrentStreams, value: Self.maxConcurrentStreams),
+      HTTP2Setting(parameter: .maxConcurrentStreams, value: Self.concurrentStreamsMax),
       HTTP2Setting(parameter: .maxHeaderListSize, value: maxHeadSize),
       HTTP2Setting(parameter: .initialWindowSize, value: HTTP2Stream.windowSize),
     ]

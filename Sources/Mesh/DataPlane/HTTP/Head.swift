@@ -3,8 +3,8 @@ import Basics
 /// The head of a request or a response, independent of the HTTP version.
 final class Head {
   /// The default limit for all header fields together, in bytes.
-  static let maxSize = 60 << 10
-  static let maxResponseSize = 96 << 10
+  static let sizeMax = 60 << 10
+  static let responseSizeMax = 96 << 10
   /// A service might take an unknown method, such as `delete`, for one that an intention denies.
   private static let rareMethods = Set(
     """

@@ -1,5 +1,5 @@
-import Glibc
 import NIOCore
+import ProconsulSystem
 
 // HTTP allows bytes that are not UTF-8 in a head, but a `String` cannot hold them. So each of them is kept as the private-use
 // character U+10FF00 plus its value, and turned back when it is sent. Such a character in the input counts as four raw bytes.
@@ -28,7 +28,9 @@ extension String {
   /// False if `wireBytes` are the same as `utf8`. All characters from U+100000 on begin with the byte that this looks for.
   @inline(__always) var mayHaveRawBytes: Bool {
     var string = self
-    return string.withUTF8 { bytes in bytes.baseAddress.map { memchr($0, 0xF4, bytes.count) != nil } ?? false }
+    return string.withUTF8 { bytes in
+      bytes.baseAddress.map { Platform.find(0xF4, in: $0, count: bytes.count) != nil } ?? false
+    }
   }
 
   var wireBytes: [UInt8] {

@@ -1,3 +1,5 @@
+import ProconsulProxySpec
+
 /// One worker's counters for its listeners and filter chains. They survive changes of the configuration. What is open at the
 /// moment is counted only when the metrics are read.
 final class DownstreamStats {

@@ -1,7 +1,9 @@
 import Basics
-import Glibc
 import Model
 import NIOCore
+import ProconsulProxySpec
+import ProconsulSystem
+import ProconsulTelemetry
 
 /// A string with Envoy's command operators in it, such as `%REQ(:METHOD)%`. `%%` stands for a percent sign.
 struct FormatString {
@@ -104,9 +106,5 @@ struct FormatString {
     }
   }
 
-  private static let hostName: String = {
-    var name = [CChar](repeating: 0, count: 256)
-    gethostname(&name, name.count - 1)
-    return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-  }()
+  private static let hostName = HostMachine.name ?? ""
 }

@@ -1,7 +1,6 @@
-import Dispatch
-import Glibc
 import Logging
 import Model
+import ProconsulSystem
 import Synchronization
 
 /// Writes the access log off the event loops. The file is opened for each batch, so it can be rotated at any time.
@@ -14,11 +13,11 @@ final class LogFile: Sendable {
   }
 
   /// Beyond this many bytes, lines are dropped: a slow disk must not stall requests.
-  private static let maxPending = 8 << 20
+  private static let pendingMax = 8 << 20
 
   let settings: AccessLogsConfig
   private let logger: Logger
-  private let queue = DispatchQueue(label: "access-log")
+  private let writer = WorkerThread(name: "access-log")
   private let state = Mutex(State())
 
   init(_ settings: AccessLogsConfig, logger: Logger) {
@@ -29,18 +28,18 @@ final class LogFile: Sendable {
   func append(_ line: String) {
     let startsBatch = state.withLock { state in
       let wasEmpty = state.pending.isEmpty
-      if state.pending.count < Self.maxPending {
+      if state.pending.count < Self.pendingMax {
         state.pending += line.utf8
       } else {
         state.hasDroppedLines = true
       }
       return wasEmpty
     }
-    if startsBatch { queue.asyncAfter(deadline: .now() + .milliseconds(50), execute: writePending) }
+    if startsBatch { writer.run(after: .milliseconds(50), writePending) }
   }
 
   /// Blocks until everything is written.
-  func flush() { queue.sync(execute: writePending) }
+  func flush() { writer.runAndWait(writePending) }
 
   @Sendable private func writePending() {
     let (batch, hasDroppedLines) = state.withLock { state in
@@ -53,19 +52,17 @@ final class LogFile: Sendable {
 
   /// - Returns: the system's error message, if not all bytes were written.
   private func writeAll(_ bytes: [UInt8]) -> String? {
-    let descriptor =
-      switch settings.type {
-      case "file": open(settings.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
-      case "stderr": STDERR_FILENO
-      default: STDOUT_FILENO
-      }
-    defer { if settings.type == "file", descriptor >= 0 { close(descriptor) } }
-    var rest = bytes[...]
-    while descriptor >= 0, !rest.isEmpty {
-      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno != EINTR { break }
-      rest.removeFirst(max(count, 0))
+    do throws(SystemError) {
+      let file: OpenFile =
+        switch settings.type {
+        case "file": try OpenFile(settings.path, .append, permissions: 0o640)
+        case "stderr": .standardError
+        default: .standardOutput
+        }
+      try file.write(bytes)
+      return nil
+    } catch {
+      return bytes.isEmpty ? nil : error.message
     }
-    return rest.isEmpty ? nil : String(cString: strerror(errno))
   }
 }

@@ -6,8 +6,8 @@ import ProconsulTelemetry
 
 /// Batches a worker's spans and sends them to the collector as internal requests.
 final class SpanExporter {
-  private static let maxBatchSize = 256
-  private static let maxResponseSize = 64 << 10
+  private static let batchSizeMax = 256
+  private static let responseSizeMax = 64 << 10
 
   private(set) var queue = SpanQueue()
   private var settings: ProxyTracing
@@ -57,7 +57,7 @@ final class SpanExporter {
     span.hasFailed = error != nil
     span.tags = tags.compactMap { key, value in value.map { (key, $0) } }
     spans.append(span)
-    if spans.count >= Self.maxBatchSize { flush() }
+    if spans.count >= Self.batchSizeMax { flush() }
   }
 
   /// Makes a batch of the spans so far, and sends the batches that are due.
@@ -100,7 +100,7 @@ final class SpanExporter {
     var trailers: Headers?
 
     mutating func add(_ part: Part) {
-      if case .body(let bytes, _) = part, body.count < maxResponseSize { body += bytes.readableBytesView }
+      if case .body(let bytes, _) = part, body.count < responseSizeMax { body += bytes.readableBytesView }
       if case .trailers(let fields) = part { trailers = fields }
     }
   }

@@ -1,4 +1,4 @@
-import Glibc
+import ProconsulSystem
 
 /// The argument of `%START_TIME(…)%`: a format of `strftime`, in which `%3f` or `%E3f` are that many digits of the second's
 /// fraction, and `%E3S` is the second with them. Times are in UTC.
@@ -30,15 +30,12 @@ struct TimeFormat {
   private static let unixSeconds = -1
 
   func text(unixNanoseconds: Int64) -> String {
-    var seconds = time_t(unixNanoseconds / 1_000_000_000)
-    var time = tm()
-    gmtime_r(&seconds, &time)
+    let seconds = unixNanoseconds / 1_000_000_000
+    let time = CalendarTime(unixSeconds: seconds)
     let fraction = String(1_000_000_000 + max(unixNanoseconds, 0) % 1_000_000_000).dropFirst()
     var result = ""
     for (format, digits) in pieces {
-      var buffer = [CChar](repeating: 0, count: 64 + 16 * format.utf8.count)
-      let length = strftime(&buffer, buffer.count, format, &time)
-      result += String(decoding: buffer.prefix(length).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+      result += time.formatted(format)
       result += digits == Self.unixSeconds ? String(seconds) : String(fraction.prefix(digits))
     }
     return result

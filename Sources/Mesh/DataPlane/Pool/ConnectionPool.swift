@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import ProconsulProxySpec
 
@@ -107,7 +108,7 @@ final class ConnectionPool {
     }
     if usesHTTP2 {
       let client = try HTTP2Connection(
-        connection, role: .client(onStreamClosed: dispatch), maxHeadSize: Head.maxResponseSize)
+        connection, role: .client(onStreamClosed: dispatch), maxHeadSize: Head.responseSizeMax)
       http2.append(client)
       connection.setDelegate(client)
     } else {

@@ -1,4 +1,5 @@
 import Model
+import NIOCore
 
 /// The changes that a route makes to the headers of a request or a response, in order.
 struct HeaderMutations {

@@ -3,7 +3,7 @@ import Model
 /// When a route retries a request. The conditions are those of Envoy's `x-envoy-retry-on`.
 struct RetryPolicy {
   /// How often a request that no instance has processed is retried, whatever its route says.
-  static let maxTransparentRetries = 2
+  static let transparentRetriesMax = 2
 
   private static let conditionsByGRPCStatus = [
     "1": "cancelled", "4": "deadline-exceeded", "8": "resource-exhausted", "13": "internal", "14": "unavailable",

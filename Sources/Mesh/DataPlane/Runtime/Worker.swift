@@ -36,7 +36,7 @@ final class Worker {
   /// All open sockets, downstream and upstream.
   var connections: [ObjectIdentifier: Connection] = [:]
   var downstreams: [ObjectIdentifier: DownstreamConnection] = [:]
-  var internalRequests: [ObjectIdentifier: Exchange] = [:]
+  var internalRequests: [ObjectIdentifier: ProxiedRequest] = [:]
   /// Stands in for the downstream connection of internal requests.
   let internalConnectionInfo = ConnectionInfo()
 

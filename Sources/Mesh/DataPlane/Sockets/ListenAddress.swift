@@ -1,6 +1,7 @@
-import Glibc
 import NIOCore
 import ProconsulProxySpec
+import ProconsulSystem
+import SystemPackage
 
 /// Where a proxy listens.
 package enum ListenAddress: Hashable, Sendable, CustomStringConvertible {
@@ -19,49 +20,50 @@ package enum ListenAddress: Hashable, Sendable, CustomStringConvertible {
   /// - Parameters:
   ///   - mode: the permissions of a Unix socket.
   ///   - takesOver: whether a Unix socket is replaced even if a process is listening on it.
-  func bind(mode: mode_t? = nil, type: __socket_type = SOCK_STREAM, takesOver: Bool = false) throws -> CInt {
-    var on = CInt(1)
-    var status = stat()
-    return try socket(type) { descriptor, address, size in
+  func bind(mode: UInt32? = nil, kind: Socket.Kind = .stream, takesOver: Bool = false) throws -> Socket {
+    try open(kind) { (socket, address) throws(SystemError) in
       guard case .unix(let path) = self else {
-        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<CInt>.size))
-        return Glibc.bind(descriptor, address, size)
+        socket.allowAddressReuse()
+        return try socket.bind(to: address)
       }
-      let isSocket = lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFSOCK
-      if isSocket, takesOver || isAbandoned { unlink(path) }
-      guard Glibc.bind(descriptor, address, size) == 0 else { return -1 }
-      guard let mode else { return 0 }
-      return chmod(path, mode)
+      let isSocket = (try? FileSystem.status(of: path, followsLinks: false))?.kind == .socket
+      if isSocket, takesOver || isAbandoned { try? FileSystem.removeFile(path) }
+      try socket.bind(to: address)
+      if let mode { try FileSystem.setPermissions(of: path, to: mode) }
     }
   }
 
   /// Whether nothing listens here any more. A listener whose backlog is full causes `EAGAIN`, and counts as alive.
   private var isAbandoned: Bool {
     var isRefused = false
-    let probe = try? socket(SOCK_STREAM) { descriptor, address, size in
-      _ = fcntl(descriptor, F_SETFL, O_NONBLOCK)
-      isRefused = connect(descriptor, address, size) != 0 && errno == ECONNREFUSED
-      return 0
+    let probe = try? open(.stream) { socket, address in
+      socket.makeNonBlocking()
+      do throws(SystemError) { try socket.connect(to: address) } catch { isRefused = error.code == .connectionRefused }
     }
-    if let probe { close(probe) }
+    probe?.close()
     return isRefused
   }
 
-  /// - Parameter use: binds or connects the new socket, and returns 0 on success.
-  func socket(_ type: __socket_type, _ use: (CInt, UnsafePointer<sockaddr>, socklen_t) -> CInt) throws -> CInt {
-    let address: SocketAddress
+  /// - Parameter prepare: binds or connects the new socket.
+  func open(_ kind: Socket.Kind, _ prepare: (Socket, SocketAddress) throws(SystemError) -> Void) throws -> Socket {
+    let address = try resolved()
+    do {
+      return try Socket.open(kind, family: address.protocol) { (socket) throws(SystemError) in
+        try prepare(socket, address)
+      }
+    } catch {
+      throw ProxyError("\(self): \(error.reason)")
+    }
+  }
+
+  private func resolved() throws -> SocketAddress {
     switch self {
-    case .unix(let path): address = try SocketAddress(unixDomainSocketPath: path)
+    case .unix(let path): return try SocketAddress(unixDomainSocketPath: path)
     case .tcp(let host, let port):
       guard (1...65535).contains(port) else { throw ProxyError("\(self): invalid port") }
       let aliases = ["": "0.0.0.0", "localhost": "127.0.0.1"]
-      address = try .makeAddressResolvingHost(aliases[host] ?? host, port: port)
+      return try .makeAddressResolvingHost(aliases[host] ?? host, port: port)
     }
-    let descriptor = Glibc.socket(address.protocol.rawValue, CInt(type.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { throw ProxyError.system(description) }
-    if address.withSockAddr({ use(descriptor, $0, socklen_t($1)) }) == 0 { return descriptor }
-    defer { close(descriptor) }
-    throw ProxyError.system(description)
   }
 }
 

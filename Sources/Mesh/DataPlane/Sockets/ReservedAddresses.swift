@@ -1,4 +1,4 @@
-import Glibc
+import ProconsulSystem
 
 /// Addresses on which a proxy must not listen, even while they are free. A managed proxy outlives its agent, and on the agent's
 /// address it would forward the ACL tokens of the agent's clients to a service.
@@ -43,9 +43,9 @@ package struct ReservedAddresses: Sendable {
 
   /// Links and `..` give one folder many paths.
   private static func isSameFile(_ one: String, _ other: String) -> Bool {
-    var first = stat()
-    var second = stat()
-    guard stat(one, &first) == 0, stat(other, &second) == 0 else { return false }
-    return first.st_dev == second.st_dev && first.st_ino == second.st_ino
+    guard let first = try? FileSystem.status(of: one), let second = try? FileSystem.status(of: other) else {
+      return false
+    }
+    return first.device == second.device && first.inode == second.inode
   }
 }

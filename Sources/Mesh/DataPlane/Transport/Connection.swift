@@ -36,7 +36,7 @@ final class Connection: ChannelDuplexHandler {
   private typealias Write = (bytes: ByteBuffer, promise: EventLoopPromise<Void>?)
 
   /// From this size on, copying a buffer costs more than sending it as a TLS record of its own.
-  private static let maxCoalescedSize = 16 << 10
+  private static let coalescedSizeMax = 16 << 10
 
   let worker: Worker
   let channel: any Channel
@@ -159,7 +159,7 @@ final class Connection: ChannelDuplexHandler {
       promise?.fail(ChannelError.ioOnClosedChannel)
       return
     }
-    if bytes.readableBytes < Self.maxCoalescedSize {
+    if bytes.readableBytes < Self.coalescedSizeMax {
       append { $0.writeImmutableBuffer(bytes) }
       if promise != nil { enqueueCoalesced(promise) }
     } else {

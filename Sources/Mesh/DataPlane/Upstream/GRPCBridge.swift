@@ -4,7 +4,7 @@ import NIOCore
 /// response is held back until its gRPC status is known. That goes into the head, and any error makes the HTTP status 503.
 final class GRPCBridge {
   /// A larger response is passed on as it comes, with its status in the trailers.
-  private static let maxBodySize = 4 << 20
+  private static let bodySizeMax = 4 << 20
 
   /// Nil once the response is on its way.
   private var head: Head?
@@ -21,7 +21,7 @@ final class GRPCBridge {
       for name in ["grpc-status", "grpc-message"] { response.headers[name] = trailers[name] }
       if let status = trailers["grpc-status"], status != "0" { response.status = 503 }
     }
-    guard part.ends || body.readableBytes > Self.maxBodySize else { return [] }
+    guard part.ends || body.readableBytes > Self.bodySizeMax else { return [] }
     head = nil
     if body.readableBytes == 0 { return [.head(response, ends: true)] }
     if part.ends { response.contentLength = body.readableBytes }

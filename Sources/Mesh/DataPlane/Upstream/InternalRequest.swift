@@ -1,7 +1,7 @@
 /// A request that the proxy makes itself: a mirrored request, or spans for a collector. It acts as its own downstream.
 final class InternalRequest: HTTPStream, RequestSource {
   /// Per worker. Further requests are dropped, so that a slow mirror cannot hurt real traffic.
-  private static let maxInFlight = 256
+  private static let inFlightMax = 256
 
   var delegate: (any StreamDelegate)?
   var isHTTP2: Bool { true }
@@ -23,10 +23,10 @@ final class InternalRequest: HTTPStream, RequestSource {
     _ parts: [Part], through router: Router, worker: Worker, receive: ((Part) -> Void)? = nil,
     completion: @escaping (StreamInfo) -> Void = { _ in }
   ) -> Bool {
-    guard worker.internalRequests.count < maxInFlight else { return false }
+    guard worker.internalRequests.count < inFlightMax else { return false }
     let request = InternalRequest(router: router, worker: worker, completion: completion)
     request.receive = receive
-    let exchange = Exchange(downstream: request, source: request, worker: worker)
+    let exchange = ProxiedRequest(downstream: request, source: request, worker: worker)
     worker.internalRequests[ObjectIdentifier(request)] = exchange
     for part in parts { exchange.received(part) }
     return true
@@ -40,7 +40,7 @@ final class InternalRequest: HTTPStream, RequestSource {
     completion(info)
   }
 
-  func exchangeStarted(_ exchange: Exchange) {}
+  func exchangeStarted(_ exchange: ProxiedRequest) {}
   func upgraded(by request: StreamInfo) {}
   func send(_ part: Part) { receive?(part) }
   func setPaused(_ isPaused: Bool) {}

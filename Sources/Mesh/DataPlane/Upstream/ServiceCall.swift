@@ -5,12 +5,12 @@ import NIOCore
 final class ServiceCall: HTTPStream, RequestSource {
   struct Response {
     var head = Head()
-    /// Cut off at `maxBodySize`.
+    /// Cut off at `bodySizeMax`.
     var body = ByteBuffer()
     var trailers: Headers = [:]
   }
 
-  private static let maxBodySize = 4 << 20
+  private static let bodySizeMax = 4 << 20
 
   var delegate: (any StreamDelegate)?
   var isHTTP2: Bool { true }
@@ -32,7 +32,7 @@ final class ServiceCall: HTTPStream, RequestSource {
     completion: @escaping (Result<Response, Failure>) -> Void
   ) {
     let call = ServiceCall(router: router, worker: worker, completion: completion)
-    let exchange = Exchange(downstream: call, source: call, worker: worker)
+    let exchange = ProxiedRequest(downstream: call, source: call, worker: worker)
     worker.internalRequests[ObjectIdentifier(call)] = exchange
     head.contentLength = body.readableBytes
     exchange.received(.head(head, ends: body.readableBytes == 0))
@@ -52,13 +52,13 @@ final class ServiceCall: HTTPStream, RequestSource {
     switch part {
     case .head(let head, _): response.head = head
     case .body(let bytes, _):
-      response.body.writeBytes(bytes.readableBytesView.prefix(Self.maxBodySize - response.body.readableBytes))
+      response.body.writeBytes(bytes.readableBytesView.prefix(Self.bodySizeMax - response.body.readableBytes))
     case .trailers(let trailers): response.trailers = trailers
     }
     if part.ends { completion.take()?(.success(response)) }
   }
 
-  func exchangeStarted(_ exchange: Exchange) {}
+  func exchangeStarted(_ exchange: ProxiedRequest) {}
   func upgraded(by request: StreamInfo) {}
   func setPaused(_ isPaused: Bool) {}
   func reset() {}

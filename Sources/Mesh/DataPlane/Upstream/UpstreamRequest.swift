@@ -1,11 +1,13 @@
+import Model
 import NIOCore
+import ProconsulProxySpec
 
 /// One try of a request at one instance. Once it has ended, its exchange gets no more events from it.
 final class UpstreamRequest: StreamDelegate {
   private enum State {
     /// Waiting for the pool to provide a stream.
-    case pending(Exchange, ConnectionPool)
-    case active(Exchange, any HTTPStream)
+    case pending(ProxiedRequest, ConnectionPool)
+    case active(ProxiedRequest, any HTTPStream)
     case ended
   }
 
@@ -19,7 +21,8 @@ final class UpstreamRequest: StreamDelegate {
   private var awaitsStatus = false
 
   /// Nil if the cluster has reached `MaxConcurrentRequests`.
-  init?(for exchange: Exchange, to instance: Instance, in cluster: Cluster, usesHTTP2: Bool, at now: NIODeadline) {
+  init?(for exchange: ProxiedRequest, to instance: Instance, in cluster: Cluster, usesHTTP2: Bool, at now: NIODeadline)
+  {
     guard cluster.breakers.requests.acquire(limit: cluster.settings.limits?.maxConcurrentRequests) else { return nil }
     self.cluster = cluster
     self.instance = instance
@@ -33,7 +36,7 @@ final class UpstreamRequest: StreamDelegate {
     if case .active(_, let stream) = state { stream } else { nil }
   }
 
-  private var exchange: Exchange? {
+  private var exchange: ProxiedRequest? {
     switch state {
     case .pending(let exchange, _), .active(let exchange, _): exchange
     case .ended: nil

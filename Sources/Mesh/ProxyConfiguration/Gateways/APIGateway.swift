@@ -1,7 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension ProxyInputs {
   mutating func listeners(of gateway: APIGateway) -> [AttachedListener] {

@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// The registration, options and mesh-wide settings of a gateway.
 struct Gateway {

@@ -1,7 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Adds the listeners of an ingress gateway for the services in its config entry.

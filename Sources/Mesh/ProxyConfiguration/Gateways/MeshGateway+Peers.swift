@@ -1,8 +1,10 @@
 import Basics
 import Model
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulMeshRules
+import ProconsulPeering
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// What a mesh gateway does for cluster peerings.
 extension ProxySnapshot {

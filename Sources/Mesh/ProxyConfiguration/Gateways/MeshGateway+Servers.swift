@@ -1,6 +1,6 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// What a mesh gateway does for WAN federation: it passes on the connections between the servers of datacenters.
 extension ProxySnapshot {

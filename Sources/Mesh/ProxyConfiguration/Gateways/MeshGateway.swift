@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
+import ProconsulFederation
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Forwards connections from other datacenters to local services, and from local proxies to other datacenters'

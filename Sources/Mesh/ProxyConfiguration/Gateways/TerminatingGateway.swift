@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
+import ProconsulPeering
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension ProxySnapshot {
   /// Adds the external services that a terminating gateway's config entry links. Callers select one by SNI.

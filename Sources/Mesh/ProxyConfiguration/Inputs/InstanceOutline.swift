@@ -1,5 +1,5 @@
 import Model
-import ProconsulSubjects
+package import ProconsulBaseSubjects
 
 /// What the clusters of a proxy depend on, of the instances of a service. It rarely changes when an instance does.
 package struct InstanceOutline: Sendable, Equatable {

@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// The context shared by all parts of a snapshot: the proxy's location and the mesh entry.
 struct MeshScope {

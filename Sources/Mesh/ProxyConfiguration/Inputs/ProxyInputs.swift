@@ -1,7 +1,7 @@
-import Model
-import ProconsulKernel
-import ProconsulProxySpec
-import ProconsulSubjects
+package import Model
+package import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulProxySpec
 
 /// The query results from which a snapshot is built.
 ///

@@ -1,7 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension MeshScope {
   /// The SNI with which terminating gateways are asked for one address of an external destination.

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
+import ProconsulPeering
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// The inbound path, from callers to the sidecar's service.
 extension Sidecar {

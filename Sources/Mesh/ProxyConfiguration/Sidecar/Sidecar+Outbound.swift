@@ -1,8 +1,8 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 extension Sidecar {
   /// The upstreams in the registration and, for a transparent proxy, all services that intentions allow it to call.

@@ -1,7 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// The registration, options and mesh-wide settings of a sidecar.
 struct Sidecar {

@@ -1,6 +1,6 @@
-import Model
-import ProconsulProxySpec
-import ProconsulSubjects
+package import Model
+import ProconsulPeering
+package import ProconsulProxySpec
 
 /// A discovery chain as routes and clusters for a client that dials the instances itself, without sidecars.
 package struct DirectChain: Sendable {

@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
+import ProconsulFederation
 import ProconsulKernel
-import ProconsulProxySpec
-import ProconsulSubjects
+package import ProconsulProxySpec
 
 extension EndpointSource {
   /// The endpoints from the catalog; nil while the query is pending. An unreachable remote datacenter yields an empty

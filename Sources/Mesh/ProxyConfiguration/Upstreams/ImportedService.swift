@@ -1,7 +1,8 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
+import ProconsulPeering
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// What a proxy knows of a mesh service of a peer.
 struct ImportedService {

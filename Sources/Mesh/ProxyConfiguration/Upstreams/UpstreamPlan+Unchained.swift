@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulMeshRules
 import ProconsulProxySpec
 

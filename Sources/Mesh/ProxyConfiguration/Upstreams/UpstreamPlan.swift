@@ -1,8 +1,8 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
-import ProconsulSubjects
 
 /// An upstream of a sidecar, with its settings from the registration and config entries.
 struct UpstreamPlan {

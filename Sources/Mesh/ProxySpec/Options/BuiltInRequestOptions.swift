@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The built-in proxy's options in the opaque `Config` of an upstream. Config entries have no fields for them.
 package struct BuiltInRequestOptions: Record {

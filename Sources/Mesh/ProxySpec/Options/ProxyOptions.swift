@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The options in a sidecar's opaque `Config`, merged with config entries. The names are those of Consul's Envoy
 /// reference.

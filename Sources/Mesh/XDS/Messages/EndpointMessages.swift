@@ -1,7 +1,7 @@
 import Basics
 import Model
 import ProconsulEnvoyMessages
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 extension Dynamic {
   /// The addresses of a cluster.

@@ -1,6 +1,6 @@
 import Model
-import ProconsulEnvoyMessages
-import ProconsulProxySpec
+package import ProconsulEnvoyMessages
+package import ProconsulProxySpec
 
 /// The resources with which a gRPC client calls one service, except for endpoints.
 ///

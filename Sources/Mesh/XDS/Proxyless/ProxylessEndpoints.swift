@@ -1,7 +1,7 @@
 import Basics
 import Model
 import ProconsulEnvoyMessages
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 /// Identifies the endpoints of a gRPC client's cluster, and encodes them.
 package struct ProxylessEndpoints: Sendable, Hashable {

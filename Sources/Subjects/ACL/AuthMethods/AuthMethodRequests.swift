@@ -1,12 +1,13 @@
-import Model
+package import Model
 import ProconsulAuthentication
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import ProconsulKernel
+import ProconsulOutbound
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// One auth method, by its name.
-package struct AuthMethodRead: DescribedQuery, SinglePermissionQuery {
+package struct AuthMethodRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.AuthMethodRead"
   package static var needsLocalTokens: Bool { true }
   package var name = ""
@@ -15,8 +16,6 @@ package struct AuthMethodRead: DescribedQuery, SinglePermissionQuery {
   package init(name: String) { self.name = name }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLAuthMethod>?> { state.aclAuthMethod(name) }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLAuthMethodGetRequest") {
     $0.field("AuthMethodName", \.query.name)
@@ -30,7 +29,7 @@ package enum AuthMethodContent: IndexedContent {
 }
 
 /// All auth methods, without their settings.
-package struct AuthMethodList: PlainQuery, SinglePermissionQuery {
+package struct AuthMethodList: PlainQuery, ACLQuery {
   package static let method = "ACL.AuthMethodList"
   package static var needsLocalTokens: Bool { true }
 
@@ -39,8 +38,6 @@ package struct AuthMethodList: PlainQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLAuthMethodListStub]> {
     state.aclAuthMethods().map { $0.map { ACLAuthMethodListStub($0.value) } }
   }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package typealias Response = IndexedReply<AuthMethodStubsContent>
 }
@@ -78,7 +75,7 @@ package struct AuthMethodSet: DescribedWrite {
       throw .invalid("only the primary datacenter issues global tokens: set TokenLocality to \"local\"")
     }
     try checkTTL(record.maxTokenTTL, minimum: context.minimumTokenTTL)
-    let settings: Progress<Void>
+    let settings: LoginFlow<Void>
     do throws(AuthenticationError) {
       let method = try AuthMethod(record)
       _ = try TokenName.of(method.template, by: record)
@@ -86,7 +83,7 @@ package struct AuthMethodSet: DescribedWrite {
     } catch {
       throw .invalid("Invalid Auth Method: \(error)")
     }
-    return try settings.mapError { .setting("Invalid Auth Method: \($0)") }
+    return try settings.mapError { AuthenticationError.setting("Invalid Auth Method: \($0)") }
       .write(on: logins.transport) { [record] _ in Self.command(record, context) }
   }
 
@@ -96,10 +93,8 @@ package struct AuthMethodSet: DescribedWrite {
   }
 
   private static func command(_ record: ACLAuthMethod, _ context: WriteContext) -> PreparedWrite<ACLAuthMethod> {
-    .command(Command(AccessControlCommand.setAuthMethods(ACLAuthMethodBatchSetRequest([record])))) {
-      (result) throws(ServerError) in
-      _ = try result.success(prefix: "the auth method was not saved: ")
-      return context.current().aclAuthMethod(record.name).value?.value ?? record
+    .committing(.setAuthMethods(ACLAuthMethodBatchSetRequest([record])), orFailWith: "the auth method was not saved") {
+      context.current().aclAuthMethod(record.name).value?.value ?? record
     }
   }
 
@@ -119,10 +114,9 @@ package struct AuthMethodDelete: DescribedWrite {
     try context.require(.aclWrite)
     _ = try context.requireLogins()
     guard context.state.aclAuthMethod(name).value != nil else { return .immediate(false) }
-    return .command(Command(AccessControlCommand.deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name])))) {
-      (result) throws(ServerError) in
-      try result.success(prefix: "the auth method was not deleted: ")
-    }
+    return .committing(
+      .deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name])), orFailWith: "the auth method was not deleted"
+    ) { true }
   }
 
   package static let arguments = describe("structs.ACLAuthMethodDeleteRequest") {

@@ -1,12 +1,12 @@
-import Model
+package import Model
 import ProconsulAuthentication
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// One binding rule, by its id.
-package struct BindingRuleRead: DescribedQuery, SinglePermissionQuery {
+package struct BindingRuleRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.BindingRuleRead"
   package static var needsLocalTokens: Bool { true }
   package var id = ""
@@ -15,8 +15,6 @@ package struct BindingRuleRead: DescribedQuery, SinglePermissionQuery {
   package init(id: String) { self.id = id }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLBindingRule>?> { state.aclBindingRule(id) }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLBindingRuleGetRequest") {
     $0.field("BindingRuleID", \.query.id)
@@ -30,7 +28,7 @@ package enum BindingRuleContent: IndexedContent {
 }
 
 /// Binding rules, all or those of an auth method.
-package struct BindingRuleList: DescribedQuery, SinglePermissionQuery {
+package struct BindingRuleList: DescribedQuery, ACLQuery {
   package static let method = "ACL.BindingRuleList"
   package static var needsLocalTokens: Bool { true }
   /// "" for all.
@@ -42,8 +40,6 @@ package struct BindingRuleList: DescribedQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<ACLBindingRule>]> {
     state.aclBindingRules(authMethod: authMethod)
   }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLBindingRuleListRequest") {
     $0.field("AuthMethod", \.query.authMethod)
@@ -86,11 +82,9 @@ package struct BindingRuleSet: DescribedWrite {
     } catch {
       throw ServerError(error)
     }
-    return .command(Command(AccessControlCommand.setBindingRules(ACLBindingRuleBatchSetRequest([rule])))) {
-      [rule] (result) throws(ServerError) in
-      _ = try result.success(prefix: "the binding rule was not saved: ")
-      return context.current().aclBindingRule(rule.id).value?.value ?? rule
-    }
+    return .committing(
+      .setBindingRules(ACLBindingRuleBatchSetRequest([rule])), orFailWith: "the binding rule was not saved"
+    ) { [rule] in context.current().aclBindingRule(rule.id).value?.value ?? rule }
   }
 
   private func adopt(_ rule: inout ACLBindingRule, _ state: StateSnapshot) throws(ServerError) {
@@ -122,10 +116,9 @@ package struct BindingRuleDelete: DescribedWrite {
     _ = try context.requireLogins()
     if let problem = ACLIdentifiers.problem(id, table: "binding rule") { throw .invalid(problem) }
     guard let rule = context.state.aclBindingRule(id).value?.value else { return .immediate(false) }
-    return .command(Command(AccessControlCommand.deleteBindingRules(ACLBindingRuleBatchDeleteRequest([rule.id])))) {
-      (result) throws(ServerError) in
-      try result.success(prefix: "the binding rule was not deleted: ")
-    }
+    return .committing(
+      .deleteBindingRules(ACLBindingRuleBatchDeleteRequest([rule.id])), orFailWith: "the binding rule was not deleted"
+    ) { true }
   }
 
   package static let arguments = describe("structs.ACLBindingRuleDeleteRequest") {

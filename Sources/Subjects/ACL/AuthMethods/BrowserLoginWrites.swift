@@ -1,6 +1,6 @@
-import Model
+package import Model
 import ProconsulAuthentication
-import ProconsulKernel
+package import ProconsulKernel
 
 /// Starts a browser login and returns the provider's URL to open. Nothing is committed, but the leader keeps the login's
 /// state, so the request is routed like a write.

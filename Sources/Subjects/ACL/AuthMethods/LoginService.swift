@@ -1,8 +1,8 @@
-import Logging
+package import Logging
 import Model
-import ProconsulAuthentication
-import ProconsulKernel
-import ProconsulOutbound
+package import ProconsulAuthentication
+package import ProconsulKernel
+package import ProconsulOutbound
 import ProconsulStore
 import Synchronization
 
@@ -94,12 +94,12 @@ extension WriteContext {
   }
 }
 
-extension Progress {
+extension RequestFlow {
   /// A write that continues as soon as the value is available.
-  func write<Reply>(
+  package func write<Reply>(
     on transport: any ProviderTransport,
     _ next: @escaping @Sendable (Value) throws(ServerError) -> PreparedWrite<Reply>
-  ) throws(ServerError) -> PreparedWrite<Reply> {
+  ) throws(ServerError) -> PreparedWrite<Reply> where Failure == AuthenticationError {
     switch self {
     case .done(let value): return try next(value)
     case .failed(let error): throw ServerError(error)

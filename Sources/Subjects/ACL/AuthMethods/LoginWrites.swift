@@ -1,9 +1,10 @@
 import Basics
-import Model
+package import Model
 import ProconsulAuthentication
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulTelemetry
+package import ProconsulKernel
+import ProconsulStore
+package import ProconsulTelemetry
 
 /// Exchanges a bearer token that an auth method can verify for an ACL token.
 package struct Login: DescribedWrite {

@@ -2,15 +2,16 @@ import Basics
 import Logging
 import Model
 import NIOCore
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
 /// Replicates the primary datacenter's policies, roles and global tokens while this server leads a secondary one.
 ///
 /// Each kind has its own blocking query. After a change, the differences are fetched and committed in batches.
-final class Replicator: Sendable {
-  typealias Propose = @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
+package final class Replicator: Sendable {
+  package typealias Propose =
+    @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
 
   private let secondary: SecondaryDatacenter
   private let store: StateStore

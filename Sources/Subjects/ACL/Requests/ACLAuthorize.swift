@@ -1,6 +1,6 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
+package import ProconsulKernel
 
 /// A permission to check.
 package struct ACLAuthorizationRequest: Record {

@@ -1,8 +1,9 @@
-import Glibc
-import Model
+package import Model
 import ProconsulAuthorization
 import ProconsulFiles
-import ProconsulKernel
+package import ProconsulKernel
+import ProconsulStore
+import ProconsulSystem
 
 /// Creates a cluster's first management token. Works once, and again after a bootstrap reset.
 package struct ACLBootstrap: WriteRequest {
@@ -109,6 +110,6 @@ struct ACLBootstrapResetFile: Sendable {
 
   /// The file is valid for one bootstrap.
   func remove() {
-    if let path { unlink(path) }
+    if let path { try? FileSystem.removeFile(path) }
   }
 }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 
 /// Ids of tokens, policies, roles and rules.
 package enum ACLIdentifiers {
@@ -7,7 +8,7 @@ package enum ACLIdentifiers {
 
   /// Why the id is malformed; nil if it is valid.
   package static func problem(_ id: String, table: String) -> String? {
-    PreparedQueryRules.problem(ofUUID: id).map { "invalid \(table) ID: \($0)" }
+    UUIDSyntax.problem(of: id).map { "invalid \(table) ID: \($0)" }
   }
 
   /// Why a token cannot be created with this id.

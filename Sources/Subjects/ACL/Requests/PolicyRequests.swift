@@ -1,11 +1,11 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// One policy, by its id or its name.
-package struct PolicyRead: DescribedQuery, SinglePermissionQuery {
+package struct PolicyRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.PolicyRead"
   package var id = ""
   package var name = ""
@@ -17,8 +17,6 @@ package struct PolicyRead: DescribedQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Row<ACLPolicy>?> {
     id.isEmpty ? state.aclPolicy(name: name) : state.aclPolicy(id: id)
   }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLPolicyGetRequest") {
     $0.field("PolicyID", \.query.id)
@@ -33,7 +31,7 @@ package enum PolicyContent: IndexedContent {
 }
 
 /// All policies, without their rules.
-package struct PolicyList: PlainQuery, SinglePermissionQuery {
+package struct PolicyList: PlainQuery, ACLQuery {
   package static let method = "ACL.PolicyList"
 
   package init() {}
@@ -41,8 +39,6 @@ package struct PolicyList: PlainQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicyListStub]> {
     state.aclPolicies().map { $0.map { ACLPolicyListStub($0.value) } }
   }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package typealias Response = IndexedReply<PolicyStubsContent>
 }
@@ -53,7 +49,7 @@ package enum PolicyStubsContent: IndexedContent {
 }
 
 /// Policies with their rules, by their ids.
-package struct PolicyBatchRead: DescribedQuery, SinglePermissionQuery {
+package struct PolicyBatchRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.PolicyBatchRead"
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
@@ -67,35 +63,25 @@ package struct PolicyBatchRead: DescribedQuery, SinglePermissionQuery {
       watch: state.aclPolicies().watch)
   }
 
-  package var requiredPermission: Permission { .aclRead }
-
   package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
   package typealias Response = IndexedReply<PoliciesContent>
 }
 
-/// The policies among these that the request's token has. Client agents use it to resolve a token.
-package struct PolicyResolve: DescribedQuery {
+/// The policies among these that the request's token has.
+package struct PolicyResolve: OwnLinksQuery {
   package static let method = "ACL.PolicyResolve"
   package var ids: [String] = []
 
   package init() {}
   package init(_ ids: [String]) { self.ids = ids }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicy]> {
-    var found = PolicyBatchRead(ids).evaluate(state)
-    found.watch = StateSnapshot.accessWatch
-    return found
-  }
+  package func all(in state: StateSnapshot) -> QueryResult<[ACLPolicy]> { PolicyBatchRead(ids).evaluate(state) }
 
-  /// A token may always read its own policies; all others are filtered out.
-  package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLPolicy]> {
-    let own = try reader.ownToken(in: state)
-    let roles = own.roles.compactMap { state.aclRole(id: $0.id).value }
-    let known = Set((own.policies + roles.flatMap(\.policies)).map(\.id))
-    return LimitedResult(evaluate(state).map { $0.filter { known.contains($0.id) } })
+  package static func isLinked(to token: ACLToken, in state: StateSnapshot) -> (ACLPolicy) -> Bool {
+    let roles = token.roles.compactMap { state.aclRole(id: $0.id).value }
+    let ids = Set((token.policies + roles.flatMap(\.policies)).map(\.id))
+    return { ids.contains($0.id) }
   }
-
-  package func limit(_ reply: inout [ACLPolicy], to reader: Reader) -> Bool { false }
 
   package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
   package typealias Response = IndexedReply<PoliciesContent>
@@ -124,10 +110,8 @@ package struct PolicySet: DescribedWrite {
     if policy.id.isEmpty { try begin(&policy, context.state) } else { try adopt(&policy, context.state) }
     do throws(RuleError) { _ = try PolicyRules(policy.rules) } catch { throw .invalid(error.description) }
     policy.hash = policy.contentHash
-    return .command(Command(AccessControlCommand.setPolicies(ACLPolicyBatchSetRequest([policy])))) {
-      [policy] (result) throws(ServerError) in
-      _ = try result.success(prefix: "the policy was not saved: ")
-      return context.current().aclPolicy(id: policy.id).value?.value ?? policy
+    return .committing(.setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved") {
+      [policy] in context.current().aclPolicy(id: policy.id).value?.value ?? policy
     }
   }
 
@@ -179,11 +163,9 @@ package struct PolicyDelete: DescribedWrite {
     if policy.isBuiltin {
       throw .invalid("\(policy.name) is built in and cannot be deleted: unlink it from tokens and roles instead")
     }
-    return .command(Command(AccessControlCommand.deletePolicies(ACLPolicyBatchDeleteRequest([policy.id])))) {
-      (result) throws(ServerError) in
-      _ = try result.success(prefix: "the policy was not deleted: ")
-      return policy.name
-    }
+    return .committing(
+      .deletePolicies(ACLPolicyBatchDeleteRequest([policy.id])), orFailWith: "the policy was not deleted"
+    ) { policy.name }
   }
 
   package static let arguments = describe("structs.ACLPolicyDeleteRequest") { $0.field("PolicyID", \.write.id) }

@@ -1,5 +1,6 @@
 import Model
-import ProconsulKernel
+package import ProconsulKernel
+import ProconsulStore
 
 // Which ACL requests are forwarded to the primary datacenter. Only the primary changes policies, roles and global tokens, and
 // it knows the tokens that are not replicated.

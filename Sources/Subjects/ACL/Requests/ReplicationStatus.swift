@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The progress of ACL replication in a secondary datacenter.
 package struct ACLReplicationStatus: Record, Equatable {

@@ -1,11 +1,11 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// One role, by its id or its name.
-package struct RoleRead: DescribedQuery, SinglePermissionQuery {
+package struct RoleRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.RoleRead"
   package var id = ""
   package var name = ""
@@ -17,8 +17,6 @@ package struct RoleRead: DescribedQuery, SinglePermissionQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<ACLRole?> {
     id.isEmpty ? state.aclRole(name: name) : state.aclRole(id: id)
   }
-
-  package var requiredPermission: Permission { .aclRead }
 
   package static let arguments = describe("structs.ACLRoleGetRequest") {
     $0.field("RoleID", \.query.id)
@@ -32,7 +30,7 @@ package enum RoleContent: IndexedContent {
   package static let schema = describe("structs.ACLRoleResponse", "Role")
 }
 
-package struct RoleList: DescribedQuery, SinglePermissionQuery {
+package struct RoleList: DescribedQuery, ACLQuery {
   package static let method = "ACL.RoleList"
   /// Only roles with the policy of that id; "" for all.
   package var policy = ""
@@ -44,8 +42,6 @@ package struct RoleList: DescribedQuery, SinglePermissionQuery {
     state.aclRoles(policy: policy.isEmpty ? nil : policy)
   }
 
-  package var requiredPermission: Permission { .aclRead }
-
   package static let arguments = describe("structs.ACLRoleListRequest") { $0.field("Policy", \.query.policy) }
   package typealias Response = IndexedReply<RoleListContent>
 }
@@ -56,7 +52,7 @@ package enum RoleListContent: IndexedContent {
 }
 
 /// Roles, by their ids.
-package struct RoleBatchRead: DescribedQuery, SinglePermissionQuery {
+package struct RoleBatchRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.RoleBatchRead"
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
@@ -70,33 +66,24 @@ package struct RoleBatchRead: DescribedQuery, SinglePermissionQuery {
       watch: state.aclRoles().watch)
   }
 
-  package var requiredPermission: Permission { .aclRead }
-
   package static let arguments = describe("structs.ACLRoleBatchGetRequest") { $0.field("RoleIDs", \.query.ids) }
   package typealias Response = IndexedReply<RolesContent>
 }
 
-/// The roles among these that the request's token has: see `PolicyResolve`.
-package struct RoleResolve: DescribedQuery {
+/// The roles among these that the request's token has.
+package struct RoleResolve: OwnLinksQuery {
   package static let method = "ACL.RoleResolve"
   package var ids: [String] = []
 
   package init() {}
   package init(_ ids: [String]) { self.ids = ids }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLRole]> {
-    var found = RoleBatchRead(ids).evaluate(state)
-    found.watch = StateSnapshot.accessWatch
-    return found
-  }
+  package func all(in state: StateSnapshot) -> QueryResult<[ACLRole]> { RoleBatchRead(ids).evaluate(state) }
 
-  /// A token may always read its own roles; all others are filtered out.
-  package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLRole]> {
-    let known = Set(try reader.ownToken(in: state).roles.map(\.id))
-    return LimitedResult(evaluate(state).map { $0.filter { known.contains($0.id) } })
+  package static func isLinked(to token: ACLToken, in state: StateSnapshot) -> (ACLRole) -> Bool {
+    let ids = Set(token.roles.map(\.id))
+    return { ids.contains($0.id) }
   }
-
-  package func limit(_ reply: inout [ACLRole], to reader: Reader) -> Bool { false }
 
   package static let arguments = describe("structs.ACLRoleBatchGetRequest") { $0.field("RoleIDs", \.query.ids) }
   package typealias Response = IndexedReply<RolesContent>
@@ -141,10 +128,8 @@ package struct RoleSet: DescribedWrite {
       }
     }
     try complete(&role, state)
-    return .command(Command(AccessControlCommand.setRoles(ACLRoleBatchSetRequest([role])))) {
-      [role] (result) throws(ServerError) in
-      _ = try result.success(prefix: "the role was not saved: ")
-      return context.current().aclRole(id: role.id).value ?? role
+    return .committing(.setRoles(ACLRoleBatchSetRequest([role])), orFailWith: "the role was not saved") { [role] in
+      context.current().aclRole(id: role.id).value ?? role
     }
   }
 
@@ -173,10 +158,8 @@ package struct RoleDelete: DescribedWrite {
     try context.require(.aclWrite)
     if let problem = ACLIdentifiers.problem(id, table: "role") { throw .invalid(problem) }
     guard let role = context.state.aclRole(id: id).value else { return .immediate("") }
-    return .command(Command(AccessControlCommand.deleteRoles(ACLRoleBatchDeleteRequest([role.id])))) {
-      (result) throws(ServerError) in
-      _ = try result.success(prefix: "the role was not deleted: ")
-      return role.name
+    return .committing(.deleteRoles(ACLRoleBatchDeleteRequest([role.id])), orFailWith: "the role was not deleted") {
+      role.name
     }
   }
 

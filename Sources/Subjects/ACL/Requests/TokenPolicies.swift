@@ -1,7 +1,7 @@
-import Model
-import ProconsulAuthorization
+package import Model
+package import ProconsulAuthorization
 import ProconsulKernel
-import ProconsulStore
+package import ProconsulStore
 
 /// A token's effective policies: its own, those of its roles, and the synthetic policies of its identities.
 package struct TokenPolicies {

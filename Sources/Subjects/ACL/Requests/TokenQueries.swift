@@ -1,8 +1,8 @@
 import Basics
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
 
 /// One token, by its accessor or by its secret.
 package struct TokenRead: ReadQuery {

@@ -1,8 +1,9 @@
-import Model
+package import Model
+import ProconsulAuthentication
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// Creates or updates a token and returns it.
 package struct TokenSet: DescribedWrite {
@@ -34,7 +35,7 @@ package struct TokenSet: DescribedWrite {
   }
 
   /// The log command; its response is the stored token.
-  static func command(_ token: ACLToken, _ context: WriteContext) -> PreparedWrite<ACLToken> {
+  package static func command(_ token: ACLToken, _ context: WriteContext) -> PreparedWrite<ACLToken> {
     var token = token
     token.hash = token.contentHash
     var request = ACLTokenBatchSetRequest()
@@ -47,7 +48,8 @@ package struct TokenSet: DescribedWrite {
 
   // MARK: Creating
 
-  static func begin(_ token: inout ACLToken, _ context: WriteContext, isLogin: Bool = false) throws(ServerError) {
+  package static func begin(_ token: inout ACLToken, _ context: WriteContext, isLogin: Bool = false) throws(ServerError)
+  {
     if !isLogin, !token.authMethod.isEmpty { throw .invalid("only a login sets a token's AuthMethod: omit the field") }
     if token.accessorID.isEmpty {
       token.accessorID = ACLIdentifiers.unused { context.state.aclToken(accessor: $0).value != nil }
@@ -122,7 +124,7 @@ package struct TokenSet: DescribedWrite {
     token.createTime = old.createTime
   }
 
-  static func complete(_ token: inout ACLToken, _ state: StateSnapshot) throws(ServerError) {
+  package static func complete(_ token: inout ACLToken, _ state: StateSnapshot) throws(ServerError) {
     let rules = IdentityRules(state: state, holder: "token")
     token.policies = try rules.policies(token.policies)
     token.roles = try rules.roles(token.roles)
@@ -223,7 +225,7 @@ package struct TokenDelete: DescribedWrite {
 }
 
 extension Timestamp {
-  func adding(_ duration: GoDuration) -> Timestamp {
+  package func adding(_ duration: GoDuration) -> Timestamp {
     let (whole, part) = duration.nanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
     let total = Int64(nanoseconds) &+ part
     let carry: Int64 = total >= 1_000_000_000 ? 1 : total < 0 ? -1 : 0

@@ -1,6 +1,7 @@
 import Basics
-import Logging
-import ProconsulAuthorization
+package import Logging
+import Model
+package import ProconsulAuthorization
 
 /// ACL dry run: denials are only logged, once each.
 package enum DryRun {

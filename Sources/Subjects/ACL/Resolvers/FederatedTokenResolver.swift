@@ -1,7 +1,7 @@
 import Model
-import NIOCore
-import ProconsulAuthorization
-import ProconsulKernel
+package import NIOCore
+package import ProconsulAuthorization
+package import ProconsulKernel
 
 /// Resolves tokens in a secondary datacenter: from the local state if it has the token, otherwise by asking the primary.
 ///

@@ -1,8 +1,8 @@
 import Basics
-import Model
-import NIOCore
-import ProconsulAuthorization
-import ProconsulKernel
+package import Model
+package import NIOCore
+package import ProconsulAuthorization
+package import ProconsulKernel
 import ProconsulPlantedBugs
 import ProconsulTelemetry
 import Synchronization

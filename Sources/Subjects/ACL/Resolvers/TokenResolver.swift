@@ -1,9 +1,9 @@
 import Basics
-import Model
-import NIOCore
-import ProconsulAuthorization
+package import Model
+package import NIOCore
+package import ProconsulAuthorization
 import ProconsulKernel
-import ProconsulStore
+package import ProconsulStore
 import ProconsulTelemetry
 import Synchronization
 

@@ -1,6 +1,8 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulRoutes
 
 /// `/v1/acl/`: tokens, policies, roles and what belongs to them.
@@ -51,7 +53,7 @@ extension Endpoints {
       "/v1/acl/token/self", .metaOnFailure,
       Route(.get, .open, ACLTokens.readSelf, doc: .init("Shows the request's own token."))),
     Endpoint(
-      "/v1/acl/token/", .metaOnFailure,
+      "/v1/acl/token/", [.metaOnFailure, .essentialDeletes],
       Route(
         .get, read, ACLTokens.read,
         doc: .init(
@@ -67,7 +69,7 @@ extension Endpoints {
   ]
 
   private static let policies =
-    collection(ACLPolicies.self, "/v1/acl/policies", "/v1/acl/policy") + [
+    collection(ACLPolicies.self, "/v1/acl/policies", "/v1/acl/policy", traits: .essentialUpdates) + [
       byName(ACLPolicies.self, "/v1/acl/policy/name/")
     ]
   private static let roles =
@@ -76,8 +78,9 @@ extension Endpoints {
     collection(ACLAuthMethods.self, "/v1/acl/auth-methods", "/v1/acl/auth-method")
     + collection(ACLBindingRules.self, "/v1/acl/binding-rules", "/v1/acl/binding-rule")
 
+  /// - Parameter traits: of the endpoint for a single item.
   private static func collection<Items: ACLCollection>(
-    _ items: Items.Type, _ all: String, _ one: String
+    _ items: Items.Type, _ all: String, _ one: String, traits: Endpoint.Traits = []
   ) -> [Endpoint] {
     [
       Endpoint(
@@ -89,7 +92,7 @@ extension Endpoints {
         one, [],
         Route(.put, write, Items.create, doc: .init("Creates \(Items.article) \(Items.noun).", needs: "acl:write"))),
       Endpoint(
-        "\(one)/", .metaOnFailure,
+        "\(one)/", traits.union(.metaOnFailure),
         Route(
           .get, read, Items.read,
           doc: .init(
@@ -148,7 +151,7 @@ extension Endpoints {
   ]
 }
 
-enum ACL {
+package enum ACL {
   /// All of `/v1/acl/` requires ACLs to be enabled.
   static func requireEnabled(_ api: API) throws(HTTPError) {
     if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }

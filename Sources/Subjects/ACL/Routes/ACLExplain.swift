@@ -2,6 +2,7 @@ import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHCL
 import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulHTTPServer
 import ProconsulRoutes
 
 /// `/v1/acl/login`, `/v1/acl/logout` and `/v1/acl/oidc/…`. These need no permission: the auth method decides who gets a

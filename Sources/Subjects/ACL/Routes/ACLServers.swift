@@ -1,6 +1,6 @@
 import Model
-import NIOCore
-import ProconsulKernel
+package import NIOCore
+package import ProconsulKernel
 import ProconsulRoutes
 
 /// ACL queries that need more than the state store.

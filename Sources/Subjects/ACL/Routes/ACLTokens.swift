@@ -1,6 +1,8 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
 import ProconsulRoutes
 import ProconsulStore
 

@@ -1,7 +1,8 @@
-import Model
-import ProconsulKernel
-import ProconsulStore
-import ProconsulTelemetry
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
 
 /// A change of ACL objects (wire/raft.md part C, types 4, 11 and 17 to 28).
 package enum AccessControlCommand: LogCommand {

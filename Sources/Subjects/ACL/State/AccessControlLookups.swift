@@ -1,5 +1,5 @@
-import Model
-import ProconsulStore
+package import Model
+package import ProconsulStore
 
 extension StateSnapshot {
   /// Watches everything that can change the permissions of any token.
@@ -204,7 +204,7 @@ extension ACLToken {
 }
 
 extension Tables {
-  func aclToken(_ secret: Secret) -> Row<ACLToken>? {
+  package func aclToken(_ secret: Secret) -> Row<ACLToken>? {
     if secret.isEmpty { return nil }
     let row = aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
     return row.flatMap { $0.value.secretID == secret ? $0 : nil }

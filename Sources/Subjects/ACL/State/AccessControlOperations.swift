@@ -2,7 +2,7 @@ import Model
 import ProconsulStore
 
 extension StateTransaction {
-  mutating func apply(_ command: AccessControlCommand) throws(StateError) {
+  mutating func apply(_ command: AccessControlCommand) throws(ACLStateError) {
     switch command {
     case .legacy(let request): try apply(request)
     case .bootstrap(let request): try bootstrap(request.token, resetIndex: request.resetIndex)
@@ -13,7 +13,7 @@ extension StateTransaction {
     case .setRoles(let request): try setRoles(request)
     case .deleteRoles(let request): for id in request.roleIDs { deleteRole(id) }
     case .setBindingRules(let request):
-      try attempt { (transaction) throws(StateError) in
+      try attempt { (transaction) throws(ACLStateError) in
         for rule in request.bindingRules { try transaction.setBindingRule(rule) }
       }
     case .deleteBindingRules(let request): for id in request.bindingRuleIDs { deleteBindingRule(id) }
@@ -25,7 +25,7 @@ extension StateTransaction {
   // MARK: Tokens
 
   /// Creates the first token of a cluster, or another one after a bootstrap reset.
-  private mutating func bootstrap(_ token: ACLToken, resetIndex: UInt64) throws(StateError) {
+  private mutating func bootstrap(_ token: ACLToken, resetIndex: UInt64) throws(ACLStateError) {
     let done = tables.index(of: IndexName.aclBootstrap)
     if done > 0 {
       if resetIndex == 0 { throw .bootstrapDone(resetIndex: done) }
@@ -36,8 +36,8 @@ extension StateTransaction {
     bumpIndex(IndexName.aclBootstrap)
   }
 
-  private mutating func setTokens(_ request: ACLTokenBatchSetRequest) throws(StateError) {
-    try attempt { (transaction) throws(StateError) in
+  private mutating func setTokens(_ request: ACLTokenBatchSetRequest) throws(ACLStateError) {
+    try attempt { (transaction) throws(ACLStateError) in
       for token in request.tokens {
         if request.cas {
           let stored = transaction.stored(token)?.value.modifyIndex ?? 0
@@ -51,7 +51,7 @@ extension StateTransaction {
     }
   }
 
-  private func requireFreeSecret(of token: ACLToken) throws(StateError) {
+  private func requireFreeSecret(of token: ACLToken) throws(ACLStateError) {
     guard followsConsul, let holder = storedToken(secret: token.secretID) else { return }
     if holder !== stored(token) { throw .secretTaken }
   }
@@ -63,7 +63,7 @@ extension StateTransaction {
       || token.roles.contains { tables.aclRoles[.of($0.id)] != nil }
   }
 
-  private mutating func setToken(_ token: ACLToken, allowsMissingLinks: Bool) throws(StateError) {
+  private mutating func setToken(_ token: ACLToken, allowsMissingLinks: Bool) throws(ACLStateError) {
     var token = token
     if !allowsMissingLinks {
       for link in token.policies where tables.aclPolicies[.of(link.id)] == nil { throw .missingPolicy(id: link.id) }
@@ -97,7 +97,7 @@ extension StateTransaction {
   }
 
   /// The legacy ACL API identifies tokens by their secrets.
-  private mutating func apply(_ request: LegacyACLRequest) throws(StateError) {
+  private mutating func apply(_ request: LegacyACLRequest) throws(ACLStateError) {
     let old = storedToken(secret: request.acl.id)?.value
     switch LegacyACLRequest.Operation(rawValue: request.op) {
     case .set:
@@ -107,7 +107,7 @@ extension StateTransaction {
       if let old { token.accessorID = old.accessorID }
       store(token)
     case .delete: if let old { deleteToken(old.accessorID) }
-    case nil: throw .unknownOperation(kind: "ACL", operation: request.op)
+    case nil: throw .unknownOperation(request.op)
     }
   }
 
@@ -134,12 +134,12 @@ extension StateTransaction {
   /// - Parameters:
   ///   - holder: the id of the stored object with the name.
   ///   - written: the ids in the command, which may keep their names or exchange them.
-  private func requireFree(_ name: String, of kind: String, holder: String?, written: [String]) throws(StateError) {
+  private func requireFree(_ name: String, of kind: String, holder: String?, written: [String]) throws(ACLStateError) {
     guard followsConsul, let holder, !written.contains(where: { $0.isSameName(as: holder) }) else { return }
     throw .nameTaken(kind: kind, name: name)
   }
 
-  private mutating func setPolicies(_ policies: [ACLPolicy]) throws(StateError) {
+  private mutating func setPolicies(_ policies: [ACLPolicy]) throws(ACLStateError) {
     let ids = policies.map(\.id)
     for policy in policies {
       let holder = tables.aclPolicies.index(Schemas.ACLNameIndex.name).value(.of(policy.name))
@@ -148,13 +148,13 @@ extension StateTransaction {
     for policy in policies { setPolicy(policy) }
   }
 
-  private mutating func setRoles(_ request: ACLRoleBatchSetRequest) throws(StateError) {
+  private mutating func setRoles(_ request: ACLRoleBatchSetRequest) throws(ACLStateError) {
     let ids = request.roles.map(\.id)
     for role in request.roles {
       let holder = tables.aclRoles.index(Schemas.ACLRoleIndex.name).value(.of(role.name))
       try requireFree(role.name, of: "role", holder: holder?.value.id, written: ids)
     }
-    try attempt { (transaction) throws(StateError) in
+    try attempt { (transaction) throws(ACLStateError) in
       for role in request.roles { try transaction.setRole(role, allowsMissingLinks: request.allowMissingLinks) }
     }
   }
@@ -178,7 +178,7 @@ extension StateTransaction {
     if tables.aclPolicies.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclPolicies, .aclPolicy(id)) }
   }
 
-  private mutating func setRole(_ role: ACLRole, allowsMissingLinks: Bool) throws(StateError) {
+  private mutating func setRole(_ role: ACLRole, allowsMissingLinks: Bool) throws(ACLStateError) {
     var role = role
     if !allowsMissingLinks {
       for link in role.policies where tables.aclPolicies[.of(link.id)] == nil { throw .missingPolicy(id: link.id) }
@@ -201,7 +201,7 @@ extension StateTransaction {
 
   // MARK: Auth methods and their rules
 
-  private mutating func setBindingRule(_ rule: ACLBindingRule) throws(StateError) {
+  private mutating func setBindingRule(_ rule: ACLBindingRule) throws(ACLStateError) {
     if tables.aclAuthMethods[.of(rule.authMethod)] == nil { throw .missingAuthMethod(name: rule.authMethod) }
     var rule = rule
     rule.createIndex = tables.aclBindingRules[.of(rule.id)]?.value.createIndex ?? index

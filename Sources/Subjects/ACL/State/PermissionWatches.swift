@@ -1,9 +1,9 @@
 import Model
-import ProconsulStore
+package import ProconsulStore
 
 extension StateSnapshot {
   /// A token with more links watches all policies and roles, since each of its blocking queries holds the points.
-  private static let linkLimit = 8
+  private static let linkMax = 8
 
   /// Watches what can change the permissions of one token, so that logins and other tokens do not wake its queries.
   ///
@@ -14,7 +14,7 @@ extension StateSnapshot {
     guard let row = aclTokenRow(secret: secret) else { return Self.accessWatch }
     let roles = row.value.roles
     let policies = row.value.policies + roles.flatMap { tables.aclRoles[.of($0.id)]?.value.policies ?? [] }
-    if roles.count + policies.count > Self.linkLimit {
+    if roles.count + policies.count > Self.linkMax {
       return [.aclToken(secret), .index(IndexName.aclPolicies), .index(IndexName.aclRoles)]
     }
     return [.aclToken(secret)] + roles.map { .aclRole($0.id) } + policies.map { .aclPolicy($0.id) }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// `auto-config.json`: the response in protobuf's JSON mapping, as Consul stores it (wire/protobuf.md, "JSON").
 extension AutoConfigResponse {

@@ -1,4 +1,5 @@
-import Model
+package import Model
+import ProconsulACL
 import ProconsulKernel
 
 /// The request of an agent that joins with `auto_config` (wire/protobuf.md, `autoconf.AutoConfigRequest`).

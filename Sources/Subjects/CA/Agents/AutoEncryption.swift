@@ -1,16 +1,14 @@
 import Basics
-import Logging
-import Model
-import NIOCore
-import ProconsulCertificates
-import ProconsulKernel
-import TransportSecurity
+package import Logging
+package import Model
+package import NIOCore
+package import ProconsulCertificates
+package import ProconsulKernel
+package import TransportSecurity
 
 /// Requests a client agent's certificate from the servers and renews it (`auto_encrypt.tls`, `auto_config`). The first request
 /// uses a connection without a certificate; renewals use the current one.
-package final class AutoEncryption: @unchecked Sendable {
-  // Sendable: mutable state is used on `loop` only.
-
+package final class AutoEncryption: Sendable {
   /// The names in the agent's certificate.
   package struct Names: Sendable {
     package var datacenter: String
@@ -75,18 +73,24 @@ package final class AutoEncryption: @unchecked Sendable {
     case stopped
   }
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    var state = State.idle
+    var failures = 0
+    var timer: Scheduled<Void>?
+    var following: (any PendingQuery)?
+    var search: Task<Void, Never>?
+    var isRenewing = false
+    var observers: [@Sendable () -> Void] = []
+  }
+
   private let settings: Settings
   private let backend: any Backend
   private let security: TransportSecurity
   private let loop: any EventLoop
   private let logger: Logger
-  private var state = State.idle
-  private var failures = 0
-  private var timer: Scheduled<Void>?
-  private var following: (any PendingQuery)?
-  private var search: Task<Void, Never>?
-  private var isRenewing = false
-  private var observers: [@Sendable () -> Void] = []
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
 
   package init(
     _ settings: Settings, backend: any Backend, security: TransportSecurity, on loop: any EventLoop, logger: Logger
@@ -96,6 +100,7 @@ package final class AutoEncryption: @unchecked Sendable {
     self.security = security
     self.loop = loop
     self.logger = logger
+    box = .makeBoxSendingValue(Confined(), eventLoop: loop)
   }
 
   package func start() { loop.execute { self.ask() } }
@@ -110,29 +115,29 @@ package final class AutoEncryption: @unchecked Sendable {
   /// Calls `observer` whenever the agent has a certificate again after it had none, and once if it has one already.
   package func observeCertified(_ observer: @escaping @Sendable () -> Void) {
     loop.execute { [self] in
-      observers.append(observer)
-      if case .active = state { observer() }
+      confined.observers.append(observer)
+      if case .active = confined.state { observer() }
     }
   }
 
   package func stop() {
     loop.execute { [self] in
-      state = .stopped
-      timer?.cancel()
-      search?.cancel()
-      following?.cancel()
+      confined.state = .stopped
+      confined.timer?.cancel()
+      confined.search?.cancel()
+      confined.following?.cancel()
     }
   }
 
   // MARK: The first certificate
 
   private func ask() {
-    guard case .idle = state else { return }
-    state = .asking
+    guard case .idle = confined.state else { return }
+    confined.state = .asking
     do throws(CertificatesError) {
       let key = try PrivateKey.generate(.p256)
       let request = try settings.names.signingRequest(key)
-      search = Task { [self] in
+      confined.search = Task { [self] in
         let servers = await settings.candidates().shuffled()
         // The loop may have shut down since.
         if Task.isCancelled { return }
@@ -145,11 +150,11 @@ package final class AutoEncryption: @unchecked Sendable {
 
   /// Tries the servers one by one until one issues a certificate.
   private func ask(_ servers: ArraySlice<String>, _ request: String, _ key: PrivateKey) {
-    guard case .asking = state else { return }
+    guard case .asking = confined.state else { return }
     guard let server = servers.first else { return failed("no server is known") }
     let settings = settings
     loop.makeFutureWithTask { try await settings.firstCertificate(request, server) }.whenComplete { [self] result in
-      guard case .asking = state else { return }
+      guard case .asking = confined.state else { return }
       switch result {
       case .success(let certificate): take(certificate, key, from: server)
       case .failure(let error):
@@ -162,23 +167,23 @@ package final class AutoEncryption: @unchecked Sendable {
 
   private func failed(_ reason: String?) {
     if let reason { logger.warning("\(settings.feature): no certificate yet", metadata: ["error": "\(reason)"]) }
-    if case .stopped = state { return }
-    state = .idle
-    failures += 1
+    if case .stopped = confined.state { return }
+    confined.state = .idle
+    confined.failures += 1
     let backoff = Backoff(from: Duration(settings.retryMin), upTo: Duration(settings.retryMax))
-    let delay = TimeAmount(backoff.delay(after: failures, jitter: 1...1.25))
-    timer = loop.scheduleTask(in: delay) { [weak self] in self?.ask() }
+    let delay = TimeAmount(backoff.delay(after: confined.failures, jitter: 1...1.25))
+    confined.timer = loop.scheduleTask(in: delay) { [weak self] in self?.ask() }
   }
 
   private func take(_ certificate: AgentCertificate, _ key: PrivateKey, from server: String) {
     let active = ActiveCertificate(certificate: certificate, key: key)
     guard use(active) else { return failed(nil) }
-    failures = 0
+    confined.failures = 0
     logger.info(
       "\(settings.feature): received a certificate",
       metadata: ["server": "\(server)", "until": "\(active.certificate.issued.validBefore)"])
     follow()
-    for observer in observers { observer() }
+    for observer in confined.observers { observer() }
   }
 
   /// Installs a certificate.
@@ -193,7 +198,7 @@ package final class AutoEncryption: @unchecked Sendable {
       logger.error("\(settings.feature): the certificate cannot be used", metadata: ["error": "\(error)"])
       return false
     }
-    state = .active(active)
+    confined.state = .active(active)
     settings.observe(active.certificate, active.key)
     renew(in: active.certificate.issued.untilRenewal(at: 0.6...0.9))
     return true
@@ -202,16 +207,16 @@ package final class AutoEncryption: @unchecked Sendable {
   // MARK: Renewals
 
   private func renew(in delay: TimeAmount) {
-    timer?.cancel()
-    timer = loop.scheduleTask(in: delay) { [weak self] in self?.renew() }
+    confined.timer?.cancel()
+    confined.timer = loop.scheduleTask(in: delay) { [weak self] in self?.renew() }
   }
 
   private func renew() {
-    guard case .active(let active) = state, !isRenewing else { return }
+    guard case .active(let active) = confined.state, !confined.isRenewing else { return }
     if WallClock.now().since(active.certificate.issued.validBefore) >= .seconds(10) {
       // The certificate has expired, so connections using it fail: request a new first one.
-      following?.cancel()
-      state = .idle
+      confined.following?.cancel()
+      confined.state = .idle
       return ask()
     }
     let (key, text): (PrivateKey, String)
@@ -221,12 +226,12 @@ package final class AutoEncryption: @unchecked Sendable {
     } catch {
       return renew(in: .seconds(10))
     }
-    isRenewing = true
+    confined.isRenewing = true
     backend.write(ConnectCASign(signingRequest: text), datacenter: "", token: settings.token(), on: loop) {
       [weak self] result in
       guard let self else { return }
-      isRenewing = false
-      guard case .active(var active) = state else { return }
+      confined.isRenewing = false
+      guard case .active(var active) = confined.state else { return }
       switch result {
       case .failure(let error):
         logger.warning("\(settings.feature): failed to renew the certificate", metadata: ["error": "\(error)"])
@@ -241,16 +246,16 @@ package final class AutoEncryption: @unchecked Sendable {
 
   /// Watches the CA roots. New roots are trusted immediately; a new active root requires a new certificate.
   private func follow() {
-    guard case .active(let active) = state else { return }
-    following?.cancel()
+    guard case .active(let active) = confined.state else { return }
+    confined.following?.cancel()
     let index = max(active.certificate.rootsIndex, 1)
-    following = RepeatedQuery.roots(after: index, backend: backend, on: loop, token: settings.token) {
+    confined.following = RepeatedQuery.roots(after: index, backend: backend, on: loop, token: settings.token) {
       [weak self] answer in
-      guard let self, case .active(var active) = state else { return }
+      guard let self, case .active(var active) = confined.state else { return }
       let before = active.certificate.roots
       active.certificate.rootsIndex = answer.index
       active.certificate.roots = answer.value
-      if before.certificates != answer.value.certificates { _ = use(active) } else { state = .active(active) }
+      if before.certificates != answer.value.certificates { _ = use(active) } else { confined.state = .active(active) }
       if before.activeID != answer.value.activeID { renew(in: .milliseconds(.random(in: 0...20_000))) }
     }
   }

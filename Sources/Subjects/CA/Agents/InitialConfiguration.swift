@@ -1,11 +1,13 @@
 import Basics
 import Model
 import NIOCore
-import ProconsulAuthentication
+import ProconsulACL
+package import ProconsulAuthentication
 import ProconsulCertificates
-import ProconsulKernel
-import ProconsulOutbound
-import TransportSecurity
+package import ProconsulKernel
+package import ProconsulOutbound
+import ProconsulStore
+package import TransportSecurity
 
 /// A server's side of `auto_config` (`auto_config.authorization`).
 package struct AutoConfigService: Sendable {

@@ -1,6 +1,6 @@
 import Basics
-import Model
-import NIOCore
+package import Model
+package import NIOCore
 
 extension IssuedCertificate {
   /// Whether the clock of the leader that signed it was ahead of this one.

@@ -1,9 +1,9 @@
 import Basics
-import Logging
-import Model
-import NIOCore
+package import Logging
+package import Model
+package import NIOCore
 import ProconsulCertificates
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization
 
@@ -225,33 +225,40 @@ package final class LeafCertificates: Sendable {
 }
 
 /// One certificate and the requests that wait for it. Runs on the owner's loop.
-private final class LeafEntry: SweptEntry, @unchecked Sendable {
-  // Sendable: mutable state is used on the owner's loop only, except `waiters` and `condition`.
+private final class LeafEntry: SweptEntry, Sendable {
+  /// What only the event loop may touch.
+  private final class Confined {
+    var issued: IssuedCertificate?
+    var rootID = ""
+    var isIssuing = false
+    var renewal: Scheduled<Void>?
+  }
 
   let key: LeafCertificates.Key
   let condition = Mutex<LeafCertificates.Condition?>(nil)
   private weak let owner: LeafCertificates?
-  private var issued: IssuedCertificate?
-  private var rootID = ""
-  private var isIssuing = false
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
   private let waiters = Mutex<[LeafWaiter]>([])
-  private var renewal: Scheduled<Void>?
 
   init(_ key: LeafCertificates.Key, owner: LeafCertificates) {
     self.key = key
     self.owner = owner
+    box = .makeBoxSendingValue(Confined(), eventLoop: owner.timers)
   }
 
   var standing: EntryStanding { waiters.withLock { $0.allSatisfy(\.isOver) } ? .ordinary : .inDemand }
 
-  private var isValid: Bool { issued.map { $0.validBefore > WallClock.now() } ?? false }
+  private var isValid: Bool { confined.issued.map { $0.validBefore > WallClock.now() } ?? false }
   /// Whether the root that signed the certificate has been rotated out.
-  private var isOutdated: Bool { issued != nil && owner?.activeRootID != rootID }
+  private var isOutdated: Bool { confined.issued != nil && owner?.activeRootID != confined.rootID }
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
     guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
-    let needsAnother = !isValid || (waiter.minIndex == 0 && (isOutdated || issued?.isPremature() == true))
-    if let issued, !needsAnother, issued.modifyIndex > waiter.minIndex { return waiter.finish(issued) }
+    let needsAnother = !isValid || (waiter.minIndex == 0 && (isOutdated || confined.issued?.isPremature() == true))
+    if let issued = confined.issued, !needsAnother, issued.modifyIndex > waiter.minIndex {
+      return waiter.finish(issued)
+    }
     waiters.withLock { waiters in
       waiters.removeAll(where: \.isOver)
       waiters.append(waiter)
@@ -261,7 +268,7 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
         [weak self, weak waiter] in
         guard let self, let waiter else { return }
         waiters.withLock { $0.removeAll { $0 === waiter } }
-        if let issued { waiter.finish(issued) }
+        if let issued = confined.issued { waiter.finish(issued) }
       }
       waiter.set(deadline: deadline)
     }
@@ -269,34 +276,34 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
   }
 
   private func issue() {
-    guard let owner, !isIssuing else { return }
-    isIssuing = true
+    guard let owner, !confined.isIssuing else { return }
+    confined.isIssuing = true
     owner.issue(key) { [weak self] result in self?.issueEnded(result) }
   }
 
   private func issueEnded(_ result: Result<(IssuedCertificate, rootID: String), ServerError>) {
-    isIssuing = false
+    confined.isIssuing = false
     guard let owner else { return }
     switch result {
     case .success((let certificate, let root)):
-      if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_success").increment() }
+      if confined.issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_success").increment() }
       condition.withLock { $0 = LeafCertificates.Condition(expiry: certificate.validBefore.unixSeconds) }
       if certificate.isPremature() { owner.warn(ofPremature: certificate) }
-      issued = certificate
-      rootID = root
+      confined.issued = certificate
+      confined.rootID = root
       // The root may have changed in the meantime.
       schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal())
       for waiter in takeWaiters() { waiter.finish(certificate) }
     case .failure(let error):
-      if issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
+      if confined.issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
       condition.withLock { $0?.renewalFails = true }
       // If the token has lost its permission, the existing certificate is dropped, too.
-      if let issued, isValid, !error.isRefusal {
+      if let issued = confined.issued, isValid, !error.isRefusal {
         for waiter in waiters.withLock({ $0 }) where issued.modifyIndex > waiter.minIndex { waiter.finish(issued) }
         return schedule(in: owner.limits.retryDelay)
       }
       for waiter in takeWaiters() { waiter.finish(.failure(error)) }
-      renewal?.cancel()
+      confined.renewal?.cancel()
       owner.forget(self)
     }
   }
@@ -304,8 +311,8 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
   private func takeWaiters() -> [LeafWaiter] { waiters.withLock { exchange(&$0, with: []) } }
 
   private func schedule(in delay: TimeAmount) {
-    renewal?.cancel()
-    renewal = owner?.timers.scheduleTask(in: delay) { [weak self] in self?.issue() }
+    confined.renewal?.cancel()
+    confined.renewal = owner?.timers.scheduleTask(in: delay) { [weak self] in self?.issue() }
   }
 
   func rootChanged() {
@@ -317,7 +324,7 @@ private final class LeafEntry: SweptEntry, @unchecked Sendable {
 
   func end() {
     owner?.timers.execute { [self] in
-      renewal?.cancel()
+      confined.renewal?.cancel()
       for waiter in takeWaiters() { waiter.finish(.failure(.shuttingDown)) }
     }
   }

@@ -1,6 +1,6 @@
 import Basics
-import NIOCore
-import ProconsulKernel
+package import NIOCore
+package import ProconsulKernel
 
 extension RepeatedQuery<ConnectCARoots> {
   /// Starts to watch the CA's roots. A rotation must not be missed for long, so failures are retried every few seconds.

@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulCertificates
 import ProconsulKernel
 
 /// The leader's regular work on the CA: it creates the first root, keeps the provider's credentials alive, makes sure that the

@@ -1,7 +1,8 @@
 import Crypto
-import Model
+package import Model
 import ProconsulCertificates
 import ProconsulKernel
+package import ProconsulStore
 
 /// The configuration of the cluster's CA (`connect`).
 package struct AuthoritySettings: Sendable {
@@ -14,6 +15,10 @@ package struct AuthoritySettings: Sendable {
   package var domain = "consul"
   /// Nil where only the built-in provider exists, as in simulations.
   package var externalProviders: (any ExternalCAProviders)?
+  /// The DNS names by which external clients reach a gateway, for its certificates. They come from config entries.
+  package var gatewayHosts: GatewayHosts = { _, _ in [] }
+
+  package typealias GatewayHosts = @Sendable (_ service: String, StateSnapshot) -> [String]
 
   package init() {}
 

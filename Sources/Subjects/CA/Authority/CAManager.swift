@@ -1,11 +1,11 @@
 import Basics
-import Dispatch
 import Logging
-import Model
+package import Model
 import NIOCore
 import ProconsulCertificates
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
+import ProconsulSystem
 import Synchronization
 
 /// The leader's part of the cluster's CA. It runs the changes of `PrimaryAuthority` or `SecondaryAuthority`, checks the provider
@@ -58,7 +58,7 @@ package final class CAManager: CertificateSigner {
     self.obstacle = obstacle
     self.propose = propose
     providers = CAProviders(settings, datacenter: datacenter, logger: logger)
-    signer = LeafSigner(providers, datacenter: datacenter, domain: settings.domain)
+    signer = LeafSigner(providers, datacenter: datacenter, settings: settings)
   }
 
   func startLeading() {
@@ -86,13 +86,14 @@ package final class CAManager: CertificateSigner {
     guard store.current.caConfiguration?.isExternal == true,
       state.withLock({ $0.isLeading && !exchange(&$0.isExamining, with: true) })
     else { return problem }
-    let checked = DispatchSemaphore(value: 0)
+    let isChecked = Monitor(false)
     changes.add { [self] in
       await check()
       state.withLock { $0.isExamining = false }
-      checked.signal()
+      isChecked.withLockAndNotify { $0 = true }
     }
-    if checked.wait(timeout: .now() + 2) == .success { return problem }
+    let deadline = MonotonicClock.now() + 2_000_000_000
+    if isChecked.wait(until: deadline, { $0 ? true : nil }) != nil { return problem }
     let silence = CAProviderError(
       .other, "its provider has not answered within 2 s", remedy: "check the provider and the network")
     return problem ?? CAProblem(silence, stopsSigning: false)

@@ -16,12 +16,14 @@ final class LeafSigner: Sendable {
   private let providers: CAProviders
   private let datacenter: String
   private let domain: String
+  private let gatewayHosts: AuthoritySettings.GatewayHosts
   private let state = Mutex(State())
 
-  init(_ providers: CAProviders, datacenter: String, domain: String) {
+  init(_ providers: CAProviders, datacenter: String, settings: AuthoritySettings) {
     self.providers = providers
     self.datacenter = datacenter
-    self.domain = domain
+    domain = settings.domain
+    gatewayHosts = settings.gatewayHosts
   }
 
   func sign(_ request: LeafSigningRequest, _ log: CALog) async throws -> IssuedCertificate {
@@ -79,7 +81,7 @@ final class LeafSigner: Sendable {
   /// The DNS names by which external clients reach a service: the hosts of an ingress or API gateway.
   private func hosts(of identity: SPIFFEIdentity, in state: StateSnapshot) -> [String] {
     guard case .service(_, _, let name) = identity.kind else { return [] }
-    return state.dnsNames(ofGateway: name, datacenter: datacenter, domain: domain)
+    return gatewayHosts(name, state)
   }
 
   private func material(_ log: CALog) async throws -> SigningMaterial {

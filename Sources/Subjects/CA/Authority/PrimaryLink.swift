@@ -15,7 +15,7 @@ struct PrimaryLink: Sendable {
     var options = QueryOptions()
     options.token = secondary.replicationToken.revealed
     options.minIndex = index
-    options.maxTime = BlockingTime.maximumWait
+    options.maxTime = BlockingTime.waitMax
     return try await CancellableCall<Answer<CARoots>>().result { [options] completion in
       secondary.query(ConnectCARoots(), options, on: loop, completion)
     }

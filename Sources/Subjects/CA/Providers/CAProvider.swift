@@ -1,6 +1,6 @@
-import Logging
-import Model
-import ProconsulCertificates
+package import Logging
+package import Model
+package import ProconsulCertificates
 import ProconsulKernel
 
 /// Holds the keys of the mesh's CA and signs with them: the built-in provider, Vault or AWS Private CA. An instance serves one

@@ -1,6 +1,6 @@
-import Model
-import ProconsulCertificates
-import ProconsulKernel
+package import Model
+package import ProconsulCertificates
+package import ProconsulKernel
 
 /// A leaf certificate that a provider is to sign. Pure.
 package struct LeafOrder: Sendable {

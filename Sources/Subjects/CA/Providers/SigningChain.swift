@@ -1,5 +1,5 @@
-import Model
-import ProconsulCertificates
+package import Model
+package import ProconsulCertificates
 import ProconsulKernel
 
 /// The certificate that signs a datacenter's leaf certificates, and the way from it to the trusted roots. Pure.

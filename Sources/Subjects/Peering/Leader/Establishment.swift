@@ -1,16 +1,16 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulGRPC
 import ProconsulKernel
+import ProconsulStore
 
 /// One request to establish a peering: stores the record, exchanges the token's secret, and stores the stream secret.
-final class Establishment: @unchecked Sendable {
-  // Sendable: used on the peering loop only.
-
+final class Establishment {
   /// How long addresses are tried again. A gateway needs a moment to learn of the peering.
-  private static let patience = TimeAmount.seconds(4)
-  /// When not even all addresses are tried once, since the caller's request would time out.
-  private static let limit = TimeAmount.seconds(30)
+  private static let retryTime = TimeAmount.seconds(4)
+  /// It ends after this long even if some addresses are untried, since the caller's request would time out.
+  private static let timeout = TimeAmount.seconds(30)
   private static let pause = TimeAmount.milliseconds(150)
 
   private var peering: Peering
@@ -49,13 +49,12 @@ final class Establishment: @unchecked Sendable {
   private func exchange() {
     let addresses = DialPlan.addresses(of: peering, in: context.store.current)
     let elapsed = context.loop.now - start
-    let isOver = elapsed > (attempts < addresses.count ? Self.limit : Self.patience)
+    let isOver = elapsed > (attempts < addresses.count ? Self.timeout : Self.retryTime)
     guard let transport = context.transport, !isOver else { return giveUp() }
     let address = addresses[attempts % addresses.count]
     attempts += 1
-    transport.exchange(request, at: PeerTarget(address, of: peering)) { [self] result in
-      context.loop.execute { self.exchanged(result, at: address) }
-    }
+    transport.exchange(
+      request, at: PeerTarget(address, of: peering), context.loop.hopping { self.exchanged($0, at: address) })
   }
 
   private func exchanged(_ result: Result<SecretExchange.Reply, GRPCStatus>, at address: String) {
@@ -69,7 +68,7 @@ final class Establishment: @unchecked Sendable {
     case .success: failures[address] = "the answer has no secret"
     case .failure(let status): failures[address] = status.message.excerpt
     }
-    context.loop.scheduleTask(in: Self.pause) { self.exchange() }
+    context.loop.assumeIsolated().scheduleTask(in: Self.pause) { self.exchange() }
   }
 
   private func giveUp() {

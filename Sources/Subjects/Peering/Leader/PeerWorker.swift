@@ -2,14 +2,14 @@ import Basics
 import Logging
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulGRPC
 import ProconsulKernel
 import ProconsulStore
+import ProconsulTelemetry
 
 /// The leader's work for one peering: keeps its stream open while it lasts, and removes what was imported once it has ended.
-final class PeerWorker: @unchecked Sendable {
-  // Sendable: used on the peering loop only.
-
+final class PeerWorker {
   private static let retryDelay = Duration.seconds(1)
   /// A stream that lasts this long counts as a success, so that the next one is dialed at once.
   private static let stableAfter = TimeAmount.seconds(2)
@@ -40,17 +40,17 @@ final class PeerWorker: @unchecked Sendable {
   func stop(_ status: GRPCStatus) {
     isStopped = true
     pause?.cancel()
-    session?.close(status)
+    session?.end(.closed(status))
   }
 
   /// Takes the next step that the state calls for. It is called after every step, and when a peering has changed.
-  func proceed() {
+  func reconcile() {
     let state = context.store.current
     guard !isStopped, let peering = state.tables.peering(id: id) else { return }
     let current = state.tables.secrets(ofPeering: id)?.stream?.active ?? Secret()
     if let session {
-      if peering.hasEnded { session.terminate() }
-      if peering.peerID != session.peering.peerID { session.close(.ok) }
+      if peering.hasEnded { session.announceDeletion() }
+      if peering.peerID != session.peering.peerID { session.end(.closed(.ok)) }
       return
     }
     if peering.isDialer, current != secret {
@@ -70,10 +70,10 @@ final class PeerWorker: @unchecked Sendable {
     }
   }
 
-  private func proceed(after delay: Duration) {
-    pause = context.loop.scheduleTask(in: TimeAmount(delay)) { [self] in
+  private func reconcile(after delay: Duration) {
+    pause = context.loop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { [self] in
       pause = nil
-      proceed()
+      reconcile()
     }
   }
 
@@ -86,13 +86,13 @@ final class PeerWorker: @unchecked Sendable {
       let wasOpen = self.session.take()?.isConfirmed ?? false
       if wasOpen, context.loop.now - start > Self.stableAfter { plan.reset() }
       switch ending {
-      case .terminated:
+      case .deletedByPeer:
         logger.info("the peer has deleted the peering")
         wasTerminated = true
       case .failed(let status): failed(status, peering, at: address, wasOpen: wasOpen)
       case .closed: break
       }
-      context.loop.execute { self.proceed() }
+      context.loop.assumeIsolated().execute { self.reconcile() }
     }
     self.session = session
     session.start()
@@ -104,19 +104,20 @@ final class PeerWorker: @unchecked Sendable {
     else { return }
     isBusy = true
     let connection = PeerConnection(on: context.loop)
-    transport.openStream(to: PeerTarget(address, of: peering), events: { connection.receive($0) }) { [self] result in
-      if case .success(let link) = result { connection.attach(link) }
-      context.loop.execute { [self] in
-        isBusy = false
-        if isStopped { return connection.close(.ok) }
-        if case .failure(let status) = result {
-          failed(status, peering, at: address, wasOpen: false)
-        } else {
-          connection.send(PeerMessage(open: .init(peeringID: peering.peerID, secret: secret, remote: context.remote)))
-          run(peering, on: connection, address: address)
-        }
-        proceed()
+    let opened = context.loop.hopping { [self] (result: Result<any PeerLink, GRPCStatus>) in
+      isBusy = false
+      if isStopped { return connection.close(.ok) }
+      if case .failure(let status) = result {
+        failed(status, peering, at: address, wasOpen: false)
+      } else {
+        connection.send(PeerMessage(open: .init(peeringID: peering.peerID, secret: secret, remote: context.remote)))
+        run(peering, on: connection, address: address)
       }
+      reconcile()
+    }
+    transport.openStream(to: PeerTarget(address, of: peering), events: connection.receive) { result in
+      if case .success(let link) = result { connection.attach(link) }
+      opened(result)
     }
   }
 
@@ -125,8 +126,8 @@ final class PeerWorker: @unchecked Sendable {
     if peering.isDialer {
       let addresses = DialPlan.addresses(of: peering, in: context.store.current)
       let delay = plan.failed(status, addresses: addresses.count)
-      proceed(after: delay)
-      // Meeting followers on the way to the leader is no failure, unless it goes on.
+      reconcile(after: delay)
+      // Meeting followers on the way to the leader is no failure, unless it continues.
       if status.code == .failedPrecondition, !wasOpen, delay < Self.retryDelay { return }
     }
     let reason = (address.isEmpty ? "" : "\(address): ") + status.message.excerpt
@@ -152,9 +153,9 @@ final class PeerWorker: @unchecked Sendable {
     isBusy = true
     context.commit(commands[...]) { [self] error in
       isBusy = false
-      guard let error, !isStopped else { return proceed() }
+      guard let error, !isStopped else { return reconcile() }
       logger.warning("failed to end a peering", metadata: ["error": "\(error)"])
-      proceed(after: Self.retryDelay)
+      reconcile(after: Self.retryDelay)
     }
   }
 }

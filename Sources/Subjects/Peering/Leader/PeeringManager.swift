@@ -1,31 +1,38 @@
+import Basics
 import Logging
 import Model
 import NIOCore
-import ProconsulGRPC
+import ProconsulBaseSubjects
+package import ProconsulGRPC
 import ProconsulKernel
 import ProconsulStore
 
 /// Runs a `PeerWorker` for each peering while this server leads, and admits the streams that dialers open.
-package final class PeeringManager: LeaderTask, @unchecked Sendable {
-  // Sendable: mutable state is used on the peering loop only.
-
+package final class PeeringManager: LeaderTask, Sendable {
   private static let metricsInterval = TimeAmount.seconds(5)
   /// How long a dialer may take to send its first message.
   private static let openTimeout = TimeAmount.seconds(10)
   /// The first message holds two UUIDs and a few names.
   private static let openBytesMax = 4096
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    var isLeading = false
+    /// By the id of the peering.
+    var workers: [String: PeerWorker] = [:]
+    var watch: StateWatch?
+    var metricsTimer: RepeatedTask?
+  }
+
   let settings: PeeringSettings
   private let context: PeeringContext
-  private var isLeading = false
-  /// By the id of the peering.
-  private var workers: [String: PeerWorker] = [:]
-  private var watch: Watch?
-  private var metricsTimer: RepeatedTask?
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
 
   init(_ settings: PeeringSettings, _ leader: LeaderContext) {
     self.settings = settings
     context = PeeringContext(settings, leader)
+    box = .makeBoxSendingValue(Confined(), eventLoop: context.loop)
   }
 
   var reports: StreamReports { context.reports }
@@ -35,14 +42,14 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
 
   package func startLeading() {
     context.loop.execute { [self] in
-      isLeading = true
+      confined.isLeading = true
       reconcile()
     }
   }
 
   package func stopLeading() {
     context.loop.execute { [self] in
-      isLeading = false
+      confined.isLeading = false
       stop(GRPCStatus(.failedPrecondition, "node is not a leader anymore; cannot continue streaming"))
     }
   }
@@ -56,42 +63,45 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
   }
 
   private func stop(_ status: GRPCStatus) {
-    if let watch = watch.take() { context.store.cancel(watch) }
-    for worker in workers.values { worker.stop(status) }
-    workers = [:]
+    if let watch = confined.watch.take() { context.store.cancel(watch) }
+    for worker in confined.workers.values { worker.stop(status) }
+    confined.workers = [:]
     publishMetrics(of: [])
   }
 
   private func reconcile() {
-    guard isLeading else { return }
+    guard confined.isLeading else { return }
     let state = context.store.current
-    if let watch { context.store.cancel(watch) }
+    if let watch = confined.watch { context.store.cancel(watch) }
     let again: @Sendable () -> Void = { [weak self, loop = context.loop] in
       loop.execute { [weak self] in self?.reconcile() }
     }
-    watch = context.store.register([.index(IndexName.peerings)], seen: state) { _ in again() }
-    if watch == nil { again() }
+    confined.watch = context.store.register([.index(IndexName.peerings)], seen: state) { _ in again() }
+    if confined.watch == nil { again() }
     let peerings = state.tables.allPeerings
-    for id in workers.keys where state.tables.peering(id: id) == nil { workers.removeValue(forKey: id)?.stop(.ok) }
-    for peering in peerings { worker(for: peering).proceed() }
+    for id in confined.workers.keys where state.tables.peering(id: id) == nil {
+      confined.workers.removeValue(forKey: id)?.stop(.ok)
+    }
+    for peering in peerings { worker(for: peering).reconcile() }
     publishMetrics(of: peerings)
   }
 
   private func worker(for peering: Peering) -> PeerWorker {
-    let worker = workers[peering.id] ?? PeerWorker(peering, context)
-    workers[peering.id] = worker
+    let worker = confined.workers[peering.id] ?? PeerWorker(peering, context)
+    confined.workers[peering.id] = worker
     return worker
   }
 
   private func publishMetrics(of peerings: [Peering]) {
-    guard metricsTimer != nil || !peerings.isEmpty else { return }
-    metricsTimer.take()?.cancel()
+    guard confined.metricsTimer != nil || !peerings.isEmpty else { return }
+    confined.metricsTimer.take()?.cancel()
     reports.keep(only: Set(peerings.map(\.id)))
     let publish: @Sendable () -> Void = { [context] in context.reports.publishMetrics(of: peerings, now: context.now())
     }
     publish()
     if peerings.isEmpty { return }
-    metricsTimer = context.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: Self.metricsInterval) { _ in
+    confined.metricsTimer = context.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: Self.metricsInterval) {
+      _ in
       publish()
     }
   }
@@ -140,7 +150,7 @@ package final class PeeringManager: LeaderTask, @unchecked Sendable {
     _ open: PeerMessage.Open, _ connection: PeerConnection, refuse: @escaping (GRPCStatus) -> Void,
     admitted: @escaping (String) -> Void
   ) {
-    guard isLeading else {
+    guard confined.isLeading else {
       return refuse(GRPCStatus(.failedPrecondition, "cannot establish a peering stream on a follower node"))
     }
     switch StreamAdmission(open, in: context.store.current) {

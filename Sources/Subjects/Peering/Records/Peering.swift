@@ -1,5 +1,5 @@
 import Basics
-import Model
+package import Model
 
 /// This cluster's record of a peering. The other cluster has its own, with another id and another name.
 package struct Peering: Record, ProtobufMessage {

@@ -1,5 +1,5 @@
-import Model
-import ProconsulKernel
+package import Model
+package import ProconsulKernel
 
 /// What a dialer needs to reach and convince the acceptor. Users see it as base64 of its JSON.
 package struct PeeringToken: Record {

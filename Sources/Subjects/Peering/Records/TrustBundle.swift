@@ -1,4 +1,5 @@
-import Model
+package import Model
+import ProconsulCA
 import ProconsulCertificates
 
 /// The roots that sign the certificates of a peer's services and servers.

@@ -1,7 +1,8 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
+package import Model
+package import ProconsulAuthorization
+package import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulStore
 
 /// The imported mesh services, which transparent proxies reach by their virtual IPs.
 package struct PeeredUpstreams: PlainQuery, IndexedQuery, CacheableQuery {

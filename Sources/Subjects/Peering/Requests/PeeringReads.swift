@@ -1,7 +1,8 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
-import ProconsulStore
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulStore
 
 /// A method of the gRPC service `PeeringService`.
 package protocol PeeringMethod: GRPCMethod {}

@@ -1,6 +1,7 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
+import ProconsulCA
+package import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 

@@ -1,8 +1,9 @@
-import Model
-import ProconsulAuthorization
-import ProconsulKernel
+package import Model
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
+package import ProconsulKernel
 import ProconsulMeshRules
-import ProconsulStore
+package import ProconsulStore
 
 /// An exported service and the peers that may use it.
 package struct ResolvedExportedService: Record, ProtobufMessage {

@@ -1,7 +1,8 @@
-import Model
-import ProconsulAuthorization
+package import Model
+package import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulStore
+package import ProconsulStore
 
 // The replies repeat their index, which Consul's agents before 1.16 read there rather than in the metadata.
 

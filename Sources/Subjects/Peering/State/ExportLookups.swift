@@ -1,5 +1,7 @@
 import Basics
 import Model
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulStore
 

@@ -1,4 +1,5 @@
 import Model
+import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 

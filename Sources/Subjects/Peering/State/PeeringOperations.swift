@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulStore
 
 /// Why a command about a peering was not applied.
@@ -35,6 +36,7 @@ extension StateTransaction {
       guard let peering = tables.peering(named: name) else { return }
       guard peering.hasEnded else { throw .notEnded(name: name) }
       tables.peerings.remove(.of(peering.id), owner: owner)
+      tables.updatePeerNames()
       tables.peeringSecrets.remove(.of(peering.id), owner: owner)
       bumpIndex(IndexName.peerings)
     case .terminate(let id):
@@ -71,7 +73,8 @@ extension StateTransaction {
     var peering = peering
     peering.createIndex = tables.peering(id: peering.id)?.createIndex ?? index
     peering.modifyIndex = index
-    tables.peerings.put(Row(peering), owner: owner)
+    let former = tables.peerings.put(Row(peering), owner: owner)
+    if former?.value.name != peering.name { tables.updatePeerNames() }
     bumpIndex(IndexName.peerings)
   }
 

@@ -1,5 +1,6 @@
 import Model
-import ProconsulStore
+import ProconsulBaseSubjects
+package import ProconsulStore
 
 extension Tables {
   var peerings: Table<Row<Peering>> {
@@ -17,10 +18,13 @@ extension Tables {
     _modify { yield &self[Schemas.peeringSecrets] }
   }
 
-  func peering(id: String) -> Peering? { peerings[.of(id)]?.value }
-  func peering(named name: String) -> Peering? { peerings.index(Schemas.PeeringIndex.name).value(.of(name))?.value }
+  package func peering(id: String) -> Peering? { peerings[.of(id)]?.value }
+  package func peering(named name: String) -> Peering? {
+    peerings.index(Schemas.PeeringIndex.name).value(.of(name))?.value
+  }
   /// Sorted by name.
   var allPeerings: [Peering] { peerings.index(Schemas.PeeringIndex.name).values.map(\.value) }
+  mutating func updatePeerNames() { peerNames = allPeerings.map(\.name) }
   func secrets(ofPeering id: String) -> PeeringSecrets? { peeringSecrets[.of(id)]?.value }
 
   /// A peer's roots. They count no longer once the peering has ended, although the leader removes them a moment later.
@@ -40,26 +44,5 @@ extension Schemas {
 }
 
 extension IndexName {
-  static let peerings = "peering"
   static let trustBundles = "peering-trust-bundles"
-}
-
-extension StateSnapshot {
-  /// Sorted.
-  var peerNames: QueryResult<[String]> { result(tables.allPeerings.map(\.name), following: IndexName.peerings) }
-
-  /// A result that changes with the given rows of the index table.
-  func result<Value>(_ value: Value, following names: String...) -> QueryResult<Value> {
-    QueryResult(index: names.map { tables.index(of: $0) }.max() ?? 0, value: value, watch: names.map { .index($0) })
-  }
-}
-
-extension QueryResult {
-  /// Makes this result depend on another one, and returns the other's value.
-  @discardableResult
-  mutating func follow<Other>(_ other: QueryResult<Other>) -> Other {
-    index = max(index, other.index)
-    watch += other.watch
-    return other.value
-  }
 }

@@ -1,4 +1,6 @@
 import Model
+import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulMeshRules
 import ProconsulStore
 

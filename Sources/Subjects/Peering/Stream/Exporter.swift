@@ -1,4 +1,5 @@
 import Model
+import ProconsulCA
 import ProconsulStore
 
 /// Decides what one stream sends next.

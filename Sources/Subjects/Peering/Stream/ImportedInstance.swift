@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulStore
 
 /// An instance that a peer has sent, reduced to the fields that a peer may set.

@@ -4,9 +4,7 @@ import ProconsulGRPC
 import Synchronization
 
 /// A `PeerLink` as the peering loop sees it: received messages wait here until they are taken, and both directions are bounded.
-final class PeerConnection: @unchecked Sendable {
-  // Sendable: everything but `inbox` is used on `loop` only.
-
+final class PeerConnection: Sendable {
   /// Reading pauses while more than this waits. Each message counts with its bookkeeping.
   private static let inboxBytes = 1 << 20
   private static let messageOverhead = 256
@@ -25,13 +23,21 @@ final class PeerConnection: @unchecked Sendable {
     var isClosed = false
   }
 
+  /// What only the event loop may touch.
+  private final class Confined {
+    var unsent = 0
+    var onChange: (() -> Void)?
+  }
+
   private let loop: any EventLoop
   private let inbox = Mutex(Inbox())
-  private var unsent = 0
-  /// Called when a message has arrived, the peer has closed the stream, or more can be sent.
-  var onChange: (() -> Void)?
+  private let box: NIOLoopBoundBox<Confined>
+  private var confined: Confined { box.value }
 
-  init(on loop: any EventLoop) { self.loop = loop }
+  init(on loop: any EventLoop) {
+    self.loop = loop
+    box = .makeBoxSendingValue(Confined(), eventLoop: loop)
+  }
 
   /// May be called from any thread.
   func attach(_ link: any PeerLink) {
@@ -59,7 +65,7 @@ final class PeerConnection: @unchecked Sendable {
     guard signals else { return }
     loop.execute { [self] in
       inbox.withLock { $0.isSignalled = false }
-      onChange?()
+      confined.onChange?()
     }
   }
 
@@ -83,25 +89,31 @@ final class PeerConnection: @unchecked Sendable {
     }
   }
 
-  var canSend: Bool { unsent < Self.unsentBytes }
-  var isClogged: Bool { unsent > Self.unsentBytesMax }
+  /// Called when a message has arrived, the peer has closed the stream, or more can be sent.
+  var onChange: (() -> Void)? {
+    get { confined.onChange }
+    set { confined.onChange = newValue }
+  }
+
+  var canSend: Bool { confined.unsent < Self.unsentBytes }
+  var isClogged: Bool { confined.unsent > Self.unsentBytesMax }
 
   func send(_ message: PeerMessage) {
     guard let link = inbox.withLock({ $0.link }) else { return }
     let bytes = message.protobuf()
     let size = bytes.count + Self.messageOverhead
-    unsent += size
+    confined.unsent += size
     link.send(bytes) { [self] in
       loop.execute { [self] in
         let couldSend = canSend
-        unsent -= size
-        if canSend, !couldSend { onChange?() }
+        confined.unsent -= size
+        if canSend, !couldSend { confined.onChange?() }
       }
     }
   }
 
   func close(_ status: GRPCStatus) {
-    onChange = nil
+    confined.onChange = nil
     let link = inbox.withLock { inbox in
       defer { inbox = Inbox(isClosed: true) }
       return inbox.link

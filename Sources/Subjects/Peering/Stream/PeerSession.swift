@@ -5,24 +5,41 @@ import NIOCore
 import ProconsulGRPC
 import ProconsulKernel
 import ProconsulStore
+import ProconsulTelemetry
 
-/// One open stream, in either role: sends what `Exporter` decides, and logs what `Importer` plans.
-final class PeerSession: @unchecked Sendable {
-  // Sendable: used on the peering loop only.
-
+/// One open stream, in either role: sends what `Exporter` decides, and commits what `Importer` plans. It belongs to the peering
+/// loop.
+final class PeerSession {
   enum Ending {
-    /// The peer has deleted the peering.
-    case terminated
-    case failed(GRPCStatus)
     /// By this cluster.
-    case closed
+    case closed(GRPCStatus)
+    case failed(GRPCStatus)
+    case deletedByPeer
+
+    /// What the peer is told.
+    var status: GRPCStatus {
+      switch self {
+      case .closed(let status), .failed(let status): status
+      case .deletedByPeer: .ok
+      }
+    }
+  }
+
+  private enum Phase {
+    /// Receives and sends.
+    case open
+    /// Sends, while a received batch is being committed.
+    case committing
+    /// The stream is closed, but commands are still on their way to the log.
+    case draining(Ending)
+    case ended
   }
 
   private static let heartbeatInterval = TimeAmount.seconds(15)
   /// Heartbeat intervals without any message, after which the stream ends.
   private static let silentIntervalsMax = 8
   /// Resources that are evaluated, or messages that are read, before other streams get their turn.
-  private static let turn = 256
+  private static let stepsPerTurn = 256
   /// The largest message that peers accept, less room for what surrounds a resource.
   private static let resourceBytesMax = (8 << 20) - 4096
 
@@ -36,18 +53,17 @@ final class PeerSession: @unchecked Sendable {
   /// Made when the first resource arrives, since it reads all that was imported.
   private var importer: Importer?
   private var subscriptions: Set<ResourceType> = []
-  private var watches: [Exporter.Resource: Watch] = [:]
+  private var watches: [Exporter.Resource: StateWatch] = [:]
   /// Taken from the connection, but not admitted to the batch that is being written.
   private var held: PeerMessage.Response?
   /// A refused bundle becomes valid once the owner of its trust domain has announced the same roots.
   private var refusedBundle: PeerMessage.Response?
   private var refusals = StreamRefusals()
   private var throttle = LogThrottle()
-  private var isWriting = false
-  private var isScheduled = false
+  private var phase = Phase.open
+  private var isPumpScheduled = false
   private var silentIntervals = 0
   private var timer: RepeatedTask?
-  private var ending: Ending?
   /// Called once the stream has ended and none of its commands is on its way.
   private var onEnd: ((Ending) -> Void)?
 
@@ -65,40 +81,45 @@ final class PeerSession: @unchecked Sendable {
     for type in Importer.subscriptions(of: peering) {
       connection.send(PeerMessage(request: .init(peeringID: peering.peerID, typeURL: type.url)))
     }
+    let tick = context.loop.confined { [self] in heartbeatTimerFired() }
     timer = context.loop.scheduleRepeatedTask(initialDelay: Self.heartbeatInterval, delay: Self.heartbeatInterval) {
-      [self] _ in tick()
+      _ in tick()
     }
-    connection.onChange = { [self] in proceed() }
-    proceed()
+    connection.onChange = { [self] in pump() }
+    pump()
   }
 
-  /// Tells the peer that this cluster has deleted the peering.
-  func terminate() {
+  /// Tells the peer that this cluster has deleted the peering, and ends the stream.
+  func announceDeletion() {
     connection.send(PeerMessage(terminated: EmptyMessage()))
-    close(.ok)
+    end(.closed(.ok))
   }
 
-  func close(_ status: GRPCStatus) { end(.closed, status) }
-
-  private func fail(_ status: GRPCStatus) { end(.failed(status), status) }
-
-  private func end(_ reason: Ending, _ status: GRPCStatus) {
-    guard ending == nil else { return }
-    ending = reason
+  /// Only the first call has an effect.
+  func end(_ ending: Ending) {
+    switch phase {
+    case .open: phase = .ended
+    case .committing: phase = .draining(ending)
+    case .draining, .ended: return
+    }
     timer?.cancel()
-    connection.close(status)
+    connection.close(ending.status)
     for watch in watches.values { context.store.cancel(watch) }
     watches = [:]
     report {
       $0.isConnected = false
       if isConfirmed { $0.disconnectedAt = context.now() }
     }
-    finish()
+    if case .ended = phase { onEnd.take()?(ending) }
   }
 
-  private func finish() {
-    guard let ending, !isWriting else { return }
-    onEnd.take()?(ending)
+  private var canReceive: Bool { if case .open = phase { true } else { false } }
+
+  private var canSend: Bool {
+    switch phase {
+    case .open, .committing: true
+    case .draining, .ended: false
+    }
   }
 
   private func report(_ change: (inout StreamReport) -> Void) { context.reports.update(peering.id, change) }
@@ -115,63 +136,65 @@ final class PeerSession: @unchecked Sendable {
     }
   }
 
-  private func tick() {
+  private func heartbeatTimerFired() {
     // An acceptor subscribes at once. A server that hangs must not keep the dialer from the others.
-    guard isConfirmed else { return fail(GRPCStatus(.deadlineExceeded, "the peer has not answered within 15 s")) }
+    guard isConfirmed else {
+      return end(.failed(GRPCStatus(.deadlineExceeded, "the peer has not answered within 15 s")))
+    }
     silentIntervals += 1
     if silentIntervals >= Self.silentIntervalsMax {
-      return fail(GRPCStatus(.deadlineExceeded, "the peer has sent no heartbeat for two minutes"))
+      return end(.failed(GRPCStatus(.deadlineExceeded, "the peer has sent no heartbeat for two minutes")))
     }
     connection.send(PeerMessage(heartbeat: EmptyMessage()))
-    guard !isWriting, let bundle = refusedBundle else { return }
+    guard canReceive, let bundle = refusedBundle else { return }
     var batch = Importer.Batch()
     if plan(bundle, into: &batch) == nil { write(batch, answers: []) }
   }
 
-  private func proceed() {
-    if ending == nil, !isWriting { receive() }
-    if ending == nil { export() }
-    if connection.isClogged { fail(GRPCStatus(.resourceExhausted, "the peer does not read the stream")) }
+  /// Moves messages in both directions, for one turn.
+  private func pump() {
+    if canReceive { receive() }
+    if canSend { export() }
+    if connection.isClogged { end(.failed(GRPCStatus(.resourceExhausted, "the peer does not read the stream"))) }
   }
 
-  private func proceedLater() {
-    guard !isScheduled else { return }
-    isScheduled = true
-    context.loop.execute { [self] in
-      isScheduled = false
-      proceed()
+  private func schedulePump() {
+    guard !isPumpScheduled else { return }
+    isPumpScheduled = true
+    context.loop.assumeIsolated().execute { [self] in
+      isPumpScheduled = false
+      pump()
     }
   }
 
   // MARK: Exporting
 
   private func export() {
-    for _ in 0..<Self.turn {
+    for _ in 0..<Self.stepsPerTurn {
       let state = context.store.current
       guard connection.canSend, let step = exporter.next(in: state) else { return }
       for resource in step.dropped + [step.resource] {
         if let watch = watches.removeValue(forKey: resource) { context.store.cancel(watch) }
       }
       let resource = step.resource
-      watches[resource] = context.store.register(step.watch, seen: state) { [weak self, loop = context.loop] _ in
-        loop.execute { [weak self] in self?.changed(resource) }
-      }
+      let wake = context.loop.hopping { [weak self] (_: Bool) in self?.changed(resource) }
+      watches[resource] = context.store.register(step.watch, seen: state, wake)
       if watches[resource] == nil { exporter.changed(resource) }
       if let response = step.response { send(response) }
       if !step.dropped.isEmpty { forgetRefusals(except: exporter.names.services, .outgoing) }
     }
-    proceedLater()
+    schedulePump()
   }
 
   private func changed(_ resource: Exporter.Resource) {
     exporter.changed(resource)
-    proceedLater()
+    schedulePump()
   }
 
   private func send(_ response: PeerMessage.Response) {
     // The peer would end the stream, and with it the exports of all other services.
     guard response.resource?.content.bytes.count ?? 0 <= Self.resourceBytesMax else {
-      return note(response.id, .outgoing, refusal: "it is larger than the 8 MiB that a peer accepts")
+      return record(response.id, .outgoing, refusal: "it is larger than the 8 MiB that a peer accepts")
     }
     connection.send(PeerMessage(response: response))
     refusals.sent(response)
@@ -188,7 +211,9 @@ final class PeerSession: @unchecked Sendable {
     var batch = Importer.Batch()
     var answers: [PeerMessage.Request] = []
     var isDrained = false
-    for _ in 0..<Self.turn where ending == nil && !isDrained && held.map(batch.admits) != false {
+    for _ in 0..<Self.stepsPerTurn {
+      let hasToWaitForNextBatch = held.map { !batch.admits($0) } ?? false
+      guard canReceive, !isDrained, !hasToWaitForNextBatch else { break }
       if let response = held.take() {
         PeeringMetrics.received.increment()
         answers.append(.init(nonce: response.nonce, typeURL: response.typeURL, refusal: plan(response, into: &batch)))
@@ -199,23 +224,25 @@ final class PeerSession: @unchecked Sendable {
         isDrained = true
       }
     }
-    guard ending == nil else { return }
+    guard canReceive else { return }
     if !answers.isEmpty { return write(batch, answers: answers) }
-    if !isDrained { proceedLater() }
+    if !isDrained { schedulePump() }
   }
 
   private func handle(_ event: PeerEvent) {
-    guard case .message(let bytes) = event else {
-      if case .closed(let status) = event {
-        fail(status.code == .ok ? GRPCStatus(.unknown, "stream ended unexpectedly") : status)
-      }
-      return
+    switch event {
+    case .message(let bytes): handle(bytes)
+    case .closed(let status):
+      end(.failed(status.code == .ok ? GRPCStatus(.unknown, "stream ended unexpectedly") : status))
     }
+  }
+
+  private func handle(_ bytes: [UInt8]) {
     guard let message = try? PeerMessage(protobuf: bytes) else {
-      return fail(GRPCStatus(.internal, "a message of the stream does not decode"))
+      return end(.failed(GRPCStatus(.internal, "a message of the stream does not decode")))
     }
     silentIntervals = 0
-    if message.terminated != nil { return end(.terminated, .ok) }
+    if message.terminated != nil { return end(.deletedByPeer) }
     confirm()
     if let response = message.response {
       held = response
@@ -228,15 +255,16 @@ final class PeerSession: @unchecked Sendable {
   }
 
   private func handle(_ request: PeerMessage.Request) {
-    func refuse(_ reason: String) { fail(GRPCStatus(.invalidArgument, reason)) }
+    func refuse(_ reason: String) { end(.failed(GRPCStatus(.invalidArgument, reason))) }
     guard let type = ResourceType(url: request.typeURL) else {
       return refuse("subscription request to unknown resource URL: \(request.typeURL.excerpt)")
     }
     // The list is sent before it is subscribed to, so its acknowledgement may come first.
-    if subscriptions.contains(type) || type == .serviceList && !request.nonce.isEmpty {
+    let isEarlyAcknowledgement = type == .serviceList && !request.nonce.isEmpty
+    if subscriptions.contains(type) || isEarlyAcknowledgement {
       guard let id = refusals.answered(request.nonce) else { return }
       if let refusal = request.refusal { exporter.refused(because: refusal.message) }
-      return note(id, .outgoing, refusal: request.refusal.map { "the peer says: \($0.message.excerpt)" })
+      return record(id, .outgoing, refusal: request.refusal.map { "the peer says: \($0.message.excerpt)" })
     }
     guard request.nonce.isEmpty, request.refusal == nil else {
       return refuse("the first request for a type of resource must have neither a nonce nor an error")
@@ -263,31 +291,32 @@ final class PeerSession: @unchecked Sendable {
     if response.typeURL == ResourceType.serviceList.url, refusal == nil {
       forgetRefusals(except: importer.listed, .incoming)
     }
-    note(response.id, .incoming, refusal: refusal?.message)
+    record(response.id, .incoming, refusal: refusal?.message)
     return refusal
   }
 
-  /// Logs a batch, then removes the nodes that it has left empty, and then answers the peer.
+  /// Commits a batch, then removes the nodes that it has left empty, and then answers the peer.
   private func write(_ batch: Importer.Batch, answers: [PeerMessage.Request]) {
-    isWriting = true
+    assert(canReceive, "one batch is committed at a time")
+    phase = .committing
     commit(batch.commands) { [self] in
       commit(importer?.removals(ofVacated: batch.vacatedNodes, in: context.store.current) ?? []) { [self] in
-        isWriting = false
+        phase = .open
         report { $0.status.importedServices = importer?.listed ?? [] }
         for answer in answers { connection.send(PeerMessage(request: answer)) }
-        proceedLater()
+        schedulePump()
       }
     }
   }
 
   /// A peer repeats nothing on the same stream, so a lost command ends it. The next stream begins with everything.
-  private func commit(_ commands: [Command], then proceed: @escaping () -> Void) {
+  private func commit(_ commands: [Command], then next: @escaping () -> Void) {
     PeeringMetrics.commands.increment(by: commands.count)
-    context.commit(commands[...], while: { [self] in ending == nil }) { [self] error in
-      if let error { fail(GRPCStatus(.unavailable, "cannot store what the peer has sent: \(error)")) }
-      guard ending != nil else { return proceed() }
-      isWriting = false
-      finish()
+    context.commit(commands[...], while: { [self] in canSend }) { [self] error in
+      if let error { end(.failed(GRPCStatus(.unavailable, "cannot store what the peer has sent: \(error)"))) }
+      guard case .draining(let ending) = phase else { return next() }
+      phase = .ended
+      onEnd.take()?(ending)
     }
   }
 
@@ -296,7 +325,7 @@ final class PeerSession: @unchecked Sendable {
     report { $0.refusal = refusals.first }
   }
 
-  private func note(_ id: String, _ direction: StreamRefusals.Direction, refusal: String?) {
+  private func record(_ id: String, _ direction: StreamRefusals.Direction, refusal: String?) {
     let text = refusal.map { "\(id.excerpt.goQuoted) was not \(direction.rawValue): \($0)" }
     guard refusals.record(text, for: id.excerpt, direction) else { return }
     report { $0.refusal = refusals.first }

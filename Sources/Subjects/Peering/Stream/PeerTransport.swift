@@ -1,6 +1,6 @@
-import Model
-import NIOCore
-import ProconsulGRPC
+package import Model
+package import NIOCore
+package import ProconsulGRPC
 
 /// One end of a replication stream. Its methods may be called from any thread.
 package protocol PeerLink: Sendable {

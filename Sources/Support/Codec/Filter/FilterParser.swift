@@ -8,8 +8,8 @@
 ///     Selector <- Identifier ("." Identifier / "[" _? String _? "]")*
 ///     Value    <- Selector / Number / String
 struct FilterParser {
-  static let lengthLimit = 64 * 1024
-  static let depthLimit = 256
+  static let lengthMax = 64 * 1024
+  static let depthMax = 256
 
   private let text: [UInt8]
   private var place = 0
@@ -22,7 +22,7 @@ struct FilterParser {
   private init(_ text: String) { self.text = Array(text.utf8) }
 
   static func parse(_ text: String) throws(FilterError) -> FilterExpression {
-    guard text.utf8.count <= lengthLimit else { throw .tooLong(limit: lengthLimit) }
+    guard text.utf8.count <= lengthMax else { throw .tooLong(limit: lengthMax) }
     var parser = FilterParser(text)
     parser.skipSpace()
     let expression = parser.or()
@@ -39,7 +39,7 @@ struct FilterParser {
   private mutating func or() -> FilterExpression? {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else {
+    guard depth <= Self.depthMax else {
       complain("expression", "too deeply nested")
       return nil
     }
@@ -80,7 +80,7 @@ struct FilterParser {
   private mutating func not() -> FilterExpression? {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else { return nil }
+    guard depth <= Self.depthMax else { return nil }
     let mark = place
     if word("not"), space(), let inner = not() {
       if case .not(let twice) = inner { return twice }

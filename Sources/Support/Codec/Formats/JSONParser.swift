@@ -1,73 +1,58 @@
 import Basics
 
-/// Why input is not valid JSON.
-public enum JSONError: Error, Equatable, CustomStringConvertible {
-  case unexpectedEnd
-  /// An unexpected character. `context` describes its position as Go's decoder does.
-  case invalidCharacter(UInt8, context: String, offset: Int)
-  case tooDeep(limit: Int)
-  case tooManyValues(limit: Int)
-  /// Beyond the range of a 64-bit floating-point number.
-  case outOfRange(number: String)
-  case trailingData(offset: Int)
+/// Makes the values of a JSON text as it is read.
+package protocol JSONBuilder {
+  associatedtype Value
+  /// Those of an object that is being read.
+  associatedtype Members
+  associatedtype Place
 
-  public var description: String {
-    switch self {
-    case .unexpectedEnd: "unexpected end of JSON input"
-    case .invalidCharacter(let byte, let context, _): "invalid character \(Self.quoted(byte)) \(context)"
-    case .tooDeep(let limit): "exceeded max depth (\(limit))"
-    case .tooManyValues(let limit): "exceeded max number of values (\(limit))"
-    case .outOfRange(let number): "json: cannot unmarshal number \(number) into Go value of type float64"
-    case .trailingData: "invalid data after top-level value"
-    }
-  }
-
-  /// The description, with the line number if `text` has several lines.
-  public func description(in text: [UInt8]) -> String {
-    guard text.dropLast().contains(UInt8(ascii: "\n")) else { return description }
-    let offset: Int
-    switch self {
-    case .invalidCharacter(_, _, let place), .trailingData(let place): offset = place
-    case .unexpectedEnd: offset = text.count - 1
-    case .tooDeep, .tooManyValues, .outOfRange: return description
-    }
-    return "\(description) (line \(text.prefix(offset).count { $0 == UInt8(ascii: "\n") } + 1))"
-  }
-
-  private static func quoted(_ byte: UInt8) -> String {
-    switch byte {
-    case UInt8(ascii: "'"): return "'\\''"
-    case UInt8(ascii: "\""): return "'\"'"
-    case 0x0A: return "'\\n'"
-    case 0x0D: return "'\\r'"
-    case 0x09: return "'\\t'"
-    case 0x20..<0x7F: return "'\(Character(UnicodeScalar(byte)))'"
-    default: return "'\\x\(String(byte, radix: 16).leftPadded(to: 2))'"
-    }
-  }
+  /// Called where a value or a key begins, with offsets that never decrease.
+  mutating func place(at offset: Int) -> Place
+  /// - Parameter bytes: of a string or a key, without escapes. They need not be UTF-8.
+  mutating func text(_ bytes: UnsafeRawBufferPointer, at place: Place) -> String
+  /// - Parameter value: neither an array nor an object.
+  func scalar(_ value: Dynamic, at place: Place) -> Value
+  func array(_ elements: [Value], at place: Place) -> Value
+  func noMembers() -> Members
+  func add(_ key: String, at place: Place, _ value: Value, to members: inout Members)
+  func object(_ members: Members, at place: Place) -> Value
 }
 
-extension String {
-  func leftPadded(to width: Int, with pad: Character = "0") -> String {
-    count >= width ? self : String(repeating: pad, count: width - count) + self
+/// Repairs invalid UTF-8. Of members with the same name, the last one wins.
+struct DynamicBuilder: JSONBuilder {
+  func place(at offset: Int) {}
+  func text(_ bytes: UnsafeRawBufferPointer, at place: Void) -> String { String(repairing: bytes) }
+  func scalar(_ value: Dynamic, at place: Void) -> Dynamic { value }
+  func array(_ elements: [Dynamic], at place: Void) -> Dynamic { .array(elements) }
+  func noMembers() -> DynamicObject { DynamicObject() }
+  func add(_ key: String, at place: Void, _ value: Dynamic, to members: inout DynamicObject) {
+    members.append(key, value)
   }
+  func object(_ members: DynamicObject, at place: Void) -> Dynamic { .object(members.lastOfEachName) }
 }
 
-/// Reads one JSON text (RFC 8259) into a `Dynamic`.
-struct JSONParser {
+extension JSONParser<DynamicBuilder> {
+  init(_ text: UnsafeRawBufferPointer, _ limits: TextLimits) { self.init(text, limits, builder: DynamicBuilder()) }
+}
+
+/// Reads one JSON text (RFC 8259).
+package struct JSONParser<Builder: JSONBuilder> {
+  package private(set) var builder: Builder
   private let text: UnsafeRawBufferPointer
   private let limits: TextLimits
   private var index = 0
   private var depth = 0
   private var values = 0
 
-  init(_ text: UnsafeRawBufferPointer, _ limits: TextLimits) {
+  package init(_ text: UnsafeRawBufferPointer, _ limits: TextLimits, builder: Builder) {
     self.text = text
     self.limits = limits
+    self.builder = builder
   }
 
   /// Parses a document that consists of exactly one value.
-  mutating func document() throws(JSONError) -> Dynamic {
+  package mutating func document() throws(JSONError) -> Builder.Value {
     let result = try value()
     skipSpace()
     if index < text.count {
@@ -77,17 +62,26 @@ struct JSONParser {
   }
 
   /// Reads the first value and ignores what follows, as a stream decoder does.
-  mutating func first() throws(JSONError) -> Dynamic { try value() }
+  mutating func first() throws(JSONError) -> Builder.Value { try value() }
 
-  private mutating func value() throws(JSONError) -> Dynamic {
+  private mutating func value() throws(JSONError) -> Builder.Value {
     skipSpace()
     guard index < text.count else { throw .unexpectedEnd }
     values += 1
     guard values <= limits.values else { throw .tooManyValues(limit: limits.values) }
+    let place = builder.place(at: index)
     switch text[index] {
-    case UInt8(ascii: "{"): return try nested(Self.object)
-    case UInt8(ascii: "["): return try nested(Self.array)
-    case UInt8(ascii: "\""): return .string(try string())
+    case UInt8(ascii: "{"): return try object(at: place)
+    case UInt8(ascii: "["): return try array(at: place)
+    default:
+      let value = try scalar(at: place)
+      return builder.scalar(value, at: place)
+    }
+  }
+
+  private mutating func scalar(at place: Builder.Place) throws(JSONError) -> Dynamic {
+    switch text[index] {
+    case UInt8(ascii: "\""): return .string(try string(at: place))
     case UInt8(ascii: "t"): return try literal("true", .bool(true))
     case UInt8(ascii: "f"): return try literal("false", .bool(false))
     case UInt8(ascii: "n"): return try literal("null", .null)
@@ -100,47 +94,46 @@ struct JSONParser {
     index < text.count ? .invalidCharacter(text[index], context: context, offset: index) : .unexpectedEnd
   }
 
-  private mutating func nested(
-    _ read: (inout JSONParser) throws(JSONError) -> Dynamic
-  ) throws(JSONError) -> Dynamic {
+  /// Passes an opening bracket.
+  private mutating func descend() throws(JSONError) {
     depth += 1
     guard depth <= limits.depth else { throw .tooDeep(limit: limits.depth) }
-    defer { depth -= 1 }
-    return try read(&self)
+    index += 1
+    skipSpace()
   }
 
-  private static func object(_ parser: inout JSONParser) throws(JSONError) -> Dynamic {
-    parser.index += 1
-    var members = DynamicObject()
-    parser.skipSpace()
-    if parser.take(UInt8(ascii: "}")) { return .object(members) }
+  private mutating func object(at place: Builder.Place) throws(JSONError) -> Builder.Value {
+    try descend()
+    defer { depth -= 1 }
+    var members = builder.noMembers()
+    if take(UInt8(ascii: "}")) { return builder.object(members, at: place) }
     while true {
-      parser.skipSpace()
-      guard parser.peek == UInt8(ascii: "\"") else {
-        throw parser.unexpected("looking for beginning of object key string")
-      }
-      let key = try parser.string()
-      parser.skipSpace()
-      guard parser.take(UInt8(ascii: ":")) else { throw parser.unexpected("after object key") }
-      members.append(key, try parser.value())
-      parser.skipSpace()
-      if parser.take(UInt8(ascii: ",")) { continue }
-      if parser.take(UInt8(ascii: "}")) { return .object(members.lastOfEachName) }
-      throw parser.unexpected("after object key:value pair")
+      skipSpace()
+      guard peek == UInt8(ascii: "\"") else { throw unexpected("looking for beginning of object key string") }
+      let keyPlace = builder.place(at: index)
+      let key = try string(at: keyPlace)
+      skipSpace()
+      guard take(UInt8(ascii: ":")) else { throw unexpected("after object key") }
+      let member = try value()
+      builder.add(key, at: keyPlace, member, to: &members)
+      skipSpace()
+      if take(UInt8(ascii: ",")) { continue }
+      if take(UInt8(ascii: "}")) { return builder.object(members, at: place) }
+      throw unexpected("after object key:value pair")
     }
   }
 
-  private static func array(_ parser: inout JSONParser) throws(JSONError) -> Dynamic {
-    parser.index += 1
-    var elements: [Dynamic] = []
-    parser.skipSpace()
-    if parser.take(UInt8(ascii: "]")) { return .array(elements) }
+  private mutating func array(at place: Builder.Place) throws(JSONError) -> Builder.Value {
+    try descend()
+    defer { depth -= 1 }
+    var elements: [Builder.Value] = []
+    if take(UInt8(ascii: "]")) { return builder.array(elements, at: place) }
     while true {
-      elements.append(try parser.value())
-      parser.skipSpace()
-      if parser.take(UInt8(ascii: ",")) { continue }
-      if parser.take(UInt8(ascii: "]")) { return .array(elements) }
-      throw parser.unexpected("after array element")
+      elements.append(try value())
+      skipSpace()
+      if take(UInt8(ascii: ",")) { continue }
+      if take(UInt8(ascii: "]")) { return builder.array(elements, at: place) }
+      throw unexpected("after array element")
     }
   }
 
@@ -204,29 +197,29 @@ struct JSONParser {
     return index > start
   }
 
-  private mutating func string() throws(JSONError) -> String {
+  private mutating func string(at place: Builder.Place) throws(JSONError) -> String {
     index += 1
     let start = index
     while index < text.count {
       let byte = text[index]
       if byte == UInt8(ascii: "\"") {
         defer { index += 1 }
-        return String(repairing: UnsafeRawBufferPointer(rebasing: text[start..<index]))
+        return builder.text(UnsafeRawBufferPointer(rebasing: text[start..<index]), at: place)
       }
-      if byte == UInt8(ascii: "\\") { return try escapedString(from: start) }
+      if byte == UInt8(ascii: "\\") { return try escapedString(from: start, at: place) }
       if byte < 0x20 { throw unexpected("in string literal") }
       index += 1
     }
     throw .unexpectedEnd
   }
 
-  private mutating func escapedString(from start: Int) throws(JSONError) -> String {
+  private mutating func escapedString(from start: Int, at place: Builder.Place) throws(JSONError) -> String {
     var bytes = Array(text[start..<index])
     while index < text.count {
       let byte = text[index]
       index += 1
       switch byte {
-      case UInt8(ascii: "\""): return bytes.withUnsafeBytes { String(repairing: $0) }
+      case UInt8(ascii: "\""): return bytes.withUnsafeBytes { builder.text($0, at: place) }
       case UInt8(ascii: "\\"): try escape(&bytes)
       case 0..<0x20:
         index -= 1

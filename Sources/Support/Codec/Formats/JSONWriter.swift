@@ -1,4 +1,5 @@
 import Basics
+import ProconsulSystem
 
 /// Writes JSON into its own buffer as Go's encoder does: without white space, and with `<`, `>` and `&` escaped.
 /// Callers must write map keys in byte order.

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulSystem
 
 /// Why the input is not the expected MessagePack value.
 public enum MessagePackError: Error, Equatable, CustomStringConvertible {

@@ -88,7 +88,7 @@ public struct InterpolationNames {
 
 extension Interpolation {
   /// The maximum size of a result in bytes. Any string that parses fits before substitution.
-  static let resultLimit = 4 * InterpolationParser.lengthLimit
+  static let resultMax = 4 * InterpolationParser.lengthMax
 
   /// - Throws: `Problem` for unknown names, invalid operations, and results that are too long.
   public func text(_ names: InterpolationNames) throws(Problem) -> String {
@@ -98,8 +98,8 @@ extension Interpolation {
       case .text(let text): result += text
       case .expression(let expression): result += try expression.value(names).text
       }
-      guard result.utf8.count <= Self.resultLimit else {
-        throw Place(line: 1, column: 1).problem("the text becomes longer than \(Self.resultLimit) bytes")
+      guard result.utf8.count <= Self.resultMax else {
+        throw Place(line: 1, column: 1).problem("the text becomes longer than \(Self.resultMax) bytes")
       }
     }
     return result

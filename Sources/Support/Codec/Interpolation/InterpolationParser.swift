@@ -1,10 +1,10 @@
 /// Parses an `Interpolation` by recursive descent, with a precedence table for operators.
 struct InterpolationParser {
-  static let lengthLimit = 64 << 10
-  static let depthLimit = 64
+  static let lengthMax = 64 << 10
+  static let depthMax = 64
   /// The maximum number of operators. A chain (`1 + 1 + 1`) becomes a left-leaning tree, so it bounds the depth of
   /// evaluation.
-  static let operatorLimit = 256
+  static let operatorMax = 256
 
   typealias Expression = Interpolation.Expression
   typealias Problem = Interpolation.Problem
@@ -59,7 +59,7 @@ struct InterpolationParser {
   // MARK: Text
 
   mutating func interpolation() throws(Problem) -> Interpolation {
-    guard text.count <= Self.lengthLimit else { throw syntax("text is too long") }
+    guard text.count <= Self.lengthMax else { throw syntax("text is too long") }
     return try parts(isQuoted: false)
   }
 
@@ -67,7 +67,7 @@ struct InterpolationParser {
   private mutating func parts(isQuoted: Bool) throws(Problem) -> Interpolation {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else { throw syntax("expression nests too deeply") }
+    guard depth <= Self.depthMax else { throw syntax("expression nests too deeply") }
     var parts: [Interpolation.Part] = []
     var literal = String.UnicodeScalarView()
     while let scalar = peek {
@@ -117,7 +117,7 @@ struct InterpolationParser {
   private mutating func expression() throws(Problem) -> Expression {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else { throw syntax("expression nests too deeply") }
+    guard depth <= Self.depthMax else { throw syntax("expression nests too deeply") }
     skipBlanks()
     let start = place
     let condition = try binary(0)
@@ -138,7 +138,7 @@ struct InterpolationParser {
       skipBlanks()
       guard let op = Self.levels[level].first(where: { starts(with: $0.rawValue) }) else { return left }
       operators += 1
-      guard operators <= Self.operatorLimit else { throw syntax("expression has too many operators") }
+      guard operators <= Self.operatorMax else { throw syntax("expression has too many operators") }
       _ = take(op.rawValue)
       left = .binary(op, left, try binary(level + 1), start)
     }
@@ -147,7 +147,7 @@ struct InterpolationParser {
   private mutating func unary() throws(Problem) -> Expression {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else { throw syntax("expression nests too deeply") }
+    guard depth <= Self.depthMax else { throw syntax("expression nests too deeply") }
     skipBlanks()
     let start = place
     if take("-") { return .opposite(try unary(), start) }

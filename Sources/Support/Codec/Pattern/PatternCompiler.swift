@@ -1,11 +1,11 @@
 /// Compiles a pattern's syntax tree into a program.
 struct PatternCompiler {
-  static let programLimit = 100_000
+  static let programMax = 100_000
 
   /// Empty subpatterns produce no instructions, however often they are repeated.
-  private static let sizeLimit = 2 * programLimit
+  private static let sizeMax = 2 * programMax
   /// RE2 gives up at about 699,000 instructions with its default of 8 MiB, which Envoy uses.
-  private static let byteStateLimit = 680_000
+  private static let byteStateMax = 680_000
 
   private(set) var program: [Pattern.Instruction] = []
   private(set) var size = 0
@@ -18,11 +18,11 @@ struct PatternCompiler {
   }
 
   /// Errs on the side of false, by a few percent for large classes.
-  var fitsRE2: Bool { byteStates + program.count + size <= Self.byteStateLimit }
+  var fitsRE2: Bool { byteStates + program.count + size <= Self.byteStateMax }
 
   private mutating func emit(_ node: PatternNode) throws(Pattern.Invalid) {
     size += 1
-    guard program.count <= Self.programLimit, size <= Self.sizeLimit else { throw .tooLarge }
+    guard program.count <= Self.programMax, size <= Self.sizeMax else { throw .tooLarge }
     switch node {
     case .characters(let characters, let states):
       program.append(.characters(characters))

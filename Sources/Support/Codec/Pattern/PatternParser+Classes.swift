@@ -2,7 +2,7 @@
 
 extension PatternParser {
   /// More than the Unicode classes need that fit into a program of RE2.
-  private static let classWorkLimit = 400_000
+  private static let classWorkMax = 400_000
 
   /// With the other cases of its characters, if the flags say so. That comes before negation: `(?i)\P{Lu}` has no `a`.
   mutating func cased(_ characters: CharacterClass, isNegated: Bool = false) throws(Pattern.Invalid) -> CharacterClass {
@@ -16,7 +16,7 @@ extension PatternParser {
       let missing = pairs.filter { max($0.code, $0.other) <= limit && !characters.contains($0.other) }
       result = CharacterClass(characters.ranges + missing.map { $0.other...$0.other })
     }
-    guard classWork <= Self.classWorkLimit else { throw .tooLarge }
+    guard classWork <= Self.classWorkMax else { throw .tooLarge }
     return isNegated ? result.inverted : result
   }
 

@@ -16,12 +16,12 @@ indirect enum PatternNode {
 
 /// Reads the syntax of RE2 into a tree.
 struct PatternParser {
-  static let lengthLimit = 65_536
+  static let lengthMax = 65_536
   /// That of the releases that let mistakes pass.
-  static let lenientLengthLimit = 4096
-  static let depthLimit = 200
+  static let lenientLengthMax = 4096
+  static let depthMax = 200
   /// Also for the product of nested counts.
-  static let repetitionLimit = 1000
+  static let repetitionMax = 1000
 
   struct Flags {
     var ignoresCase = false
@@ -60,16 +60,16 @@ struct PatternParser {
     self.isLenient = isLenient
     switch encoding {
     case .utf8:
-      text = Array(source.unicodeScalars.prefix(Self.lengthLimit + 1))
+      text = Array(source.unicodeScalars.prefix(Self.lengthMax + 1))
       lastCode = CharacterClass.lastCodePoint
     case .latin1:
-      text = source.utf8.prefix(Self.lengthLimit + 1).map { UnicodeScalar($0) }
+      text = source.utf8.prefix(Self.lengthMax + 1).map { UnicodeScalar($0) }
       lastCode = 0xFF
     }
   }
 
   mutating func pattern() throws(Pattern.Invalid) -> PatternNode {
-    guard text.count <= (isLenient ? Self.lenientLengthLimit : Self.lengthLimit) else {
+    guard text.count <= (isLenient ? Self.lenientLengthMax : Self.lengthMax) else {
       throw Pattern.Invalid(reason: "expression too long")
     }
     let whole = try alternatives()
@@ -105,7 +105,7 @@ struct PatternParser {
   private mutating func alternatives() throws(Pattern.Invalid) -> Piece {
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthLimit else { throw Pattern.Invalid(reason: "expression nests too deeply") }
+    guard depth <= Self.depthMax else { throw Pattern.Invalid(reason: "expression nests too deeply") }
     var branches = [try sequence()]
     while take("|") { branches.append(try sequence()) }
     return Self.join(branches, PatternNode.alternatives)
@@ -169,14 +169,14 @@ struct PatternParser {
     guard let (minimum, maximum) = repetition() else { return false }
     let isLazy = take("?") != flags.isLazy
     let count = max(minimum, maximum ?? 0, 1)
-    guard count <= Self.repetitionLimit, minimum <= maximum ?? minimum else {
+    guard count <= Self.repetitionMax, minimum <= maximum ?? minimum else {
       throw invalid("invalid repeat count", from: start)
     }
     guard let inner = parts.popLast() else { throw invalid("missing argument to repetition operator", from: start) }
     let copies = isLenient ? 1 : inner.copies * count
-    guard copies <= Self.repetitionLimit else { throw invalid("invalid repeat count", from: start) }
+    guard copies <= Self.repetitionMax else { throw invalid("invalid repeat count", from: start) }
     if case .repetition = inner.node, text[start - 1] != ")" || endOfFlags == start { stackedRepetitions += 1 }
-    guard stackedRepetitions <= Self.depthLimit else { throw Pattern.Invalid(reason: "expression nests too deeply") }
+    guard stackedRepetitions <= Self.depthMax else { throw Pattern.Invalid(reason: "expression nests too deeply") }
     guard repetition() == nil else { throw invalid("invalid nested repetition operator", from: start) }
     parts.append(
       Piece(node: .repetition(inner.node, minimum: minimum, maximum: maximum, isLazy: isLazy), copies: copies))

@@ -75,45 +75,40 @@ public protocol ProtobufValue {
 struct ProtobufField: Sendable {
   let number: UInt32
   let offset: Int
-  let operations: ProtobufOperations
+  let operations: any ProtobufOperations
   var formerNumber: UInt32?
 }
 
-/// The operations of a field whose type is known only to the subclass, like `FieldOperations`.
-///
-/// Sendable: it has no stored properties.
-class ProtobufOperations: @unchecked Sendable {
-  func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {}
-  func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {}
+/// The operations of a field whose type is known only to the conforming class, like `FieldOperations`.
+protocol ProtobufOperations: AnyObject, Sendable {
+  func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter)
+  func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError)
 }
 
-/// Sendable: as its superclass.
-final class TypedProtobufOperations<Value: ProtobufValue>: ProtobufOperations, @unchecked Sendable {
-  override func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
+final class TypedProtobufOperations<Value: ProtobufValue>: ProtobufOperations {
+  func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
     place.assumingMemoryBound(to: Value.self).pointee.write(number, &writer)
   }
 
-  override func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
+  func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
     try place.assumingMemoryBound(to: Value.self).pointee.read(&reader)
   }
 }
 
 /// Two adjacent numbers of a record, encoded as fields 1 and 2 of a nested message.
-///
-/// Sendable: immutable.
-final class PairOperations: ProtobufOperations, @unchecked Sendable {
+final class PairOperations: ProtobufOperations {
   private let offsets: (Int, Int)
 
   init(_ first: Int, _ second: Int) { offsets = (first, second) }
 
-  override func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
+  func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
     writer.message(number) { [offsets] writer in
       place.load(fromByteOffset: offsets.0, as: UInt64.self).write(1, &writer)
       place.load(fromByteOffset: offsets.1, as: UInt64.self).write(2, &writer)
     }
   }
 
-  override func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
+  func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
     var inner = try reader.message()
     while try inner.next() {
       switch inner.number {
@@ -125,13 +120,13 @@ final class PairOperations: ProtobufOperations, @unchecked Sendable {
   }
 }
 
-/// A required message whose content is ignored. Sendable: as its superclass.
-final class EmptyMessageOperations: ProtobufOperations, @unchecked Sendable {
-  override func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
+/// A required message whose content is ignored.
+final class EmptyMessageOperations: ProtobufOperations {
+  func write(_ place: UnsafeRawPointer, _ number: UInt32, _ writer: inout ProtobufWriter) {
     writer.message(number) { _ in }
   }
 
-  override func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
+  func read(_ place: UnsafeMutableRawPointer, _ reader: inout ProtobufReader) throws(ProtobufError) {
     try reader.skip()
   }
 }
@@ -146,7 +141,7 @@ public struct ProtobufLayout<Root>: Sendable {
 
   public init(_ build: (inout ProtobufLayout<Root>) -> Void) { build(&self) }
 
-  private mutating func add(_ number: UInt32, _ offset: Int, _ operations: ProtobufOperations) {
+  private mutating func add(_ number: UInt32, _ offset: Int, _ operations: any ProtobufOperations) {
     precondition(!fields.contains { $0.number == number }, "\(Root.self) has field \(number) twice")
     let place = fields.firstIndex { $0.number > number } ?? fields.endIndex
     fields.insert(ProtobufField(number: number, offset: offset, operations: operations), at: place)

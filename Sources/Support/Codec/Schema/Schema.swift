@@ -156,8 +156,9 @@ final class TypedOperations<Value: FieldValue>: FieldOperations {
 ///
 /// A schema is copied whenever a record is encoded or decoded. It consists of pointers to memory that is never freed, so a
 /// copy counts no references. Create it once, in a static constant.
+///
+/// Unchecked: that memory is never changed after the schema is created.
 public struct Schema<Root: Record>: @unchecked Sendable {
-  // Sendable: what the pointers refer to is immutable.
   private let layout: UnsafePointer<ProtobufLayout<Root>>
   private let storedTable: UnsafePointer<FieldTable>
   let plans: UnsafePointer<RecordPlans>

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 
 extension WallClock {
   @Sendable public static func now() -> Timestamp {

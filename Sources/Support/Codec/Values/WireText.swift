@@ -1,4 +1,5 @@
 import Basics
+import ProconsulSystem
 
 /// Lossless conversion between byte strings and `String`.
 ///

@@ -2,7 +2,7 @@ import NIOCore
 
 /// The body of a request while it is being received.
 final class IncomingBody {
-  enum Progress {
+  enum ReadResult {
     case incomplete
     /// The whole body; empty if it went to the sink.
     case complete(ByteBuffer)
@@ -36,7 +36,7 @@ final class IncomingBody {
   /// Whether the sink is still storing received bytes.
   var isSettling: Bool { sink.map { !$0.isSettled } ?? false }
 
-  func take(from input: inout ByteBuffer?) throws(RequestError) -> Progress {
+  func take(from input: inout ByteBuffer?) throws(RequestError) -> ReadResult {
     if let sink { return try pass(from: &input, to: sink) }
     switch framing {
     case .none: return .complete(ByteBuffer())
@@ -45,7 +45,7 @@ final class IncomingBody {
     }
   }
 
-  private func take(_ length: Int, from input: inout ByteBuffer?) -> Progress {
+  private func take(_ length: Int, from input: inout ByteBuffer?) -> ReadResult {
     if collected.readableBytes == 0, let whole = input?.readSlice(length: length) { return .complete(whole) }
     let missing = length - collected.readableBytes
     let here = min(missing, input?.readableBytes ?? 0)
@@ -53,7 +53,7 @@ final class IncomingBody {
     return here == missing ? .complete(collected) : .incomplete
   }
 
-  private func takeChunks(from input: inout ByteBuffer?) throws(RequestError) -> Progress {
+  private func takeChunks(from input: inout ByteBuffer?) throws(RequestError) -> ReadResult {
     let result = input?.withUnsafeReadableBytes { bytes -> Result<Int, RequestError> in
       do throws(RequestError) {
         return .success(try decoder.feed(bytes) { collected.writeBytes($0) })
@@ -67,7 +67,7 @@ final class IncomingBody {
     return decoder.isDone ? .complete(collected) : .incomplete
   }
 
-  private func pass(from input: inout ByteBuffer?, to sink: any BodySink) throws(RequestError) -> Progress {
+  private func pass(from input: inout ByteBuffer?, to sink: any BodySink) throws(RequestError) -> ReadResult {
     let isWhole: Bool
     switch framing {
     case .none: isWhole = true

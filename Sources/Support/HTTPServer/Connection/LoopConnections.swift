@@ -9,9 +9,10 @@ enum Deadline {
 }
 
 /// The connections of one event loop, and what they share.
+///
+/// Unchecked: every request uses it, and a check at each access would cost time. It is created before its loop uses it,
+/// and nothing else uses it afterwards.
 final class LoopConnections: @unchecked Sendable {
-  // Sendable so that a server can hold one per loop: everything here is used on `loop` only.
-
   let loop: any EventLoop
   let handler: any RequestHandler
   let timeouts: HTTPTimeouts
@@ -19,10 +20,10 @@ final class LoopConnections: @unchecked Sendable {
   /// A reusable buffer for response heads.
   var head = HeadWriter(capacity: 1024)
   private var date = HTTPDate()
-  private var connections: [ObjectIdentifier: Connection] = [:]
+  private var connections: [ObjectIdentifier: HTTP1Connection] = [:]
   private var multiplexed: [ObjectIdentifier: HTTP2Connection] = [:]
   /// Connections whose client has to send something, or to close, in time.
-  private var receiving: [ObjectIdentifier: Connection] = [:]
+  private var receiving: [ObjectIdentifier: HTTP1Connection] = [:]
   private var sweeper: RepeatedTask?
   /// Counts sweeps: one per second while any deadline is pending.
   private(set) var sweeps: UInt64 = 0
@@ -44,12 +45,12 @@ final class LoopConnections: @unchecked Sendable {
     return date.text
   }
 
-  func add(_ connection: Connection) {
+  func add(_ connection: HTTP1Connection) {
     loop.assertInEventLoop()
     connections[ObjectIdentifier(connection)] = connection
   }
 
-  func remove(_ connection: Connection) {
+  func remove(_ connection: HTTP1Connection) {
     loop.assertInEventLoop()
     connections.removeValue(forKey: ObjectIdentifier(connection))
     expectNothing(from: connection)
@@ -76,7 +77,7 @@ final class LoopConnections: @unchecked Sendable {
   /// Expects the rest of a request, or that the client closes. Otherwise the connection is timed out.
   ///
   /// - Parameter latest: the sweep at which it is timed out in any case.
-  func expectData(from connection: Connection, within seconds: UInt64?, latest: UInt64 = .max) {
+  func expectData(from connection: HTTP1Connection, within seconds: UInt64?, latest: UInt64 = .max) {
     guard let seconds else { return expectNothing(from: connection) }
     connection.deadline = min(sweeps + seconds, latest)
     receiving[ObjectIdentifier(connection)] = connection
@@ -86,7 +87,7 @@ final class LoopConnections: @unchecked Sendable {
     }
   }
 
-  func expectNothing(from connection: Connection) { receiving.removeValue(forKey: ObjectIdentifier(connection)) }
+  func expectNothing(from connection: HTTP1Connection) { receiving.removeValue(forKey: ObjectIdentifier(connection)) }
 
   private func sweep() {
     sweeps += 1

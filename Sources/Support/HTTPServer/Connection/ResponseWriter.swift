@@ -1,13 +1,15 @@
-import NIOCore
+package import NIOCore
+import NIOHTTP2
 
 /// Sends the response to one request, whole (`send`) or streamed (`begin`, `write`, `end`). Must be used on `loop`.
 /// Output after the end of the response, or after the client has disconnected, is dropped.
+///
+/// Unchecked: every request uses it, and a check at each access would cost time. Other threads only carry it back to
+/// `loop`.
 package struct ResponseWriter: @unchecked Sendable {
-  // Sendable so that completions can carry it to the event loop.
-
   /// An enum rather than a protocol, so that the calls for HTTP/1 are direct and can be inlined.
   private enum Target {
-    case http1(Connection)
+    case http1(HTTP1Connection)
     case http2(HTTP2Stream)
   }
 
@@ -16,7 +18,7 @@ package struct ResponseWriter: @unchecked Sendable {
   private let number: UInt64
   package var observer: (any ResponseObserver)?
 
-  init(connection: Connection, number: UInt64) {
+  init(connection: HTTP1Connection, number: UInt64) {
     target = .http1(connection)
     self.number = number
   }

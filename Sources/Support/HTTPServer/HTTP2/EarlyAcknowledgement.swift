@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 /// Puts the server's settings into force for the first requests of a connection.
 ///

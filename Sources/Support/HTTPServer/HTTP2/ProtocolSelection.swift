@@ -6,11 +6,11 @@ import NIOTLS
 final class ProtocolSelection: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
 
-  private let http1: Connection
+  private let http1: HTTP1Connection
   private let http2: () -> HTTP2Connection
 
   /// - Parameter http1: is in the pipeline during the handshake, so that deadlines and a shutdown reach the connection.
-  init(replacing http1: Connection, by http2: @escaping () -> HTTP2Connection) {
+  init(replacing http1: HTTP1Connection, by http2: @escaping () -> HTTP2Connection) {
     self.http1 = http1
     self.http2 = http2
   }

@@ -1,5 +1,5 @@
-import NIOCore
-import NIOSSL
+package import NIOCore
+package import NIOSSL
 
 /// Where a server listens.
 package enum HTTPListenAddress: Sendable, Equatable {

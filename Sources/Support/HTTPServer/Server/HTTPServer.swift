@@ -1,8 +1,9 @@
-import Glibc
-import NIOCore
+package import NIOCore
 import NIOPosix
 import NIOSSL
 import ProconsulFileDescriptors
+import ProconsulSystem
+import SystemPackage
 import TransportSecurity
 
 /// Listening sockets and the connections that they accepted.
@@ -63,7 +64,7 @@ package final class HTTPServer: Sendable {
     /// Closes the listening sockets. Existing connections continue.
     package func stopAccepting() async {
       for channel in channels { try? await channel.close() }
-      for path in unixPaths { unlink(path) }
+      for path in unixPaths { try? FileSystem.removeFile(path) }
     }
   }
 
@@ -112,9 +113,9 @@ package final class HTTPServer: Sendable {
       do {
         // The owner first: changing it clears some permission bits (chown(2)).
         if listener.user != nil || listener.group != nil {
-          try Self.check(chown(path, listener.user ?? .max, listener.group ?? .max), "chown \(path)")
+          try FileSystem.setOwner(of: path, user: listener.user, group: listener.group)
         }
-        if let mode { try Self.check(chmod(path, mode), "chmod \(path)") }
+        if let mode { try FileSystem.setPermissions(of: path, to: mode) }
       } catch {
         try? await channel.close()
         throw error
@@ -123,14 +124,10 @@ package final class HTTPServer: Sendable {
     }
   }
 
-  private static func check(_ result: Int32, _ call: String) throws {
-    if result != 0 { throw IOError(errnoCode: errno, reason: call) }
-  }
-
   private func accept(_ channel: any Channel, _ listener: HTTPListener) throws {
     let limits = limits()
     guard let connections = loops[ObjectIdentifier(channel.eventLoop)] else {
-      throw IOError(errnoCode: EINVAL, reason: "connection on a foreign event loop")
+      throw IOError(errnoCode: Errno.invalidArgument.rawValue, reason: "connection on a foreign event loop")
     }
     var surplus: SurplusConnection?
     if let address = channel.remoteAddress?.ipAddress {
@@ -145,9 +142,11 @@ package final class HTTPServer: Sendable {
         return try refuse(channel, listener)
       }
     }
-    let connection = Connection(connections, headLimit: limits.headSize, surplus: surplus)
+    let connection = HTTP1Connection(connections, headLimit: limits.headSize, surplus: surplus)
     if let tls = listener.tls {
-      guard let context = tls() else { throw IOError(errnoCode: ENOENT, reason: "no certificate") }
+      guard let context = tls() else {
+        throw IOError(errnoCode: Errno.noSuchFileOrDirectory.rawValue, reason: "no certificate")
+      }
       let quota = StreamQuota(address: channel.remoteAddress?.ipAddress, counts: streams, limits: self.limits)
       let selection = ProtocolSelection(replacing: connection) { [surplus] in
         HTTP2Connection(connections, quota: quota, surplus: surplus)
@@ -160,7 +159,9 @@ package final class HTTPServer: Sendable {
 
   private func refuse(_ channel: any Channel, _ listener: HTTPListener) throws {
     // No error response is possible before the TLS handshake.
-    guard listener.tls == nil else { throw IOError(errnoCode: EMFILE, reason: "too many connections of one client") }
+    guard listener.tls == nil else {
+      throw IOError(errnoCode: Errno.tooManyOpenFiles.rawValue, reason: "too many connections of one client")
+    }
     let text = SurplusConnection.refusal
     let response =
       "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain; charset=utf-8\r\n"

@@ -1,8 +1,8 @@
 import Basics
-import NIOCore
+package import NIOCore
 import NIOSSL
 import NIOTLS
-import TransportSecurity
+package import TransportSecurity
 
 /// Why a connection has ended before its first request.
 package enum HandshakeProblem: Equatable, Sendable {

@@ -10,7 +10,7 @@ struct ChunkedDecoder: Equatable {
   }
 
   /// Bytes of size lines, extensions and trailers.
-  static let overheadLimit = 16 * 1024
+  static let overheadMax = 16 * 1024
 
   private var place = Place.size
   private var size = 0
@@ -35,7 +35,7 @@ struct ChunkedDecoder: Equatable {
         continue
       }
       overhead += 1
-      if overhead > Self.overheadLimit + size / 8 { throw .malformed("") }
+      if overhead > Self.overheadMax + size / 8 { throw .malformed("") }
       try step(input[index])
       index += 1
     }

@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 import ProconsulZlib
 
 /// Compresses bodies (RFC 1952) for clients that accept it.

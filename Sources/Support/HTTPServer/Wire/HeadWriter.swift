@@ -1,5 +1,5 @@
-import Glibc
 import NIOCore
+import ProconsulSystem
 
 /// Builds response heads in a reusable buffer.
 ///
@@ -92,7 +92,7 @@ package struct HeadWriter: ~Copyable {
   package mutating func write(_ bytes: UnsafeRawBufferPointer) {
     guard let start = bytes.baseAddress, bytes.count > 0 else { return }
     reserve(bytes.count)
-    memcpy(base + count, start, bytes.count)
+    Platform.copy(bytes.count, from: start, to: base + count)
     count &+= bytes.count
   }
 
@@ -135,7 +135,7 @@ package struct HeadWriter: ~Copyable {
   }
 }
 
-/// What the `Connection` header says.
+/// What the `HTTP1Connection` header says.
 enum Persistence {
   /// The default of the client's HTTP version.
   case implied

@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 /// A request head, which retains the bytes that it was parsed from.
 package struct IncomingRequest: Sendable {

@@ -1,4 +1,4 @@
-import Glibc
+import ProconsulSystem
 
 /// A part of a request head, as offsets into its bytes.
 package struct Span: Equatable, Sendable {
@@ -53,8 +53,8 @@ package struct RequestHead: Equatable, Sendable {
     guard nameLengths & Self.lengthBit(length) != 0, let base = head.baseAddress else { return nil }
     var line = headersStart
     // The parser accepts only lines that end with CR LF, have a colon, and contain no other CR.
-    while line + length < head.count, let found = memchr(base + line, 0x0D, head.count - line) {
-      let end = UnsafeRawPointer(found) - base
+    while line + length < head.count, let found = Platform.find(0x0D, in: base + line, count: head.count - line) {
+      let end = found - base
       // The empty line. What follows is the body.
       if end == line { return nil }
       if line + length < end, head[line + length] == UInt8(ascii: ":"),

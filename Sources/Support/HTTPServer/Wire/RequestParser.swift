@@ -1,9 +1,9 @@
-import Glibc
+import ProconsulSystem
 
 /// Reads the head of an HTTP/1 request (RFC 9112). Strict where leniency lets requests be smuggled: lines end with CR LF,
 /// no folded lines, no space before a colon, one body length.
 enum RequestParser {
-  static let headerCountLimit = 200
+  static let headerCountMax = 200
 
   enum Outcome: Equatable {
     /// The head is incomplete; the search can resume at `scanned`.
@@ -44,8 +44,8 @@ enum RequestParser {
     guard let base = bytes.baseAddress else { return nil }
     var place = max(start, 0)
     while place + 4 <= bytes.count {
-      guard let found = memchr(base + place, 0x0D, bytes.count - place - 3) else { return nil }
-      place = UnsafeRawPointer(found) - base
+      guard let found = Platform.find(0x0D, in: base + place, count: bytes.count - place - 3) else { return nil }
+      place = found - base
       if bytes[place + 1] == 0x0A, bytes[place + 2] == 0x0D, bytes[place + 3] == 0x0A { return place + 4 }
       place += 1
     }
@@ -136,7 +136,7 @@ private struct HeadScanner {
     var count = 0
     while !(place + 2 == bytes.count) {
       count += 1
-      if count > RequestParser.headerCountLimit { throw .headTooLarge }
+      if count > RequestParser.headerCountMax { throw .headTooLarge }
       let name = try token(until: UInt8(ascii: ":"))
       let value = try value()
       try meaning(of: name.bytes(in: bytes), value)

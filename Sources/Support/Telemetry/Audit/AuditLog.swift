@@ -1,6 +1,6 @@
 import Basics
-import Dispatch
-import Logging
+package import Logging
+import ProconsulSystem
 import Synchronization
 
 /// Writes audit events to files, off the event loops. Delivery is best effort: no request waits for the disk, and what cannot be
@@ -13,7 +13,7 @@ package final class AuditLog: Sendable {
   private let files: [RotatingFile]
   private let includesValues: Bool
   private let logger: Logger
-  private let queue = DispatchQueue(label: "audit")
+  private let writer = WorkerThread(name: "audit")
   private let waiting = Atomic(0)
   /// The minute in which a loss was logged last.
   private let reportedIn = Atomic<Int64>(0)
@@ -28,7 +28,7 @@ package final class AuditLog: Sendable {
     let event = event.shortened
     guard waiting.load(ordering: .relaxed) < Self.waitingMax else { return lost("the disk does not keep up") }
     waiting.add(event.size, ordering: .relaxed)
-    queue.async { [self] in
+    writer.run { [self] in
       defer { waiting.subtract(event.size, ordering: .relaxed) }
       let line = event.line(withValues: includesValues)
       for file in files {
@@ -38,7 +38,7 @@ package final class AuditLog: Sendable {
   }
 
   /// Blocks until everything recorded so far is written.
-  package func flush() { queue.sync {} }
+  package func flush() { writer.runAndWait() }
 
   private func lost(_ reason: String) {
     Self.dropped.increment()

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// A metric with everything since the start of the process, as Prometheus and OTLP want it.
 struct MetricTotal {
   enum Value {

@@ -1,10 +1,7 @@
 import Basics
-import Logging
+package import Logging
+import ProconsulSystem
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// A metrics server.
 package struct MetricsTarget: Sendable, Equatable {
@@ -56,27 +53,14 @@ package final class MetricsDriver: Sendable {
   }
 
   package func start() {
-    let driver = Unmanaged.passRetained(self)
-    var thread = pthread_t()
-    let result = pthread_create(
-      &thread, nil,
-      { context in
-        guard let context else { return nil }
-        Unmanaged<MetricsDriver>.fromOpaque(context).takeRetainedValue().run()
-        return nil
-      }, driver.toOpaque())
-    if result == 0 {
-      pthread_detach(thread)
-    } else {
-      driver.release()
-      logger.error("cannot start the metrics thread", metadata: ["errno": "\(result)"])
+    guard let thread = SystemThread.start(name: "metrics", { self.run() }) else {
+      return logger.error("cannot start the metrics thread")
     }
+    thread.detach()
   }
 
   private static func sleepToNextSecond() {
-    var pause = timespec(tv_sec: 0, tv_nsec: Int(1_000_000_000 - WallClock.nanoseconds % 1_000_000_000))
-    var rest = timespec()
-    while nanosleep(&pause, &rest) != 0, errno == EINTR { pause = rest }
+    SystemThread.sleep(for: .nanoseconds(1_000_000_000 - WallClock.nanoseconds % 1_000_000_000))
   }
 
   /// Sends every second, and ends the interval every ten seconds by the clock.

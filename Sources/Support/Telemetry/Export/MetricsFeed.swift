@@ -1,3 +1,5 @@
+import Synchronization
+
 /// A metric that changed since the last flush to a statsd-like server.
 struct MetricChange: Sendable, Equatable {
   enum Value: Sendable, Equatable {

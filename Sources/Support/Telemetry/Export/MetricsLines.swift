@@ -1,8 +1,5 @@
 import ProconsulCodec
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+import ProconsulSystem
 
 /// The line protocol of statsd, statsite and DogStatsD.
 struct MetricsLines: Sendable {
@@ -67,14 +64,8 @@ struct MetricsLines: Sendable {
   /// Formatted as `%f`; nil for NaN and infinity, which servers reject.
   static func number(_ value: Double) -> String? {
     guard value.isFinite else { return nil }
-    return withUnsafeTemporaryAllocation(of: CChar.self, capacity: longestNumber) { buffer in
-      let count = withVaList([value]) { vsnprintf(buffer.baseAddress, buffer.count, "%f", $0) }
-      return String(decoding: buffer.prefix(Int(count)).map(UInt8.init(bitPattern:)), as: UTF8.self)
-    }
+    return Platform.format(value, decimals: 6)
   }
-
-  /// Bytes of the longest number: sign, 309 digits, decimal point, six digits and the terminating zero.
-  private static let longestNumber = 318
 }
 
 /// Packs whole lines into packets of at most `limit` bytes.

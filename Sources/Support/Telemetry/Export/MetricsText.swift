@@ -1,8 +1,8 @@
-#if canImport(Glibc)
-  import Glibc
-#endif
-
 // What an agent prints on SIGUSR1: `[2026-01-02 03:04:50 +0000 UTC][C] 'consul.rpc.query': Count: 5 Sum: 5.000`.
+
+import ProconsulCodec
+import ProconsulSystem
+import Synchronization
 
 extension MetricsRegistry {
   /// The completed intervals, oldest first, or the current one if none is complete.
@@ -30,10 +30,7 @@ extension MetricsInterval {
 
   /// With three decimal places.
   fileprivate static func fixed(_ value: Double) -> String {
-    // The largest number has 309 digits before it.
-    var buffer = [CChar](repeating: 0, count: 320)
-    _ = withVaList([value]) { vsnprintf(&buffer, buffer.count, "%.3f", $0) }
-    return String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    Platform.format(value, decimals: 3)
   }
 }
 

@@ -1,9 +1,5 @@
 import Basics
 
-#if canImport(Glibc)
-  import Glibc
-#endif
-
 /// The text format of Prometheus, version 0.0.4.
 struct PrometheusText {
   private(set) var text = ""

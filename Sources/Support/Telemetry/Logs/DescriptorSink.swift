@@ -1,18 +1,16 @@
 import Basics
-import ProconsulCodec
+package import ProconsulCodec
+package import ProconsulSystem
 import Synchronization
 
-#if canImport(Glibc)
-  import Glibc
-#endif
-
-/// Writes lines to a file descriptor, usually standard output.
+/// Writes lines to an open file, usually standard output.
 package final class DescriptorSink: AdjustableLogSink {
   let queue: SinkQueue
   private let current: Mutex<LogLevel>
 
-  package init(descriptor: Int32, level: LogLevel, json: Bool = false) {
-    queue = SinkQueue(json: json) { line, _ in Self.write(line + "\n", to: descriptor) }
+  package init(to file: OpenFile, level: LogLevel, json: Bool = false) {
+    // There is nowhere to report a failed log write.
+    queue = SinkQueue(json: json) { line, _ in try? file.write(Array((line + "\n").utf8)) }
     current = Mutex(level)
   }
 
@@ -26,19 +24,5 @@ package final class DescriptorSink: AdjustableLogSink {
   /// Writes a line that is not a record, in order with the records.
   package func writeText(_ text: String) {
     queue.add(LogRecord(level: .info, name: "", message: "", fields: [], time: WallClock.nanoseconds), as: text)
-  }
-
-  private static func write(_ text: String, to descriptor: Int32) {
-    var text = text
-    text.withUTF8 { bytes in
-      var written = 0
-      while written < bytes.count {
-        let count = Glibc.write(descriptor, bytes.baseAddress.map { $0 + written }, bytes.count - written)
-        if count < 0, errno == EINTR { continue }
-        // There is nowhere to report a failed log write.
-        if count <= 0 { return }
-        written += count
-      }
-    }
   }
 }

@@ -1,4 +1,4 @@
-import ProconsulCodec
+package import ProconsulCodec
 import Synchronization
 
 /// Writes the log to a file.

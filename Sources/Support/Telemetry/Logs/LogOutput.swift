@@ -1,6 +1,6 @@
 import Basics
-import Logging
-import ProconsulCodec
+package import Logging
+package import ProconsulCodec
 import Synchronization
 
 /// Where log records go.

@@ -1,9 +1,6 @@
 import Logging
-import ProconsulCodec
-
-#if canImport(Glibc)
-  import Glibc
-#endif
+package import ProconsulCodec
+import ProconsulSystem
 
 extension LogLevel {
   init(_ level: Logger.Level) {
@@ -102,17 +99,15 @@ package struct LogRecord: Sendable {
   }
 
   private static func timeText(_ nanoseconds: Int64, digits: Int = 3) -> String {
-    var seconds = time_t(nanoseconds / 1_000_000_000)
-    var parts = tm()
-    gmtime_r(&seconds, &parts)
+    let time = CalendarTime(unixSeconds: nanoseconds / 1_000_000_000)
     func padded(_ value: some BinaryInteger, _ width: Int) -> String {
       let text = String(value)
       return String(repeating: "0", count: max(0, width - text.count)) + text
     }
     var scale: Int64 = 1
     for _ in digits..<9 { scale *= 10 }
-    let date = "\(padded(parts.tm_year + 1900, 4))-\(padded(parts.tm_mon + 1, 2))-\(padded(parts.tm_mday, 2))"
-    let clock = "\(padded(parts.tm_hour, 2)):\(padded(parts.tm_min, 2)):\(padded(parts.tm_sec, 2))"
+    let date = "\(padded(time.year, 4))-\(padded(time.month, 2))-\(padded(time.day, 2))"
+    let clock = "\(padded(time.hour, 2)):\(padded(time.minute, 2)):\(padded(time.second, 2))"
     return "\(date)T\(clock).\(padded(nanoseconds % 1_000_000_000 / scale, digits))Z"
   }
 }

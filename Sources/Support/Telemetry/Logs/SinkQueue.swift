@@ -1,5 +1,6 @@
 import Basics
-import Dispatch
+import ProconsulCodec
+import ProconsulSystem
 import Synchronization
 
 /// Decouples logging threads from a destination that can block: an unread pipe, a disk, syslog. Lines that do not fit
@@ -14,11 +15,11 @@ final class SinkQueue: Sendable {
   static let bytesMax = 4 << 20
   /// What a waiting line occupies beside its text.
   private static let overhead = 128
-  /// The lines of all queues.
-  static let pending = DispatchGroup()
+  /// The number of lines that wait in all queues.
+  static let pending = Monitor(0)
   private static let dropped = MetricsRegistry.shared.counter("log.dropped")
 
-  private let queue = DispatchQueue(label: "log")
+  private let writer = WorkerThread(name: "log")
   private let state = Mutex(State())
   private let json: Bool
   private let write: @Sendable (_ line: String, LogRecord) -> Void
@@ -43,7 +44,9 @@ final class SinkQueue: Sendable {
       return state.dropped
     }
     guard let missed else { return Self.dropped.increment() }
-    queue.async(group: Self.pending) { [self] in
+    Self.pending.withLock { $0 += 1 }
+    writer.run { [self] in
+      defer { Self.pending.withLockAndNotify { $0 -= 1 } }
       reportDropped(missed)
       write(line, record)
       let missedSince = state.withLock { state in
@@ -65,10 +68,12 @@ final class SinkQueue: Sendable {
   }
 
   /// Blocks until everything that was added is written.
-  func flush() { queue.sync {} }
+  func flush() { writer.runAndWait() }
 }
 
 extension LogOutput {
   /// Waits until all lines are written, but not for a destination that hangs. Call it before the process ends.
-  package static func flush() { _ = SinkQueue.pending.wait(timeout: .now() + .seconds(2)) }
+  package static func flush() {
+    SinkQueue.pending.wait(until: MonotonicClock.now() + 2_000_000_000) { $0 == 0 ? () : nil }
+  }
 }

@@ -1,9 +1,6 @@
-import ProconsulCodec
+package import ProconsulCodec
+import ProconsulSystem
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// Writes lines to syslog.
 package final class SyslogSink: AdjustableLogSink {
@@ -39,8 +36,6 @@ package final class SyslogSink: AdjustableLogSink {
       case .warn: 4
       case .error: 3
       }
-    line.withCString { text in
-      withVaList([text]) { vsyslog(facility | severity, "%s", $0) }
-    }
+    Syslog.send(line, priority: facility | severity)
   }
 }

@@ -1,9 +1,6 @@
 import Basics
+import ProconsulSystem
 import Synchronization
-
-#if canImport(Glibc)
-  import Glibc
-#endif
 
 /// What to keep beyond the aggregates of the current interval. It costs memory, so only what is exported is kept.
 struct MetricDetail: OptionSet, Sendable {
@@ -32,7 +29,7 @@ final class MetricCell: Sendable {
   }
 
   /// Individual values kept between flushes. If there were more, statsd gets the sampling rate.
-  static let unsentLimit = 256
+  static let unsentMax = 256
 
   private final class Stripe: Sendable {
     let state = Mutex(State())
@@ -59,7 +56,7 @@ final class MetricCell: Sendable {
       if detail.contains(.values) {
         state.unsentCount &+= 1
         state.unsentSum += value
-        if state.unsent.count < Self.unsentLimit { state.unsent.append(Float(value)) }
+        if state.unsent.count < Self.unsentMax { state.unsent.append(Float(value)) }
       }
     }
   }
@@ -67,7 +64,7 @@ final class MetricCell: Sendable {
   /// The stripe of the calling thread. Thread control blocks are at least a page apart.
   private var stripe: Stripe {
     if stripes.count == 1 { return stripes[0] }
-    let mixed = UInt64(pthread_self()) &* 0x9E37_79B9_7F4A_7C15
+    let mixed = UInt64(SystemThread.currentID) &* 0x9E37_79B9_7F4A_7C15
     return stripes[Int(truncatingIfNeeded: mixed >> 32) & (stripes.count - 1)]
   }
 

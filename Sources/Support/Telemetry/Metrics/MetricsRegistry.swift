@@ -34,7 +34,7 @@ package final class MetricsRegistry: Sendable {
   /// The number of complete intervals kept.
   static let intervalsKept = 6
   private static let hotStripes = 8
-  private static let transientLimit = 4096
+  private static let transientMax = 4096
 
   enum Metric: Sendable {
     case counter(MetricCounter)
@@ -128,7 +128,7 @@ package final class MetricsRegistry: Sendable {
     let key = MetricKey(kind: .counter, name: name, labels: [label])
     let found: Metric? = state.withLock { state in
       if let entry = state.entries[key] { return entry.metric }
-      guard state.transientCount < Self.transientLimit else { return nil }
+      guard state.transientCount < Self.transientMax else { return nil }
       state.transientCount += 1
       let metric = Metric.counter(MetricCounter(MetricCell(stripes: 1, detail: detail)))
       state.entries[key] = Entry(metric: metric, isTransient: true, lastChange: state.start)

@@ -1,4 +1,4 @@
-import CoreMetrics
+package import CoreMetrics
 
 /// The swift-metrics backend. A swift-metrics label is the metric's name, its dimensions are the labels.
 package struct RegistryMetricsFactory: MetricsFactory {

@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 
 /// The place of a request in a trace. Ids are hexadecimal.
 package struct TraceContext: Sendable, Equatable {

@@ -1,11 +1,12 @@
 import Model
+import NIOCore
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulServer
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Keeps a tenant's view of the service current with blocking queries at any server, as an agent's cache does.
 final class HealthWatcher: SimulatedClient, @unchecked Sendable {

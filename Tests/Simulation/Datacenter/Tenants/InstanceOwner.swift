@@ -1,13 +1,13 @@
 import Model
 import NIOCore
 import NIOEmbedded
+@testable import ProconsulBaseSubjects
 
 @testable import ProconsulKernel
 @testable import ProconsulLocalAgent
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Registers an instance with ever higher ports, and deregisters it. The catalog must never go back to an earlier request.
 final class InstanceOwner: SimulatedClient {

@@ -10,7 +10,6 @@ import NIOHTTP2
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Keeps a tenant's view of the service current through a stream, which breaks now and then and continues at any server. The
 /// view must never go back, in its instances or in its permissions.

@@ -1,11 +1,12 @@
 import Model
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 import ProconsulSubjectTestSupport
 
 @testable import ProconsulKernel
 @testable import ProconsulRaft
 @testable import ProconsulSimulation
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A token whose policy allows some of the nodes, and the keys with their names. An operator keeps changing both.
 final class Tenant: SimulatedClient {

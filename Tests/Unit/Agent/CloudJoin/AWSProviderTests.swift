@@ -1,8 +1,8 @@
 import Model
-import ProconsulAuthentication
 import Testing
 
 @testable import ProconsulCloudJoin
+@testable import ProconsulOutbound
 
 @Suite struct AWSProviderTests {
   private static let query = "provider=aws tag_key=role tag_value=server"

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import ProconsulCloudJoin
+@testable import ProconsulOutbound
 
 @Suite struct KubernetesProviderTests {
   private static func kubeconfig(user: String) -> String {

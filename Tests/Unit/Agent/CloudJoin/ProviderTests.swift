@@ -1,8 +1,8 @@
 import Model
-import ProconsulAuthentication
 import Testing
 
 @testable import ProconsulCloudJoin
+@testable import ProconsulOutbound
 
 /// Google, Azure, DigitalOcean, Hetzner, SRV records and programs.
 @Suite struct ProviderTests {

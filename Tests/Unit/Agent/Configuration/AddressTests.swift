@@ -34,7 +34,8 @@ import Testing
     ("{{ GetAllInterfaces | sort \"name\" | unique \"name\" | offset 1 | join \"name\" \" \" }}", "eth0 eth1 lo pub0"),
     ("{{ GetAllInterfaces | sort \"name\" | unique \"name\" | offset -2 | join \"name\" \" \" }}", "lo pub0"),
     ("{{ GetDefaultInterfaces | include \"type\" \"IPv4\" | attr \"network\" }}", "10.1.2.0/24"),
-    ("{{ GetPrivateIP }} {{- GetInterfaceIP `eth1` -}}", "10.1.2.3 192.168.7.9"),
+    ("{{- GetPrivateIP }} {{ GetInterfaceIP `eth1` -}} ", "10.1.2.3 192.168.7.9"),
+    ("{{ GetPrivateIP -}} :8300", "10.1.2.3:8300"),
     (
       "{{ GetAllInterfaces | include \"network\" \"8.8.0.0/16|10.0.0.0/8\" | join \"address\" \" \" }}",
       "10.1.2.3 8.8.4.4"

@@ -3,10 +3,10 @@ import NIOCore
 import NIOPosix
 import ProconsulKernel
 import ProconsulSnapshotArchive
-import ProconsulSubjects
 import Synchronization
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulDNS
 
 /// An agent whose servers run Consul.

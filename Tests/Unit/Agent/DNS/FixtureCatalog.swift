@@ -1,8 +1,8 @@
 import Model
 import NIOCore
-import ProconsulSubjects
 import Synchronization
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulDNS
 
 /// A small catalog in memory, for the resolver and for servers started within a test.

@@ -1,9 +1,10 @@
 import Model
+import NIOCore
+import NIOEmbedded
 import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite struct AgentEndpointTests {
   @Test func aServiceComesBackAsItWasRegistered() throws {

@@ -5,8 +5,10 @@ import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulHTTPServer
+@testable import ProconsulLocalAgent
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 /// Denies everything to everyone, and knows no token called `unknown`.
 private struct DenyingResolver: AuthorizerResolver {

@@ -3,12 +3,12 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulZlib
+import Synchronization
 import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulHTTPServer
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite struct ConnectionTests {
   @Test func pipelinedRequestsWaitBehindABlockingQuery() throws {

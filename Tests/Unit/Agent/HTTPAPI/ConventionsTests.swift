@@ -3,7 +3,7 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 @Suite struct ConventionsTests {
   struct Case: CustomTestStringConvertible, Sendable {

@@ -1,10 +1,14 @@
 import Model
+import NIOCore
+import NIOEmbedded
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
+@testable import ProconsulKernel
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 @Suite struct KVEndpointTests {
   @Test func oneKey() throws {

@@ -3,8 +3,11 @@ import Model
 import ProconsulTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulCodec
 @testable import ProconsulHTTPAPI
+@testable import ProconsulOperator
+@testable import ProconsulPeering
 @testable import ProconsulSubjects
 
 /// The web interface's TypeScript types are written from the schemas that encode the API's answers.

@@ -3,7 +3,6 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite struct KeyNameTests {
   @Test(arguments: [

@@ -6,9 +6,10 @@ import ProconsulZlib
 import Synchronization
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 @Suite("Responses that are too long for one turn of the event loop")
 struct LongBodyTests {

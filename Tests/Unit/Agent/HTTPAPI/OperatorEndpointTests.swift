@@ -1,8 +1,8 @@
+import NIOEmbedded
 import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite struct OperatorEndpointTests {
   @Test func autopilotConfigurationStartsFromDefaultsWithEachChange() throws {

@@ -4,7 +4,6 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite struct PathTests {
   @Test(arguments: [

@@ -1,13 +1,14 @@
 import Model
 import NIOCore
+import NIOEmbedded
 import ProconsulAuthorization
 import ProconsulRPC
 import ProconsulServer
+import Synchronization
 import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 /// Tokens are named after their permissions: `read`, `write`, `management`; a query's own token `own` sees all services.
 private struct QueryResolver: AuthorizerResolver {

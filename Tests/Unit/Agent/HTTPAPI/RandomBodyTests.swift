@@ -1,6 +1,8 @@
 import Basics
 import Logging
 import Model
+import NIOCore
+import NIOEmbedded
 import ProconsulRaft
 import ProconsulSubjectTestSupport
 import ProconsulTestSeed
@@ -11,7 +13,6 @@ import Testing
 @testable import ProconsulRoutes
 @testable import ProconsulServer
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Whatever a client sends to whichever route: it gets a response, and servers that apply what was committed agree, also when they
 /// start again.

@@ -3,16 +3,13 @@ import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulHTTPAPI
+@testable import ProconsulHTTPServer
 @testable import ProconsulRoutes
 @testable import ProconsulTelemetry
 
 private func expectCurrent(_ path: String, _ markdown: String) throws {
-  let page = Repository.file(path)
-  if ProcessInfo.processInfo.environment["WRITE_DOCS"] != nil {
-    try Data(markdown.utf8).write(to: page)
-  }
-  let written = try String(decoding: Data(contentsOf: page), as: UTF8.self)
-  #expect(written == markdown, "\(path) is out of date: run `make docs`")
+  let isCurrent = try Repository.isCurrent(path, markdown)
+  #expect(isCurrent, "\(path) is out of date: run `make docs`")
 }
 
 @Suite struct APIReferencePageTests {

@@ -1,4 +1,6 @@
 import Model
+import NIOCore
+import NIOEmbedded
 import ProconsulAuthorization
 import ProconsulLocalAgent
 import Synchronization
@@ -6,7 +8,6 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 /// Tokens that are deleted, or lose a permission, while a request blocks or streams.
 extension RoutePermissionTests {

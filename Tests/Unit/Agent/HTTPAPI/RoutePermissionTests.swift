@@ -3,13 +3,15 @@ import ProconsulAuthorization
 import ProconsulChecks
 import ProconsulLocalAgent
 import ProconsulSubjectTestSupport
+import Synchronization
 import Testing
 
+@testable import ProconsulACL
 @testable import ProconsulHTTPAPI
+@testable import ProconsulHTTPServer
 @testable import ProconsulKernel
 @testable import ProconsulRoutes
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Every route with three tokens: one that may do nothing, one that may do everything but what the route needs, and one that
 /// may do just that. The table has to know every route: one that is missing fails the suite.

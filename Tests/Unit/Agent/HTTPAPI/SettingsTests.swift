@@ -1,9 +1,9 @@
 import Model
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 /// What the configuration says about requests, also while clients are connected.
 @Suite struct SettingsTests {

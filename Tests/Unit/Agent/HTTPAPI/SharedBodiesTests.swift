@@ -5,7 +5,6 @@ import Testing
 
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 @Suite("Bodies that are encoded once")
 struct SharedBodiesTests {

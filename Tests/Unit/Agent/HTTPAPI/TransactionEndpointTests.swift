@@ -3,9 +3,10 @@ import ProconsulAuthorization
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 /// A token may read keys, and write those below `app/`.
 private struct KeyResolver: AuthorizerResolver {

@@ -3,11 +3,12 @@ import ProconsulAuthorization
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
+@testable import ProconsulHTTPServer
 @testable import ProconsulKernel
 @testable import ProconsulRoutes
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBody {
   try TransactionBody(Dynamic(json: Array(json.utf8)), valueLimit: valueLimit)

@@ -2,6 +2,7 @@ import Model
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import Synchronization
 import Testing
 
 @testable import ProconsulLocalAgent

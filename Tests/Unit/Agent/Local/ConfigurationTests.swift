@@ -1,10 +1,11 @@
 import Model
 import NIOCore
 import ProconsulChecks
-import ProconsulSubjects
 import Synchronization
 import Testing
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulKernel
 @testable import ProconsulLocalAgent
 
 /// What config entries add to the agent's proxies and gateways.

@@ -3,6 +3,7 @@ import NIOCore
 import ProconsulChecks
 import Testing
 
+@testable import ProconsulKernel
 @testable import ProconsulLocalAgent
 
 /// Changes through the agent are in the catalog when they are answered.

@@ -1,10 +1,10 @@
 import Model
 import NIOCore
 import ProconsulKernel
-import ProconsulSubjects
 import Synchronization
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulLocalAgent
 
 @Suite struct FencedWriterTests {

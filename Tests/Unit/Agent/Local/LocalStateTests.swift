@@ -2,6 +2,7 @@ import Basics
 import Model
 import Testing
 
+@testable import ProconsulChecks
 @testable import ProconsulLocalAgent
 
 @Suite struct LocalStateTests {

@@ -2,6 +2,7 @@ import Basics
 import Model
 import Testing
 
+@testable import ProconsulChecks
 @testable import ProconsulLocalAgent
 
 /// The agent's writes to sync the catalog, case by case.

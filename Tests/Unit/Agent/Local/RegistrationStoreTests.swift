@@ -2,9 +2,11 @@ import Basics
 import Glibc
 import Logging
 import Model
+import SystemPackage
 import Testing
 
 @testable import ProconsulLocalAgent
+@testable import ProconsulSystem
 
 /// A directory that is removed after the test.
 final class TemporaryDirectory {
@@ -12,7 +14,7 @@ final class TemporaryDirectory {
 
   init() throws {
     var template = Array("/tmp/local-agent-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else { throw FileError("mkdtemp", "/tmp") }
+    guard mkdtemp(&template) != nil else { throw SystemError("mkdtemp", "/tmp", code: .ioError) }
     path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
@@ -211,7 +213,7 @@ final class TemporaryDirectory {
   @Test("an unwritable directory is an error with its path")
   func unwritable() throws {
     try AtomicFile.write([1], to: folder.path + "/services")
-    let error = #expect(throws: FileError.self) { try store.save(service("web")) }
+    let error = #expect(throws: SystemError.self) { try store.save(service("web")) }
     #expect(error?.path.hasPrefix(folder.path) == true)
   }
 }

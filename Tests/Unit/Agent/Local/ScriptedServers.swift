@@ -1,7 +1,7 @@
 import Model
 import NIOCore
+import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulSubjects
 import Synchronization
 
 /// Servers with one node, which support blocking queries for its changes.

@@ -1,9 +1,9 @@
 import Model
 import ProconsulAgentConfiguration
-import ProconsulSubjects
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulCA
 
 @Suite struct AutoConfigClientTests {
   @Test(arguments: [

@@ -1,6 +1,7 @@
 import ConsulClient
 import Crypto
 import Foundation
+import Model
 import Testing
 
 @testable import ProconsulAgent

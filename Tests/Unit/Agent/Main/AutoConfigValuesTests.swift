@@ -3,7 +3,7 @@ import Testing
 
 @testable import ProconsulAgent
 @testable import ProconsulAgentConfiguration
-@testable import ProconsulSubjects
+@testable import ProconsulCA
 
 @Suite struct AutoConfigValuesTests {
   private static let suite = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"

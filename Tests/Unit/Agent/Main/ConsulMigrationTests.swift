@@ -1,9 +1,11 @@
 import ConsulClient
 import Foundation
+import Model
 import ProconsulAgentConfiguration
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulHTTPAPI
 
 /// What a server takes over when it replaces a Consul server, and when it refuses to.
 @Suite struct ConsulMigrationTests {

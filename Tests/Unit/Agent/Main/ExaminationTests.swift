@@ -1,10 +1,10 @@
 import Model
 import ProconsulProxySpec
 import ProconsulServer
-import ProconsulSubjects
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulOperator
 
 struct ExaminationTests {
   private static let day: Int64 = 86_400

@@ -1,11 +1,16 @@
+import Model
 import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
 import ProconsulCertificates
 import Testing
+import TransportSecurity
 
 @testable import ProconsulAgent
+@testable import ProconsulCA
+@testable import ProconsulServer
+@testable import ProconsulStore
 
 /// What Envoys find at the port for gRPC over TLS.
 @Suite struct GRPCCertificateTests {

@@ -1,5 +1,6 @@
 import ConsulClient
 import Foundation
+import Model
 import Testing
 
 /// Servers that restart without their data directory.

@@ -1,5 +1,6 @@
 import ConsulClient
 import Foundation
+import Model
 import Testing
 
 /// A cluster of real processes with certificates from `consul tls`, which requires certificates from all agents.

@@ -1,5 +1,6 @@
 import ConsulClient
 import Foundation
+import Model
 import Testing
 
 /// Datacenters of real processes that reach each other over encrypted gossip and verified TLS.

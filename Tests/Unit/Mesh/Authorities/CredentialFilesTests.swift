@@ -1,8 +1,8 @@
 import Foundation
-import ProconsulSubjects
 import Testing
 
 @testable import ProconsulAuthorities
+@testable import ProconsulCA
 
 @Suite struct CredentialFilesTests {
   /// A folder with `secrets/`, which may be read, and files beside it.
@@ -13,7 +13,7 @@ import Testing
     defer { try? manager.removeItem(atPath: folder) }
     let contents = [
       "secrets/data/token": " inside\n", "secrets/empty": "\n", "secrets-beside": "beside", "own": "own",
-      "secrets/large": String(repeating: "x", count: CredentialFiles.sizeLimit + 1),
+      "secrets/large": String(repeating: "x", count: CredentialFiles.sizeMax + 1),
     ]
     for (name, text) in contents { try text.write(toFile: "\(folder)/\(name)", atomically: false, encoding: .utf8) }
     try manager.createSymbolicLink(atPath: "\(folder)/secrets/token", withDestinationPath: "data/token")

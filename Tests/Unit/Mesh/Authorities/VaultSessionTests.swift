@@ -1,12 +1,11 @@
 import Model
-import ProconsulAuthentication
 import ProconsulMeshRules
 import ProconsulOutbound
-import ProconsulSubjects
 import Synchronization
 import Testing
 
 @testable import ProconsulAuthorities
+@testable import ProconsulCA
 
 /// Vault and the clouds are a function, and time is a number: nothing here uses the network.
 @Suite struct VaultSessionTests {

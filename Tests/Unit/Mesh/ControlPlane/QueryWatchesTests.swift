@@ -2,9 +2,9 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulKernel
-import ProconsulSubjects
 import Testing
 
+@testable import ProconsulCA
 @testable import ProconsulControlPlane
 
 @Suite struct QueryWatchesTests {

@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import ProconsulDataPlane
+@testable import ProconsulProxySpec
 
 @Suite struct BackPressureTests {
   private let chunk = String(repeating: "x", count: 32 << 10)

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOEmbedded
 import ProconsulJWTTestSupport
 import ProconsulMeshRules
 import ProconsulProxySpec

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOEmbedded
 import ProconsulProxySpec
 import Testing
 

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import ProconsulDataPlane
+@testable import ProconsulSystem
 
 @Suite final class ListenAddressTests {
   private let folder = NSTemporaryDirectory() + "addresses-\(UUID().uuidString)"
@@ -15,12 +16,12 @@ import Testing
 
   @Test func `A Unix socket is replaced only if nothing listens on it`() throws {
     let address = ListenAddress.unix(folder + "/a")
-    close(try address.bind())
+    try address.bind().close()
     let listener = try address.bind()
-    defer { close(listener) }
-    try #require(listen(listener, 8) == 0)
+    defer { listener.close() }
+    try listener.listen(backlog: 8)
     #expect(throws: ProxyError.self) { try address.bind() }
-    close(try address.socket(SOCK_STREAM) { connect($0, $1, $2) })
+    try address.open(.stream) { (socket, address) throws(SystemError) in try socket.connect(to: address) }.close()
   }
 
   @Test(arguments: [

@@ -18,7 +18,7 @@ import Testing
     #expect(proxy.openUpstreamCount == 0)
   }
 
-  @Test(arguments: [(Wire.http1, 3, 3), (.http2, 3, 1), (.http2, HTTP2Connection.maxConcurrentStreams + 1, 2)])
+  @Test(arguments: [(Wire.http1, 3, 3), (.http2, 3, 1), (.http2, HTTP2Connection.concurrentStreamsMax + 1, 2)])
   func `Concurrent requests open only the connections they need`(wire: Wire, requests: Int, connections: Int) throws {
     let proxy = try TestProxy(wire)
     for _ in 0..<requests { try proxy.request() }

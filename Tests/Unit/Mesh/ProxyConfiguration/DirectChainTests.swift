@@ -1,7 +1,7 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
-import ProconsulSubjects
 import Testing
 
 @Suite struct DirectChainTests {

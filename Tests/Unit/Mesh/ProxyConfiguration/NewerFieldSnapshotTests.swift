@@ -2,9 +2,9 @@ import Model
 import ProconsulMeshRules
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
-@testable import ProconsulSubjects
 
 /// What the fields that Consul added after 1.21.4 make of a proxy's snapshot.
 @Suite struct NewerFieldSnapshotTests {

@@ -1,8 +1,9 @@
 import Model
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
-@testable import ProconsulSubjects
+@testable import ProconsulStore
 
 @Suite struct TopologyTests {
   let datacenter = TestDatacenter()

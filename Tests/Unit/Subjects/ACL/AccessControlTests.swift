@@ -2,9 +2,9 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulACL
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 @Suite struct AccessControlStateTests {
   private func token(_ name: String) -> ACLToken {

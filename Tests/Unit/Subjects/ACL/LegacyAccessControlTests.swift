@@ -2,9 +2,10 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Tokens and policies of older releases, whose rules may forbid something.
 @Suite struct LegacyAccessControlTests {

@@ -1,15 +1,14 @@
 import Basics
 import Model
-import ProconsulAuthentication
 import ProconsulAuthorization
 import ProconsulOutbound
 import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulACL
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Logins on a leader, with identity providers that answer from a table.
@@ -52,7 +51,7 @@ import Testing
 
   private func context() -> WriteContext {
     var context = WriteContext(
-      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10), isLockDelayed: { _ in false },
+      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10),
       renewSession: { _ in true })
     context.access = RequestAuthorization("", Management())
     context.logins = service

@@ -4,9 +4,10 @@ import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 @Suite struct PermissionWatchTests {
   let catalog = Catalog()

@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import ProconsulSubjects
+@testable import ProconsulCA
 
 @Suite struct AutoConfigFileTests {
   /// As Consul writes it: every field, and 64-bit numbers as strings.

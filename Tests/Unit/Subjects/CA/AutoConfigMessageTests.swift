@@ -1,9 +1,9 @@
 import Model
 import Testing
 
+@testable import ProconsulCA
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 @Suite struct AutoConfigMessageTests {
   private var response: AutoConfigResponse {

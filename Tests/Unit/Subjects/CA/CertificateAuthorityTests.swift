@@ -2,9 +2,9 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulCA
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// The replicated part of the certificate authority.
 @Suite struct CertificateAuthorityTests {

@@ -1,6 +1,6 @@
 import Model
 import NIOCore
-import ProconsulSubjects
+import ProconsulCA
 import Testing
 
 @Suite struct CertificateRenewalTests {

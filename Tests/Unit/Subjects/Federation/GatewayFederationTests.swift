@@ -1,13 +1,15 @@
 import Logging
 import Model
+import NIOCore
 import NIOEmbedded
 import ProconsulRaft
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulFederation
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 @Suite struct GatewayFederationTests {
   private let store = StateStore()

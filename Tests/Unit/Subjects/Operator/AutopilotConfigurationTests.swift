@@ -3,8 +3,8 @@ import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulKernel
+@testable import ProconsulOperator
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 private func request(trailing: UInt64, cas: UInt64? = nil) -> Command {
   var request = AutopilotSetConfigRequest()

@@ -2,8 +2,8 @@ import Model
 import Testing
 
 @testable import ProconsulKernel
+@testable import ProconsulOperator
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 private func server(
   _ id: String, index: UInt64 = 100, term: UInt64 = 2, status: String = "alive", contact: Int64? = 10,

@@ -1,9 +1,10 @@
 import Model
 import ProconsulAuthorization
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// What an operator means by a policy: who owns a name owns it in any case of letters, except for keys.
 struct Ownership {

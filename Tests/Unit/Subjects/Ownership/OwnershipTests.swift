@@ -5,7 +5,6 @@ import Testing
 
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A state that is changed as a leader does it, by whoever has the right.
 final class World {
@@ -29,7 +28,7 @@ final class World {
 
   func write<Request: WriteRequest>(_ request: Request, _ access: Access) {
     var context = WriteContext(
-      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10), isLockDelayed: { _ in false },
+      state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10),
       renewSession: { _ in true })
     context.current = { [store] in store.current }
     do throws(ServerError) {

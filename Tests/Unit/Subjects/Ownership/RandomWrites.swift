@@ -2,9 +2,10 @@ import Basics
 import Model
 import ProconsulAuthorization
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Random policies, and random changes of everything that has an owner. Few names, in several spellings, so that changes meet.
 struct RandomWrites {

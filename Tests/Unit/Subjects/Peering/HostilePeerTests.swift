@@ -1,12 +1,14 @@
 import Basics
 import Model
+import NIOEmbedded
 import ProconsulGRPC
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
+@testable import ProconsulPeering
 @testable import ProconsulStore
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 
 /// A peer is another organisation: what it sends is refused or bounded, and changes nothing local.
 @Suite struct HostilePeerTests {

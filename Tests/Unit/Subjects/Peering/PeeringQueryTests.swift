@@ -2,9 +2,9 @@ import Model
 import Testing
 
 @testable import ProconsulKernel
+@testable import ProconsulPeering
 @testable import ProconsulStore
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 
 @Suite struct PeeringQueryTests {
   @Test func aPeersRootsCountOnlyWhileTheExportAndThePeeringLast() {

@@ -1,12 +1,14 @@
 import Basics
 import Model
+import NIOCore
 import NIOEmbedded
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
+@testable import ProconsulPeering
 @testable import ProconsulStore
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 
 /// Two clusters with a stream between them, on simulated time.
 @Suite struct PeeringSimulationTests {

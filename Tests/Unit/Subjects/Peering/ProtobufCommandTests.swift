@@ -2,9 +2,10 @@ import Model
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulFederation
 @testable import ProconsulKernel
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// Commands in protobuf, as Consul logs them: what they change is found in the next snapshot.

@@ -1,11 +1,14 @@
 import Foundation
 import Model
+import NIOCore
+import NIOEmbedded
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
+@testable import ProconsulPeering
 @testable import ProconsulStore
 @testable import ProconsulSubjectTestSupport
-@testable import ProconsulSubjects
 @testable import ProconsulTestSupport
 
 /// The conversation of two datacenters of Consul 1.21, with this program at one end.

@@ -44,6 +44,6 @@ import Testing
   ])
   func namesThatAShellWouldDropAreFound(environment: [String], isPortable: Bool) {
     #expect(
-      environment.allSatisfy { $0.utf8CString.withUnsafeBufferPointer(DescriptorBudget.hasPortableName) } == isPortable)
+      environment.allSatisfy { DescriptorBudget.hasPortableName(Array($0.utf8)) } == isPortable)
   }
 }

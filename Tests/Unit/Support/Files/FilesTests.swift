@@ -1,5 +1,6 @@
 import Foundation
 import ProconsulFiles
+import ProconsulSystem
 import Testing
 
 @Suite final class FilesTests {
@@ -12,7 +13,7 @@ import Testing
   @Test func aFileMayBeAsLongAsTheLimitButNoLonger() throws {
     try Data(content).write(to: URL(filePath: path))
     #expect(try Files.read(path, limit: content.count) == content)
-    let failure = #expect(throws: Files.Failure.self) { try Files.read(self.path, limit: self.content.count - 1) }
+    let failure = #expect(throws: SystemError.self) { try Files.read(self.path, limit: self.content.count - 1) }
     #expect(failure?.isTooLarge == true)
   }
 
@@ -24,9 +25,9 @@ import Testing
   }
 
   @Test func aFailureNamesTheCallThePathAndTheReason() {
-    let missing = #expect(throws: Files.Failure.self) { try Files.read(self.path, limit: 1) }
+    let missing = #expect(throws: SystemError.self) { try Files.read(self.path, limit: 1) }
     #expect(missing?.isMissing == true && missing?.description == "open \(path): no such file or directory")
-    let directory = #expect(throws: Files.Failure.self) { try Files.read("/", limit: 1) }
+    let directory = #expect(throws: SystemError.self) { try Files.read("/", limit: 1) }
     #expect(directory?.description == "read /: is a directory")
   }
 

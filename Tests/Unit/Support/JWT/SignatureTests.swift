@@ -1,4 +1,5 @@
 import Basics
+import Crypto
 import ProconsulCodec
 import ProconsulJWT
 import ProconsulJWTTestSupport
@@ -87,13 +88,13 @@ import Testing
   }
 
   @Test func `Tokens and key sets beyond their limits are rejected before parsing`() {
-    #expect(throws: JWTError.tooLarge(what: "token", limit: SignedToken.sizeLimit)) {
-      try SignedToken(String(repeating: "a", count: SignedToken.sizeLimit + 1))
+    #expect(throws: JWTError.tooLarge(what: "token", limit: SignedToken.sizeMax)) {
+      try SignedToken(String(repeating: "a", count: SignedToken.sizeMax + 1))
     }
-    #expect(throws: JWTError.tooLarge(what: "key set", limit: KeySet.sizeLimit)) {
-      try KeySet(json: [UInt8](repeating: 0x20, count: KeySet.sizeLimit + 1))
+    #expect(throws: JWTError.tooLarge(what: "key set", limit: KeySet.sizeMax)) {
+      try KeySet(json: [UInt8](repeating: 0x20, count: KeySet.sizeMax + 1))
     }
-    let many: Dynamic = ["keys": .array(Array(repeating: ["kty": "RSA"], count: KeySet.countLimit + 1))]
+    let many: Dynamic = ["keys": .array(Array(repeating: ["kty": "RSA"], count: KeySet.countMax + 1))]
     #expect(throws: JWTError.self) { try KeySet(json: Array(many.json.utf8)) }
     let deep = String(repeating: "[", count: 100_000)
     #expect(throws: JWTError.self) { try KeySet(json: Array(deep.utf8)) }

@@ -1,5 +1,6 @@
 import Glibc
 import NIOSSL
+import ProconsulCertificates
 import Testing
 
 @testable import TransportSecurity

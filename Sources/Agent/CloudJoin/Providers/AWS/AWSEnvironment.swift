@@ -1,5 +1,5 @@
 import Model
-import ProconsulAuthentication
+import ProconsulAWS
 import ProconsulOutbound
 import Synchronization
 

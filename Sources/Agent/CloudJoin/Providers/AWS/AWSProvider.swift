@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulAWS
 import ProconsulOutbound
 
 /// `provider=aws`: running EC2 instances or ECS tasks with a tag.

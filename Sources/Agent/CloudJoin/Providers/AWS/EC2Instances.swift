@@ -1,6 +1,6 @@
 import Basics
-import ProconsulAuthentication
 import ProconsulOutbound
+import ProconsulXML
 
 /// Running EC2 instances with a tag. Needs only `ec2:DescribeInstances`.
 struct EC2Instances {
@@ -17,7 +17,7 @@ struct EC2Instances {
         ("MaxResults", "500"), ("NextToken", token),
       ])
       let body = try await api.lookup.body(of: api.request(form))
-      let page = try XMLElement(xml: body, limit: Lookup.pageSizeLimit)
+      let page = try XMLElement(xml: body, limit: Lookup.pageSizeMax)
       guard page.name == "DescribeInstancesResponse" else {
         throw DiscoveryError("\(api.url) sent no list of instances: check endpoint")
       }

@@ -1,5 +1,4 @@
 import Model
-import ProconsulAuthentication
 import ProconsulOutbound
 
 /// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the

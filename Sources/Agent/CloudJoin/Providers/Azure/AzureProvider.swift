@@ -1,6 +1,6 @@
 import Basics
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// `provider=azure`: the private addresses of network interfaces with a tag, or of those in a scale set.
 struct AzureProvider: Provider {

@@ -1,5 +1,5 @@
 import Model
-import ProconsulAuthentication
+import ProconsulOutbound
 
 /// `provider=gce`: instances of Google Compute Engine with a network tag, a label or both. Needs only the permissions to list
 /// zones and instances.

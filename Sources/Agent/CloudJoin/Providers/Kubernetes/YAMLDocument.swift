@@ -3,9 +3,9 @@ import ProconsulLibYAML
 
 /// Reads the first document of a YAML text as the values that JSON has. Scalars are strings, apart from null and booleans.
 struct YAMLDocument {
-  private static let depthLimit = 32
+  private static let depthMax = 32
   /// With aliases expanded.
-  private static let valueLimit = 100_000
+  private static let valueMax = 100_000
   private static let tooComplex = DiscoveryError("the document is too deeply nested or has too many values")
 
   private enum Event {
@@ -43,7 +43,7 @@ struct YAMLDocument {
   private mutating func value(depth: Int) throws(DiscoveryError) -> Dynamic? {
     let (event, anchor) = try nextEvent()
     let countBefore = valueCount
-    guard depth <= Self.depthLimit else { throw Self.tooComplex }
+    guard depth <= Self.depthMax else { throw Self.tooComplex }
     let value: Dynamic
     switch event {
     case .end: return nil
@@ -59,7 +59,7 @@ struct YAMLDocument {
     case .mappingStart: value = .object(try members(depth: depth + 1))
     }
     valueCount += 1
-    guard valueCount <= Self.valueLimit else { throw Self.tooComplex }
+    guard valueCount <= Self.valueMax else { throw Self.tooComplex }
     if let anchor { anchors[anchor] = (value, valueCount - countBefore) }
     return value
   }

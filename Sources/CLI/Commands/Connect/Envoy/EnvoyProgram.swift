@@ -1,7 +1,7 @@
 import ConsulClient
-import Glibc
 import Model
 import ProconsulAgent
+import ProconsulSystem
 import Subprocess
 import SystemPackage
 
@@ -14,7 +14,7 @@ struct EnvoyProgram {
   static func find(_ given: String, in environment: Environment) async throws -> EnvoyProgram {
     let folders = (environment["PATH"] ?? "").split(separator: ":")
     let candidates = given.isEmpty ? folders.map { "\($0)/envoy" } : [given]
-    guard let path = given.isEmpty ? candidates.first(where: { access($0, X_OK) == 0 }) : given else {
+    guard let path = given.isEmpty ? candidates.first(where: FileSystem.isExecutable) : given else {
       throw CommandFailure("Envoy is not in PATH: install it, or pass its path as -envoy-binary")
     }
     let output: String
@@ -74,41 +74,25 @@ struct EnvoyProgram {
   /// Replaces this process with Envoy. The configuration contains a token, so it is not passed as an argument, which other
   /// users could read. Envoy inherits an in-memory file that is unlinked before anything is written to it.
   func replaceThisProcess(_ configuration: Dynamic, options: [String]) throws -> Never {
-    let descriptor = Self.unlinkedFile(in: "/dev/shm") ?? Self.unlinkedFile(in: "/tmp") ?? -1
-    var rest = Array(configuration.json.utf8)[...]
-    while !rest.isEmpty {
-      let written = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      guard written > 0 else { throw CommandFailure("Cannot pass the configuration to Envoy: \(lastError)") }
-      rest = rest.dropFirst(written)
+    let file: OpenFile
+    do throws(SystemError) {
+      file = try Self.unnamedFile()
+      try file.write(Array(configuration.json.utf8))
+      try file.rewind()
+    } catch {
+      throw CommandFailure("Cannot pass the configuration to Envoy: \(error.message)")
     }
-    lseek(descriptor, 0, SEEK_SET)
-    // The threads of this process block signals, and NIO ignores SIGPIPE. Envoy would inherit both and could not be
-    // stopped.
-    var none = sigset_t()
-    sigemptyset(&none)
-    pthread_sigmask(SIG_SETMASK, &none, nil)
-    signal(SIGPIPE, SIG_DFL)
-    let words = Self.words(configuration: "/dev/fd/\(descriptor)", options: options)
-    var pointers = words.map { word in
-      (word.wireBytes.map { CChar(bitPattern: $0) } + [0]).withUnsafeBufferPointer(Self.copy)
+    defer { withExtendedLifetime(file) {} }
+    let words = Self.words(configuration: "/dev/fd/\(file.descriptor)", options: options)
+    do {
+      try CurrentProcess.replace(by: path, words: words.map(\.wireBytes))
+    } catch {
+      throw CommandFailure("Couldn't start \(path): \(error.message)")
     }
-    pointers.append(nil)
-    execv(path, pointers)
-    throw CommandFailure("Couldn't start \(path): \(lastError)")
   }
 
-  private static func copy(_ text: UnsafeBufferPointer<CChar>) -> UnsafeMutablePointer<CChar>? {
-    text.baseAddress.flatMap { strdup($0) }
+  private static func unnamedFile() throws(SystemError) -> OpenFile {
+    if let inMemory = try? OpenFile(unnamedAt: "/dev/shm/envoy-", isInherited: true) { return inMemory }
+    return try OpenFile(unnamedAt: "/tmp/envoy-", isInherited: true)
   }
-
-  /// An unlinked file whose descriptor is inherited across `exec`.
-  private static func unlinkedFile(in folder: String) -> Int32? {
-    var name = "\(folder)/envoy-XXXXXX".utf8CString.map { $0 }
-    let descriptor = mkstemp(&name)
-    guard descriptor >= 0 else { return nil }
-    unlink(name)
-    return descriptor
-  }
-
-  private var lastError: String { String(cString: strerror(errno)) }
 }

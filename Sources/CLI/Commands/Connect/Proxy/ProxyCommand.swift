@@ -1,8 +1,9 @@
 import ConsulClient
-import Glibc
+import Logging
 import Model
 import ProconsulAgent
 import ProconsulDataPlane
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// `consul connect proxy`: runs the built-in proxy with the configuration that the agent has for it.
@@ -67,13 +68,13 @@ enum ProxyCommand {
       }
       if !invocation[managed], !invocation[json] { invocation.console.out("==> Consul Connect proxy starting...") }
       Interrupts.ignoreHangups(LogOutput.logger("proxy"))
-      let parent = getppid()
+      let parent = CurrentProcess.parentID
       let failure = "==> Error preparing configuration"
       let connection = try await explaining(failure) { try AgentlessFlags.client(invocation) }
       let (settings, source) = try await explaining(failure) {
         try await prepare(invocation, connection.client)
       }
-      LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: threshold, json: invocation[json]))
+      LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: threshold, json: invocation[json]))
       let proxy = MeshProxy(settings, fetchKeySet: fetchKeySet, logger: source.logger)
       try await explaining("==> Error running proxy") {
         try await connection.loggingOutAfter {
@@ -115,7 +116,7 @@ enum ProxyCommand {
   }
 
   /// A second signal terminates the process without draining its connections.
-  private static func run(_ proxy: MeshProxy, _ source: SnapshotSource, whileChildOf parent: pid_t?) async throws {
+  private static func run(_ proxy: MeshProxy, _ source: SnapshotSource, whileChildOf parent: Int32?) async throws {
     do {
       try await Interrupts.cancelling {
         try await withThrowingTaskGroup(of: Void.self) { tasks in
@@ -123,7 +124,7 @@ enum ProxyCommand {
           tasks.addTask { try await source.feed(proxy) }
           tasks.addTask { await proxy.waitUntilReplaced() }
           if let parent {
-            tasks.addTask { while getppid() == parent { try await Task.sleep(for: .milliseconds(250)) } }
+            tasks.addTask { while CurrentProcess.parentID == parent { try await Task.sleep(for: .milliseconds(250)) } }
           }
           try await tasks.next()
           try Task.checkCancellation()

@@ -1,6 +1,7 @@
 import Basics
 import ConsulClient
 import Model
+import ProconsulSystem
 
 /// `consul connect redirect-traffic`: sends the traffic of a host through its proxy.
 enum RedirectTrafficCommand {
@@ -52,6 +53,7 @@ enum RedirectTrafficCommand {
         allQueries.any, namespace.any, remove.any,
       ]
     ) { invocation in
+      guard SystemInterface.isLinux else { throw CommandFailure("==> Redirecting traffic needs Linux") }
       let script: String
       do {
         script = invocation[remove] ? TrafficRules.removal : try await rules(invocation).script

@@ -1,9 +1,9 @@
 import Basics
 import ConsulClient
-import Glibc
 import Logging
 import Model
 import ProconsulSnapshotArchive
+import ProconsulSystem
 
 /// Takes one snapshot to all stores.
 struct Backup: Sendable {
@@ -35,7 +35,7 @@ struct Backup: Sendable {
     options.allowStale = schedule.isStale
     let file = SnapshotFile("\(scratchFolder)/\(id.fileName)\(Self.unverified)")
     let metadata = try await file.download(client, options)
-    defer { unlink(file.path) }
+    defer { try? FileSystem.removeFile(file.path) }
     var saved = Saved(id: id, index: metadata.index, size: metadata.size)
     var failures: [String] = []
     for store in await dueStores(at: id) {
@@ -114,7 +114,7 @@ struct Backup: Sendable {
     for name in (try? FileReader.list(scratchFolder)) ?? [] where name.hasSuffix(Self.unverified) {
       guard let id = ArchiveID(fileName: name.dropLast(Self.unverified.count)), now.time.since(id.time) > .hours(6)
       else { continue }
-      unlink("\(scratchFolder)/\(name)")
+      try? FileSystem.removeFile("\(scratchFolder)/\(name)")
     }
   }
 }

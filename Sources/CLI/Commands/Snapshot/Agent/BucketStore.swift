@@ -1,9 +1,10 @@
 import Basics
 import ConsulClient
 import Model
+import ProconsulAWS
 import ProconsulAgent
-import ProconsulAuthentication
 import ProconsulOutbound
+import ProconsulXML
 import SystemPackage
 
 /// Archives in a bucket of S3, or of a store with its API.
@@ -54,7 +55,7 @@ struct BucketStore: SnapshotStore {
     }
   }
 
-  private func upload(_ file: FileDescriptor, size: Int64, to key: String, in bucket: Connection) async throws {
+  private func upload(_ file: FileDescriptor, size: Int64, to key: String, in bucket: BucketAccess) async throws {
     var begin = StorageRequest(.post, key, ["uploads": ""])
     begin.headers = encryption
     guard let upload = try await bucket.document(begin)["UploadId"]?.text else {
@@ -119,7 +120,7 @@ struct BucketStore: SnapshotStore {
   }
 
   /// Credentials are looked up each time, since temporary ones expire between two snapshots.
-  private func connect() async throws -> Connection {
+  private func connect() async throws -> BucketAccess {
     let sources = AWSCredentialSources(variables: variables, stsEndpoint: settings.stsEndpoint, now: WallClock.now())
     let region = settings.region.isEmpty ? sources.region : settings.region
     let signer = try await sources.signer(region: region).value(on: OutboundClient.shared)
@@ -132,10 +133,10 @@ struct BucketStore: SnapshotStore {
     guard let address = WebAddress((store.isSecure ? "https://" : "http://") + place) else {
       throw CommandFailure("invalid bucket \(settings.name.goQuoted)")
     }
-    return Connection(signer: signer, address: address)
+    return BucketAccess(signer: signer, address: address)
   }
 
-  private struct Connection {
+  private struct BucketAccess {
     let signer: AWSRequestSigner
     let address: WebAddress
 

@@ -1,7 +1,8 @@
 import ConsulClient
-import Glibc
 import ProconsulFiles
+import ProconsulSystem
 import Synchronization
+import SystemPackage
 
 /// Archives in a folder of this machine.
 final class FolderStore: SnapshotStore {
@@ -18,32 +19,33 @@ final class FolderStore: SnapshotStore {
   func place(of id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
 
   func add(_ source: String, as id: ArchiveID) throws {
-    if link(source, place(of: id)) != 0 { try copy(source, to: place(of: id)) }
+    do { try FileSystem.makeHardLink(to: source, at: place(of: id)) } catch { try copy(source, to: place(of: id)) }
     // The new name has to be on disk before older archives are deleted.
-    let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw FileError(operation: "open", path: folder, code: errno) }
-    defer { close(descriptor) }
-    guard fsync(descriptor) == 0 || errno == EINVAL else {
-      throw FileError(operation: "sync", path: folder, code: errno)
+    do {
+      try FileSystem.synchronizeDirectory(folder)
+    } catch {
+      // Some network file systems cannot sync a directory.
+      guard error.code == .invalidArgument else { throw error }
     }
   }
 
   private func copy(_ source: String, to target: String) throws {
     let partial = target + ".partial"
-    defer { unlink(partial) }
-    let output = try OutputFile(partial)
-    try Files.forEachPiece(of: source) { try output.write(Array($0)) }
-    try output.finish()
+    defer { try? FileSystem.removeFile(partial) }
+    let output = try OpenFile(partial, .overwrite)
+    try Files.forEachPiece(of: source) { try output.write($0) }
+    try output.synchronize()
     _ = try SnapshotFile(partial).read { _ in }
-    guard rename(partial, target) == 0 else { throw FileError(operation: "rename", path: partial, code: errno) }
+    try FileSystem.move(partial, to: target)
   }
 
   func archives() throws -> [StoredArchive] {
     let found = try FileReader.list(folder).compactMap { name -> StoredArchive? in
-      var status = stat()
-      guard let id = ArchiveID(fileName: name), lstat(place(of: id), &status) == 0, status.st_mode & S_IFMT == S_IFREG
+      guard let id = ArchiveID(fileName: name),
+        let status = try? FileSystem.status(of: place(of: id), followsLinks: false),
+        status.kind == .regular
       else { return nil }
-      return StoredArchive(id: id, size: Int64(status.st_size))
+      return StoredArchive(id: id, size: status.size)
     }
     verified.withLock { $0.formIntersection(found) }
     return found
@@ -57,8 +59,6 @@ final class FolderStore: SnapshotStore {
   }
 
   func remove(_ id: ArchiveID) throws {
-    guard unlink(place(of: id)) == 0 || errno == ENOENT else {
-      throw FileError(operation: "remove", path: place(of: id), code: errno)
-    }
+    try FileSystem.removeFile(place(of: id))
   }
 }

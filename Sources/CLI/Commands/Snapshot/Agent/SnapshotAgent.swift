@@ -11,7 +11,7 @@ final class SnapshotAgent: Sendable {
   private static let reportInterval = Duration.seconds(10)
   /// Time for another instance to take the lock, or for an agent to come back.
   private static let pause = Duration.seconds(5)
-  private static let longestRetryDelay = Duration.seconds(60)
+  private static let retryDelayMax = Duration.seconds(60)
 
   private let backup: Backup
   private let serviceID: String
@@ -110,7 +110,7 @@ final class SnapshotAgent: Sendable {
           $0.failures += 1
         }
         failures += 1
-        delay = min(schedule.interval.duration, Self.longestRetryDelay)
+        delay = min(schedule.interval.duration, Self.retryDelayMax)
       }
     }
   }

@@ -1,9 +1,9 @@
 import Basics
 import ConsulClient
-import Glibc
 import Logging
 import Model
 import ProconsulHCL
+import ProconsulSystem
 import ProconsulTelemetry
 
 /// `consul snapshot agent`: reads files and flags, and runs a `SnapshotAgent`.
@@ -254,7 +254,7 @@ enum SnapshotAgentCommand {
     guard let level = LogLevel(log.level) else {
       throw CommandFailure("Invalid log level: \(log.level). Choose trace, debug, info, warn or error")
     }
-    LogOutput.shared.add(DescriptorSink(descriptor: STDOUT_FILENO, level: level, json: false))
+    LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: level, json: false))
     if log.usesSyslog {
       guard let sink = SyslogSink(facility: log.facility, level: level, json: false) else {
         throw CommandFailure("Invalid syslog facility: \(log.facility)")

@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 
 @testable import ProconsulChecks
+@testable import ProconsulSystem
 
 /// A probe whose results the test decides.
 private final class ScriptedProbe: Probe, CancellableRun {
@@ -247,7 +248,7 @@ private final class ScriptedProbe: Probe, CancellableRun {
 
   @Test func osServicesNeedSystemd() {
     let definition = check { $0.osService = "cron" }
-    if OSServiceProbe.isSupported {
+    if SystemInterface.hasSystemd {
       #expect(throws: Never.self) { try make(definition, .api, .disabled) }
     } else {
       #expect(throws: CheckError.osServicesUnsupported) { try make(definition, .api, .disabled) }

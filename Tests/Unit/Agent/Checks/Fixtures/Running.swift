@@ -1,6 +1,7 @@
 import Logging
 import Model
 import NIOCore
+import NIOPosix
 import NIOSSL
 import Synchronization
 import Testing

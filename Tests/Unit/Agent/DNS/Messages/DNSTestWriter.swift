@@ -12,7 +12,7 @@ final class DNSTestWriter {
     set { writer.compresses = newValue }
   }
 
-  func begin(id: UInt16, flags: DNSFlags, limit: Int = DNSMessageWriter.byteLimit) {
+  func begin(id: UInt16, flags: DNSFlags, limit: Int = DNSMessageWriter.byteMax) {
     writer.begin(id: id, flags: flags, limit: limit)
   }
 

@@ -5,12 +5,13 @@ import NIOEmbedded
 import ProconsulAuthorization
 import ProconsulChecks
 import ProconsulLocalAgent
+import Synchronization
 import Testing
 
+@testable import ProconsulCA
 @testable import ProconsulHTTPAPI
 @testable import ProconsulHTTPServer
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 /// A parsed response.
 struct Response: Equatable {
@@ -76,7 +77,7 @@ final class Client {
   private static func open(_ connections: LoopConnections, _ gate: Gate, _ loop: EmbeddedEventLoop) throws
     -> EmbeddedChannel
   {
-    let connection = Connection(connections, headLimit: gate.api.settings.limits.headSize)
+    let connection = HTTP1Connection(connections, headLimit: gate.api.settings.limits.headSize)
     let channel = EmbeddedChannel(handler: connection, loop: loop)
     try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 8500)).wait()
     return channel

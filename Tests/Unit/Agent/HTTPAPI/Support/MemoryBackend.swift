@@ -7,6 +7,7 @@ import ProconsulRoutes
 import ProconsulSubjectTestSupport
 import Synchronization
 
+@testable import ProconsulACL
 @testable import ProconsulKernel
 @testable import ProconsulServer
 @testable import ProconsulStore
@@ -32,6 +33,8 @@ final class MemoryBackend: Backend, Sendable {
   private let logins = LoginService(NoProviders())
   /// Resolves tokens for writes; nil allows all.
   let resolver = Mutex<(any AuthorizerResolver)?>(nil)
+
+  init() { store.write { $0.tables.keepKeyHistory([RetentionRule()]) } }
 
   /// Makes every call fail.
   func fail(with error: ServerError?) { contents.withLock { $0.failure = error } }
@@ -101,7 +104,6 @@ final class MemoryBackend: Backend, Sendable {
     if let failure = failure(datacenter) { return completion(.failure(failure)) }
     var context = WriteContext(
       state: store.current, datacenter: self.datacenter, sessionTTLMinimum: .seconds(10),
-      isLockDelayed: { [store] in store.isLockDelayed($0) },
       renewSession: { session in
         self.contents.withLock { $0.renewed.append(session.value.id) }
         return true

@@ -4,9 +4,11 @@ import ProconsulKernel
 import ProconsulProxySpec
 import Synchronization
 
+@testable import ProconsulACL
+@testable import ProconsulBaseSubjects
 @testable import ProconsulHTTPAPI
+@testable import ProconsulOperator
 @testable import ProconsulRoutes
-@testable import ProconsulSubjects
 
 /// An agent that only remembers what it was asked to do.
 final class TestControl: AgentControl, Sendable {

@@ -23,11 +23,11 @@ enum ReloadableOptions {
     return SettingTable.all.filter { !$0.traits.contains(.unwritable) && !older.contains($0.path) }
   }
 
-  /// Of the options that claim an effect.
+  /// Of the options that claim an effect. Subjects read theirs themselves, which `ReloadTests` tries.
   private static let changes = Result {
     let samples = try OptionSamples()
     defer { samples.remove() }
-    return try writable.filter { $0.inert == nil && !$0.traits.contains(.enterprise) }
+    return try writable.filter { $0.inert == nil && !$0.traits.contains(.enterprise) && $0.reload != .subjects }
       .flatMap { try OptionChange.all(of: $0, samples) }
   }
 

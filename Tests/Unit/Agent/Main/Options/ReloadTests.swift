@@ -2,14 +2,19 @@ import ConsulClient
 import Foundation
 import Model
 import ProconsulAgentConfiguration
+import Synchronization
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulAuthorization
+@testable import ProconsulBaseSubjects
+@testable import ProconsulControlPlane
 @testable import ProconsulDNS
 @testable import ProconsulHTTPAPI
 @testable import ProconsulKernel
 @testable import ProconsulLocalAgent
 @testable import ProconsulRPC
+@testable import ProconsulRaft
 @testable import ProconsulRoutes
 @testable import ProconsulServer
 @testable import ProconsulStore
@@ -147,7 +152,7 @@ extension RunningAgent {
     case .requestLimits: "\(agent.server?.limiter.limits as Any)"
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"
     case .snapshots: "\(agent.server?.raft.currentStatus.snapshots as Any)"
-    case .keyHistory: "\(agent.server?.store.current.tables.keyHistory.rules as Any)"
+    case .subjects: "\(agent.server?.store.current.tables.keyHistory.rules as Any)"
     case .configEntries: "\(agent.server?.leaderTasks.components[BootstrapEntries.self]?.entries.count ?? 0)"
     case .definitions: "\(agent.local.services().map(\.id)) \(agent.local.checks().map(\.checkID))"
     case .watches: "\(agent.watches.running)"

@@ -1,3 +1,4 @@
+import Model
 import ProconsulGRPC
 import ProconsulXDS
 import Testing

@@ -3,7 +3,6 @@ import Testing
 
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
-@testable import ProconsulSubjects
 
 /// What a gateway needs is asked for before anybody has answered, so that it is there soon.
 @Suite struct GatewayQuestionsTests {

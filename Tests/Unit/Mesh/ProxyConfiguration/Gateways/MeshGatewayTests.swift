@@ -1,4 +1,5 @@
 import Model
+import ProconsulSubjectTestSupport
 import Testing
 
 @testable import ProconsulProxyConfiguration

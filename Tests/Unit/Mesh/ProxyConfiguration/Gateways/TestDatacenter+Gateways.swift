@@ -3,11 +3,11 @@ import ProconsulMeshRules
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 extension TestDatacenter {
   /// What a gateway on port 8443 is told.

@@ -1,8 +1,9 @@
 import Model
 import ProconsulKernel
-import ProconsulSubjects
+import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
 

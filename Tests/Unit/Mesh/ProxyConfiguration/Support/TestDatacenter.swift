@@ -3,11 +3,13 @@ import ProconsulMeshRules
 import ProconsulSubjectTestSupport
 import Testing
 
+@testable import ProconsulBaseSubjects
+@testable import ProconsulCA
 @testable import ProconsulKernel
+@testable import ProconsulPeering
 @testable import ProconsulProxyConfiguration
 @testable import ProconsulProxySpec
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// A datacenter in memory: what is registered, what config entries say, and what its proxies are told. The trust domain is
 /// `td.consul`.

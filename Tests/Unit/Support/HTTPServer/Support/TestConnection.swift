@@ -89,7 +89,7 @@ final class TestConnection {
     let connections = LoopConnections(loop: loop, handler: handler, timeouts: timeouts, report: problems.report)
     self.loop = loop
     self.connections = connections
-    channel = EmbeddedChannel(handler: Connection(connections, headLimit: headLimit), loop: loop)
+    channel = EmbeddedChannel(handler: HTTP1Connection(connections, headLimit: headLimit), loop: loop)
     try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 80)).wait()
   }
 

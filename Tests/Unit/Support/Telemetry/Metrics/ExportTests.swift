@@ -1,5 +1,7 @@
+import CoreMetrics
 import Testing
 
+@testable import ProconsulSystem
 @testable import ProconsulTelemetry
 
 #if canImport(Glibc)
@@ -79,12 +81,12 @@ func gaugesBelowZeroAreSetAndNotLowered(value: Double, expected: String) {
   registry.counter("c").increment(by: 2)
   registry.counter("c").increment()
   registry.gauge("g").set(7)
-  for value in 0..<(MetricCell.unsentLimit * 2) { registry.sample("s").record(Double(value)) }
+  for value in 0..<(MetricCell.unsentMax * 2) { registry.sample("s").record(Double(value)) }
   let changes = Dictionary(uniqueKeysWithValues: registry.takeChanges().map { ($0.name, $0.value) })
   #expect(changes["c"] == .counter(3))
   #expect(changes["g"] == .gauge(7))
   guard case .sample(let values, let rate) = changes["s"] else { throw Missing() }
-  #expect(values.count == MetricCell.unsentLimit)
+  #expect(values.count == MetricCell.unsentMax)
   #expect(rate == 0.5)
   #expect(registry.takeChanges().isEmpty)
 }

@@ -30,7 +30,7 @@ struct TemplatePipeline {
 struct TemplateParser {
   private typealias Tokens = ArraySlice<TemplateScanner.Token>
 
-  private static let depthLimit = 64
+  private static let depthMax = 64
 
   private var pieces: ArraySlice<TemplateScanner.Piece>
   private var line = 1
@@ -66,7 +66,7 @@ struct TemplateParser {
   /// Nil if the tokens begin no block.
   private mutating func block(_ tokens: Tokens, depth: Int) throws(TemplateError) -> TemplateNode? {
     guard case .word(let word) = tokens.first, let kind = TemplateNode.Block(rawValue: word) else { return nil }
-    guard depth < Self.depthLimit else { throw error("actions nest too deeply") }
+    guard depth < Self.depthMax else { throw error("actions nest too deeply") }
     let head = try wholePipeline(tokens.dropFirst(), variablesMax: kind == .range ? 2 : 1)
     var (body, ending) = try nodes(depth: depth + 1)
     var otherwise: [TemplateNode] = []
@@ -104,7 +104,7 @@ struct TemplateParser {
   }
 
   private func pipeline(_ tokens: inout Tokens, depth: Int) throws(TemplateError) -> TemplatePipeline {
-    guard depth < Self.depthLimit else { throw error("parentheses nest too deeply") }
+    guard depth < Self.depthMax else { throw error("parentheses nest too deeply") }
     var commands: [[TemplatePipeline.Operand]] = [[]]
     while tokens.first != .sign(")"), let token = tokens.popFirst() {
       switch token {

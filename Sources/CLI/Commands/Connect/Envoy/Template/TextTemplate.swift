@@ -3,7 +3,7 @@ import Model
 /// Fills in a template in the language of Go's `text/template`, except for `define`, `template`, `break` and `continue`.
 struct TextTemplate {
   /// In bytes, for the output and for all computed strings together.
-  private static let sizeLimit = 16 << 20
+  private static let sizeMax = 16 << 20
 
   private let field: (String) throws -> Dynamic?
   /// The innermost last.
@@ -103,7 +103,7 @@ struct TextTemplate {
       }
     }
     size += value.string?.utf8.count ?? 0
-    guard size <= Self.sizeLimit else { throw TemplateError("the result is too large", line: line) }
+    guard size <= Self.sizeMax else { throw TemplateError("the result is too large", line: line) }
     return value
   }
 }

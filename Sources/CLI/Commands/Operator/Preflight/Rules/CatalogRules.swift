@@ -1,6 +1,6 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulRoutes
-import ProconsulSubjects
 
 /// Service instances, prepared queries and keys, judged by the rules for writing them.
 enum CatalogRules {

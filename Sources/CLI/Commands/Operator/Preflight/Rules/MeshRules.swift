@@ -1,9 +1,9 @@
 import Basics
 import Model
 import ProconsulAgentConfiguration
+import ProconsulBaseSubjects
 import ProconsulCertificates
 import ProconsulMeshRules
-import ProconsulSubjects
 
 /// Config entries and the CA, judged by the rules for writing them.
 enum MeshRules {

@@ -1,0 +1,33 @@
+package import ProconsulHCL
+
+/// Why rules are invalid, with the position.
+package enum RuleError: Error, Equatable, CustomStringConvertible {
+  case syntax(HCLError)
+  /// An argument is set twice.
+  case repeated(name: String, HCLPosition)
+  /// A value of the wrong type, such as a block instead of a string.
+  case wrongKind(name: String, expected: String, found: String, HCLPosition)
+  /// An invalid access level for a resource without names.
+  case scalarLevel(resource: String, found: String)
+  /// An invalid access level for a named rule; `kind` is `key_prefix`, for example.
+  case level(kind: String, name: String, found: String, HCLPosition)
+  case intentions(kind: String, name: String, found: String, HCLPosition)
+  case tooManyRules(limit: Int)
+
+  package var description: String {
+    switch self {
+    case .syntax(let error): "Failed to parse ACL rules: \(error)"
+    case .repeated(let name, let position):
+      "Failed to parse ACL rules: At \(position): \"\(name)\" is set twice: remove one"
+    case .wrongKind(let name, let expected, let found, let position):
+      "Failed to parse ACL rules: At \(position): \(name): expected \(expected), found \(found)"
+    case .scalarLevel(let resource, let found): "Invalid \(resource) policy: \"\(found)\" is none of read, write, deny"
+    case .level(let kind, let name, let found, let position):
+      "Invalid \(kind) policy at \(position), of \"\(name)\": \"\(found)\" is none of "
+        + (kind.hasPrefix("key") ? "read, list, write, deny" : "read, write, deny")
+    case .intentions(let kind, let name, let found, let position):
+      "Invalid \(kind) intentions policy at \(position), of \"\(name)\": \"\(found)\" is none of read, write, deny"
+    case .tooManyRules(let limit): "Failed to parse ACL rules: more than \(limit) rules"
+    }
+  }
+}

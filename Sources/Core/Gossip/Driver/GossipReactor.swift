@@ -1,0 +1,473 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulSystem
+import ProconsulTelemetry
+
+/// Connects one core to sockets and timers. Runs on one event loop.
+final class GossipReactor {
+  /// Maximum number of incoming streams. Many members may join at once, each with a small request.
+  static let servedStreamsMax = 1024
+  /// Maximum number of those with more than `smallRequestMax` bytes of a request in memory.
+  private static let largeStreamsMax = 128
+  private static let smallRequestMax = 8192
+  /// With more members than this, the published list may lag slightly.
+  private static let immediateMembersMax = 256
+  private static let publishPause = TimeAmount.milliseconds(20)
+
+  let loop: any EventLoop
+  let logger: Logger
+  private(set) var core: SerfCore
+  private let listener: @Sendable (GossipEvent) -> Void
+  private let publish: (SerfCore, _ membersChanged: Bool) -> Void
+  private let files: GossipFiles
+  /// Nil without a tunnel.
+  private let tunneled: OutgoingPackets?
+
+  private var datagrams: (any Channel)?
+  private var server: (any Channel)?
+  private var isVersion6 = false
+  private var asked: [StreamID: any Channel] = [:]
+  private var served: [StreamID: any Channel] = [:]
+  private var largeStreams: Set<StreamID> = []
+  private var pushPulls = PushPullQueue()
+  private var pushPullTimer: Scheduled<Void>?
+  /// When the core began the step whose effects are being carried out.
+  private var stepStart = GossipInstant(nanoseconds: 0)
+  private var lastServed: StreamID = 0
+  private var timer: (at: GossipInstant, task: Scheduled<Void>)?
+  private var publishedVersion: UInt64 = 0
+  private var isPublishing = false
+  private var random = SystemRandomNumberGenerator()
+  private var lastRequest: UInt64 = 0
+  private var joins: [UInt64: EventLoopPromise<(Int, [(NodeAddress, GossipError)])>] = [:]
+  private var queries: [UInt64: @Sendable (QueryOutcome) -> Void] = [:]
+  private var keys: [UInt64: EventLoopPromise<KeyOperationResult>] = [:]
+  private var leaving: [EventLoopPromise<Void>] = []
+  private var isStopped = false
+  private var isReading = false
+  private var refusals = LogThrottle()
+  private var metrics: GossipMetrics
+
+  init(
+    _ core: SerfCore, network: String, loop: any EventLoop, logger: Logger, files: GossipFiles,
+    tunnel: (any GossipTunnel)?,
+    publish: @escaping (SerfCore, Bool) -> Void, listener: @escaping @Sendable (GossipEvent) -> Void
+  ) {
+    self.core = core
+    metrics = GossipMetrics(network: network)
+    self.loop = loop
+    self.logger = logger
+    self.files = files
+    tunneled = tunnel.map { OutgoingPackets($0, on: loop) }
+    self.publish = publish
+    self.listener = listener
+  }
+
+  var codec: PacketCodec { core.swim.codec }
+
+  private var now: GossipInstant { GossipInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
+
+  // MARK: Lifecycle
+
+  func start(datagrams: any Channel, server: any Channel) throws(GossipError) {
+    self.datagrams = datagrams
+    self.server = server
+    if case .v6 = datagrams.localAddress { isVersion6 = true }
+    let now = now
+    try core.start(now)
+    carryOut()
+  }
+
+  func stop() -> EventLoopFuture<Void> {
+    isStopped = true
+    timer?.task.cancel()
+    pushPullTimer?.cancel()
+    tunneled?.stop()
+    for channel in asked.values { channel.close(promise: nil) }
+    for channel in served.values { channel.close(promise: nil) }
+    for promise in joins.values { promise.fail(GossipError.notRunning) }
+    for promise in keys.values { promise.fail(GossipError.notRunning) }
+    for promise in leaving { promise.succeed() }
+    for outcome in queries.values { outcome(.finished) }
+    joins = [:]
+    keys = [:]
+    queries = [:]
+    leaving = []
+    core.flushSnapshot()
+    for effect in core.drain() { carryOut(effect) }
+    let closing = [datagrams, server].compactMap { $0?.close() }
+    return EventLoopFuture.andAllComplete(closing, on: loop)
+  }
+
+  // MARK: Steps
+
+  /// Runs a step of the core and executes its effects.
+  private func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
+    guard !isStopped else { return }
+    let start = MetricClock.now
+    stepStart = now
+    body(&core, stepStart)
+    carryOut()
+    metrics.stepEnded(core, since: start)
+  }
+
+  private func carryOut() {
+    let effects = core.drain()
+    publishIfNeeded(completes: effects.contains { $0.completesRequest })
+    for effect in effects { carryOut(effect) }
+    if !isReading { datagrams?.flush() }
+    schedule()
+  }
+
+  private func publishIfNeeded(completes: Bool) {
+    let hasChanged = core.membersVersion != publishedVersion
+    guard hasChanged, !completes, core.members.count > Self.immediateMembersMax else {
+      publishedVersion = core.membersVersion
+      return publish(core, hasChanged)
+    }
+    guard !isPublishing else { return }
+    isPublishing = true
+    let bound = NIOLoopBound(self, eventLoop: loop)
+    loop.scheduleTask(in: Self.publishPause) {
+      bound.value.isPublishing = false
+      bound.value.publishIfNeeded(completes: true)
+    }
+  }
+
+  private func schedule() {
+    guard !isStopped, let deadline = core.nextDeadline else { return }
+    if let timer {
+      if timer.at <= deadline { return }
+      timer.task.cancel()
+    }
+    let bound = NIOLoopBound(self, eventLoop: loop)
+    let task = loop.scheduleTask(deadline: .uptimeNanoseconds(UInt64(clamping: deadline.nanoseconds))) {
+      bound.value.timer = nil
+      bound.value.step { core, now in core.tick(now) }
+    }
+    timer = (deadline, task)
+  }
+
+  private func carryOut(_ effect: GossipEffect) {
+    switch effect {
+    case .network(let effect): carryOut(effect)
+    case .deliver(let event):
+      metrics.count(event)
+      listener(event)
+    case .joinFinished(let request, let joined, let failures):
+      joins.removeValue(forKey: request)?.succeed((joined, failures))
+    case .query(let request, let outcome):
+      queries[request]?(outcome)
+      if outcome == .finished { queries[request] = nil }
+    case .keysFinished(let request, let result): keys.removeValue(forKey: request)?.succeed(result)
+    case .persistKeys(let token, let texts): keep(token, texts)
+    case .appendSnapshot(let bytes): files.appendSnapshot(bytes)
+    case .replaceSnapshot(let bytes): files.replaceSnapshot(bytes)
+    case .leaveFinished:
+      for promise in leaving { promise.succeed() }
+      leaving = []
+    case .log(let level, let text): log(level, text)
+    }
+  }
+
+  private func keep(_ token: UInt64, _ texts: [String]) {
+    let bound = NIOLoopBound(self, eventLoop: loop)
+    files.persistKeys(texts) { [loop] problem in
+      loop.execute { bound.value.step { core, now in core.keysPersisted(token, problem: problem, now) } }
+    }
+  }
+
+  private func log(_ level: GossipLogLevel, _ text: String) {
+    switch level {
+    case .debug: logger.debug("\(text)")
+    case .info: logger.info("\(text)")
+    case .warning: logger.warning("\(text)")
+    case .error: logger.error("\(text)")
+    }
+  }
+
+  /// Logs a rejected message, throttled: peers may send any number of them.
+  private func note(_ text: String, _ metadata: Logger.Metadata) {
+    guard let suppressed = refusals.admit(now: UInt64(clamping: now.nanoseconds)) else { return }
+    logger.warning(
+      "\(text)", metadata: suppressed > 0 ? metadata.merging(["others": "\(suppressed)"]) { $1 } : metadata)
+  }
+
+  // MARK: Datagrams
+
+  func received(_ packet: [UInt8], from sender: NodeAddress) {
+    isReading = true
+    metrics.packetBytesReceived.increment(by: packet.count)
+    do throws(GossipError) {
+      let content = try codec.open(packet)
+      step { core, now in core.received(content, from: sender, now) }
+    } catch {
+      note("gossip packet dropped", ["error": "\(error)", "from": "\(sender)"])
+    }
+  }
+
+  /// The packets of one read are answered together.
+  func readingEnded() {
+    isReading = false
+    datagrams?.flush()
+  }
+
+  private func carryOut(_ effect: NetworkEffect) {
+    switch effect {
+    case .send(let message, let recipient, let checksum): send(message, to: recipient, checksum: checksum)
+    case .open(let stream, let recipient, let message, let timeout): open(stream, to: recipient, message, timeout)
+    case .answer(let streams, let message): answer(streams, message)
+    case .close(let stream):
+      asked.removeValue(forKey: stream)?.close(promise: nil)
+      served.removeValue(forKey: stream)?.close(promise: nil)
+    }
+  }
+
+  private func send(_ message: [UInt8], to recipient: GossipRecipient, checksum: Bool) {
+    guard let packet = try? codec.seal(message, checksum: checksum, using: &random) else { return }
+    metrics.packetBytesSent.increment(by: packet.count)
+    if let tunneled, tunneled.tunnel.isNeeded(for: recipient.name) {
+      return tunneled.send(packet, to: recipient.name) { [self] in note("gossip packet not sent", ["error": "\($0)"]) }
+    }
+    guard let datagrams, let remote = recipient.address.socketAddress(asVersion6: isVersion6) else { return }
+    // No promise is needed: packets may get lost anyway.
+    datagrams.write(
+      AddressedEnvelope(remoteAddress: remote, data: datagrams.allocator.buffer(bytes: packet)), promise: nil)
+  }
+
+  // MARK: Outgoing streams
+
+  private func open(_ stream: StreamID, to recipient: GossipRecipient, _ message: StreamMessage, _ timeout: GoDuration)
+  {
+    let timeout = TimeAmount.nanoseconds(max(1_000_000, timeout.nanoseconds))
+    guard let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random) else {
+      return failed(stream, .invalidAddress)
+    }
+    // A stream carries a ping when packets have gone unanswered.
+    if case .ping = message { tunneled?.renew(recipient.name) }
+    let bound = NIOLoopBound(self, eventLoop: loop)
+    connect(to: recipient, timeout: timeout).assumeIsolated().whenComplete { [self] result in
+      do {
+        let channel = try result.get()
+        try channel.pipeline.syncOperations.addHandler(
+          GossipStreamHandler(on: loop) { GossipStream(bound.value, stream, .asking, on: channel, timeout: timeout) })
+        asked[stream] = channel
+        count(message, size: bytes.count, sentOn: channel)
+        channel.writeAndFlush(channel.allocator.buffer(bytes: bytes), promise: nil)
+      } catch {
+        failed(stream, error as? GossipError ?? .connection("\(error)"))
+      }
+    }
+  }
+
+  private func connect(to recipient: GossipRecipient, timeout: TimeAmount) -> EventLoopFuture<any Channel> {
+    if let tunnel = tunneled?.tunnel, tunnel.isNeeded(for: recipient.name) {
+      return tunnel.connect(to: recipient.name, carrying: .stream, on: loop)
+    }
+    guard let remote = recipient.address.socketAddress() else {
+      return loop.makeFailedFuture(GossipError.invalidAddress)
+    }
+    return ClientBootstrap(group: loop).connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing {
+      throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
+    }
+  }
+
+  private func count(_ message: StreamMessage, size: Int, sentOn channel: any Channel) {
+    metrics.streamsOpened.increment()
+    metrics.streamBytesSent.increment(by: size)
+    guard case .pushPull = message else { return }
+    channel.closeFuture.whenComplete { [sample = metrics.pushPull, start = MetricClock.now] _ in
+      sample.record(since: start)
+    }
+  }
+
+  private static func text(_ error: any Error) -> String {
+    switch error {
+    case let error as IOError: "connect: \(errnoText(error.errnoCode))"
+    case ChannelError.connectTimeout: "i/o timeout"
+    default: "\(error)"
+    }
+  }
+
+  func answered(_ stream: StreamID, _ message: StreamMessage) {
+    step { core, now in core.answered(stream, message, now) }
+  }
+
+  func failed(_ stream: StreamID, _ error: GossipError) {
+    step { core, now in core.streamFailed(stream, error, now) }
+  }
+
+  func closed(_ stream: StreamID, _ role: GossipStream.Role) {
+    switch role {
+    case .asking: asked[stream] = nil
+    case .serving:
+      served[stream] = nil
+      largeStreams.remove(stream)
+    }
+  }
+
+  // MARK: Incoming streams
+
+  /// Accepts a connection, or closes it if there are too many.
+  func serve(_ channel: any Channel) -> GossipStream? {
+    guard served.count < Self.servedStreamsMax, !isStopped else {
+      note("too many gossip streams", ["limit": "\(Self.servedStreamsMax)"])
+      channel.close(promise: nil)
+      return nil
+    }
+    metrics.streamsAccepted.increment()
+    lastServed &+= 1
+    served[lastServed] = channel
+    return GossipStream(
+      self, lastServed, .serving, on: channel, timeout: .nanoseconds(core.settings.streamTimeout.nanoseconds * 2))
+  }
+
+  /// Whether an incoming stream may hold so many bytes of its request.
+  func admits(_ byteCount: Int, on stream: StreamID) -> Bool {
+    if byteCount <= Self.smallRequestMax || largeStreams.contains(stream) { return true }
+    guard largeStreams.count < Self.largeStreamsMax else {
+      note("too many gossip streams with large requests", ["limit": "\(Self.largeStreamsMax)"])
+      return false
+    }
+    largeStreams.insert(stream)
+    return true
+  }
+
+  func requested(_ stream: StreamID, _ message: StreamMessage, from sender: NodeAddress?) {
+    guard let sender else { return }
+    guard case .pushPull(let state) = message else {
+      return step { core, now in core.requested(stream, message, from: sender, now) }
+    }
+    switch pushPulls.add(PushPullRequest(stream: stream, state: state, sender: sender), now) {
+    case .answerNow: answerPushPulls()
+    case .answer(let time):
+      let deadline = NIODeadline.uptimeNanoseconds(UInt64(clamping: time.nanoseconds))
+      pushPullTimer = loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in answerPushPulls() }
+    case .wait: break
+    }
+  }
+
+  private func answerPushPulls() {
+    pushPullTimer.take()?.cancel()
+    let requests = pushPulls.take()
+    step { core, now in core.requested(requests, now) }
+  }
+
+  /// Reports an invalid message to the peer.
+  func refuse(_ stream: StreamID, _ error: GossipError) {
+    note("gossip stream rejected", ["error": "\(error)"])
+    answer([stream], .error("\(error)"))
+  }
+
+  private func answer(_ streams: [StreamID], _ message: StreamMessage) {
+    let channels = streams.compactMap { served[$0] }
+    guard !channels.isEmpty, let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random) else {
+      return
+    }
+    if case .pushPull = message { pushPulls.encoded(from: stepStart, to: now) }
+    metrics.streamBytesSent.increment(by: bytes.count * channels.count)
+    let buffer = ByteBuffer(bytes: bytes)
+    for channel in channels { channel.writeAndFlush(buffer).whenComplete { _ in channel.close(promise: nil) } }
+  }
+
+  // MARK: Requests
+
+  private func nextRequest() -> UInt64 {
+    lastRequest &+= 1
+    return lastRequest
+  }
+
+  func join(
+    _ nodes: [GossipRecipient], ignoresOldEvents: Bool
+  ) -> EventLoopFuture<(Int, [(NodeAddress, GossipError)])> {
+    guard !isStopped else { return loop.makeFailedFuture(GossipError.notRunning) }
+    let promise = loop.makePromise(of: (Int, [(NodeAddress, GossipError)]).self)
+    let request = nextRequest()
+    joins[request] = promise
+    step { core, now in core.join(request, nodes, ignoresOldEvents: ignoresOldEvents, now) }
+    return promise.futureResult
+  }
+
+  func leave() -> EventLoopFuture<Void> {
+    if isStopped { return loop.makeSucceededVoidFuture() }
+    if case .left = core.life { return loop.makeSucceededVoidFuture() }
+    let promise = loop.makePromise(of: Void.self)
+    leaving.append(promise)
+    step { core, now in core.leave(now) }
+    return promise.futureResult
+  }
+
+  func forceLeave(_ name: String, prune: Bool) {
+    step { core, now in core.forceLeave(name, prune: prune, now) }
+  }
+
+  func setTags(_ tags: [String: String]) {
+    attempt("tags") { (core, now) throws(GossipError) in try core.setTags(tags, now) }
+  }
+
+  func fire(_ name: String, _ payload: [UInt8], coalesces: Bool) {
+    attempt("event") { (core, now) throws(GossipError) in
+      try core.fire(name, payload, coalesces: coalesces, now)
+    }
+  }
+
+  func query(
+    _ name: String, _ payload: [UInt8], _ options: QueryOptions, _ outcome: @escaping @Sendable (QueryOutcome) -> Void
+  ) throws(GossipError) {
+    if isStopped { throw .notRunning }
+    let request = nextRequest()
+    queries[request] = outcome
+    do throws(GossipError) {
+      try core.query(request, name, payload, options, now)
+    } catch {
+      queries[request] = nil
+      throw error
+    }
+    carryOut()
+  }
+
+  func respond(_ key: QueryKey, _ payload: [UInt8]) throws(GossipError) {
+    if isStopped { throw .notRunning }
+    try core.respond(key, payload, now)
+    carryOut()
+  }
+
+  func keys(_ operation: KeyOperation, relayFactor: UInt8) throws(GossipError) -> EventLoopFuture<KeyOperationResult> {
+    if isStopped { throw .notRunning }
+    let request = nextRequest()
+    let promise = loop.makePromise(of: KeyOperationResult.self)
+    keys[request] = promise
+    do throws(GossipError) {
+      try core.keys(request, operation, relayFactor: relayFactor, now)
+    } catch {
+      keys.removeValue(forKey: request)?.fail(error)
+    }
+    carryOut()
+    return promise.futureResult
+  }
+
+  private func attempt(
+    _ what: String, _ body: (inout SerfCore, GossipInstant) throws(GossipError) -> Void
+  ) {
+    guard !isStopped else { return }
+    do throws(GossipError) {
+      try body(&core, now)
+    } catch {
+      logger.error("gossip \(what) failed", metadata: ["error": "\(error)"])
+    }
+    carryOut()
+  }
+}
+
+extension GossipEffect {
+  /// Whether it completes a request whose caller may then read the members.
+  fileprivate var completesRequest: Bool {
+    switch self {
+    case .joinFinished, .leaveFinished: true
+    default: false
+    }
+  }
+}

@@ -1,0 +1,119 @@
+import Model
+package import ProconsulAuthorization
+
+/// The permissions of a request's token, resolved on demand.
+package struct RequestAuthorization: Sendable {
+  package let token: String
+  package let resolver: any AuthorizerResolver
+  /// Whether listing keys requires the `list` permission (`acl.enable_key_list_policy`).
+  package let listsKeysByPolicy: Bool
+
+  package init(_ token: String, _ resolver: any AuthorizerResolver, listsKeysByPolicy: Bool = false) {
+    self.token = token
+    self.resolver = resolver
+    self.listsKeysByPolicy = listsKeysByPolicy
+  }
+
+  /// - Throws: `ServerError.tokenNotFound` or `.notBootstrapped`.
+  package func authorizer() throws(ServerError) -> any Authorizer {
+    do throws(AccessControlError) {
+      return try resolver.authorizer(for: token)
+    } catch {
+      if error == .unavailable { throw .noLeader }
+      throw error == .notBootstrapped ? .notBootstrapped : .tokenNotFound
+    }
+  }
+
+  /// The token's current permissions.
+  /// - Throws: the same as `authorizer`.
+  package func reader() throws(ServerError) -> Reader { Reader(try authorizer(), self) }
+
+  package func require(_ permission: Permission) throws(ServerError) { try reader().require(permission) }
+
+  /// Nanoseconds until the token expires; nil if it never does.
+  package func lifetime() -> Int64? { resolver.lifetime(of: token) }
+}
+
+/// Detects changes to the permissions of a subscriber's token, which end its stream.
+package final class StreamAuthorization: Sendable {
+  package let token: String
+  private let seen: RulesIdentity?
+  private let resolver: any AuthorizerResolver
+
+  /// - Parameter authorizer: the token's permissions when the stream started.
+  package init(_ token: String, _ authorizer: any Authorizer, _ resolver: any AuthorizerResolver) {
+    self.token = token
+    seen = authorizer.identity
+    self.resolver = resolver
+  }
+
+  /// Whether the token's permissions have changed or it is no longer valid.
+  package func hasChanged() -> Bool {
+    guard let seen else { return false }
+    guard let now = try? resolver.authorizer(for: token) else { return true }
+    return now.identity != seen
+  }
+
+  /// Nanoseconds until the token expires; nil if it never does.
+  package func lifetime() -> Int64? { resolver.lifetime(of: token) }
+}
+
+/// The caller of a read, with its permissions at one point in time.
+package struct Reader: Sendable {
+  private let authorizer: any Authorizer
+  private let access: RequestAuthorization
+
+  fileprivate init(_ authorizer: any Authorizer, _ access: RequestAuthorization) {
+    self.authorizer = authorizer
+    self.access = access
+    isUnlimited = authorizer.isUnlimited
+  }
+
+  /// Whether the reader may see everything, so that filtering can be skipped.
+  package let isUnlimited: Bool
+  /// Whether the request uses the anonymous token. Anonymous callers are not told that results were filtered.
+  package var isAnonymous: Bool { ACLToken.isAnonymous(secret: access.token) }
+  package var token: String { access.token }
+  package var accessorID: String { authorizer.accessorID }
+  package var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
+  /// Equal for readers with the same permissions; nil if that cannot be determined.
+  package var identity: RulesIdentity? { authorizer.identity }
+
+  package func allows(_ permission: Permission) -> Bool { isUnlimited || authorizer.allows(permission) }
+
+  /// The same for nodes and services that may be imported from a peer. Imported ones are visible all or none,
+  /// regardless of their names (Consul documentation, "Establish cluster peering connections").
+  ///
+  /// - Parameter peer: "" for the local cluster.
+  package func allows(_ permission: Permission, at peer: String) -> Bool {
+    peer.isEmpty ? allows(permission) : authorizer.allows(permission, at: peer)
+  }
+
+  /// True if all keys with this prefix are readable, false if none is, nil if it depends on the key.
+  package func allowsReadingKeys(under prefix: String) -> Bool? { authorizer.allowsReadingKeys(under: prefix) }
+
+  /// - Throws: `ServerError.denied`.
+  package func require(_ permission: Permission) throws(ServerError) {
+    if let refusal = refusal(of: permission) { throw .denied(refusal) }
+  }
+
+  /// Why the permission is denied; nil if it is granted.
+  package func refusal(of permission: Permission) -> AccessRefusal? {
+    allows(permission)
+      ? nil : AccessRefusal(permission, accessor: authorizer.accessorID, isAnonymous: isAnonymous)
+  }
+
+  /// The reader for another token named in the request; nil if that token does not exist.
+  package func with(token: String) -> Reader? {
+    let other = RequestAuthorization(token, access.resolver, listsKeysByPolicy: listsKeysByPolicy)
+    return try? other.reader()
+  }
+}
+
+extension Authorizer {
+  /// Rules name local services and nodes. Imported ones are for tokens that are part of the mesh, or may read everything.
+  package func allows(_ permission: Permission, at peer: String) -> Bool {
+    if peer.isEmpty { return allows(permission) }
+    return allows(.serviceWriteAny) || (allows(.serviceReadAll) && allows(.nodeReadAll))
+  }
+}

@@ -1,0 +1,66 @@
+import Model
+package import ProconsulAuthorization
+
+/// The permission needed for one record that a command creates, changes or deletes: write access under the record's
+/// current or new name.
+package struct RequiredPermission: Sendable, Equatable {
+  package var permission: Permission
+  /// A permission on the record's parent that is also sufficient.
+  package var alternative: Permission?
+  /// Whether the record exists and the request does not name it. A denial then must not reveal its name.
+  package var isHidden = false
+
+  package init(_ permission: Permission, or alternative: Permission? = nil, isHidden: Bool = false) {
+    self.permission = permission
+    self.alternative = alternative
+    self.isHidden = isHidden
+  }
+}
+
+extension WriteRequest {
+  /// Prepares the write and checks the token's permission for every record that it affects. All writes start here,
+  /// whichever interface received them.
+  ///
+  /// - Throws: what `prepare` throws; `ServerError.denied` or `.permissionDenied` if a permission is missing.
+  package func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
+    let write = try prepare(context)
+    return Self.authorizesItself ? write : try write.authorized(context)
+  }
+}
+
+extension PreparedWrite {
+  fileprivate func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
+    switch self {
+    case .immediate: return self
+    case .command(let command, _):
+      try context.requirePermissions(of: command)
+      return self
+    case .asynchronous(let begin):
+      return .asynchronous { completion in
+        begin { result in
+          completion(
+            result.flatMap { write in
+              var context = context
+              context.state = context.current()
+              return Result { () throws(ServerError) in try write.authorized(context) }
+            })
+        }
+      }
+    }
+  }
+}
+
+extension WriteContext {
+  fileprivate func requirePermissions(of command: Command) throws(ServerError) {
+    guard let reader = try reader(), !reader.isUnlimited else { return }
+    for required in command.body.requiredPermissions(in: state) { try reader.require(required) }
+  }
+}
+
+extension Reader {
+  fileprivate func require(_ required: RequiredPermission) throws(ServerError) {
+    guard let refusal = refusal(of: required.permission) else { return }
+    if let alternative = required.alternative, allows(alternative) { return }
+    throw required.isHidden ? .permissionDenied("") : .denied(refusal)
+  }
+}

@@ -1,0 +1,126 @@
+package import Model
+package import NIOCore
+package import ProconsulAuthorization
+package import ProconsulStore
+package import ProconsulTelemetry
+
+/// A read of the replicated state, with the name and fields of Consul's RPC method.
+///
+/// A server executes it with `evaluate`. Over RPC, the query is sent as `request` and its result returned as `Response`
+/// (see `Calls/`).
+package protocol ReadQuery: Sendable {
+  associatedtype Reply: Sendable
+  associatedtype Request: RPCReadRequest
+  associatedtype Response: FieldValue
+  /// The RPC method, such as `KVS.Get`.
+  static var method: String { get }
+  /// The metric for the duration of non-blocking reads; nil if there is none.
+  static var duration: MetricSample? { get }
+  /// The result in one version of the state. Pure; runs on the thread that received the request.
+  func evaluate(_ state: StateSnapshot) -> QueryResult<Reply>
+  /// Whether `evaluate` only preselects, because the cost of the remaining work depends on the caller's input.
+  var needsRefining: Bool { get }
+  /// The remaining work. Runs off the event loops, after ACL filtering.
+  func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply
+  /// Whether anyone may run the query, even with an unknown token.
+  var isOpen: Bool { get }
+  /// The permission that the whole query requires; nil if results are only filtered, or not restricted at all.
+  func permission(_ reader: Reader) -> Permission?
+  /// Removes from a result what the reader may not see (`Authorization/ReadAuthorization.swift`).
+  ///
+  /// - Returns: whether anything was removed.
+  /// - Throws: `ServerError.permissionDenied` if the reader may not see the result at all.
+  func limit(_ reply: inout Reply, to reader: Reader) throws(ServerError) -> Bool
+  /// Evaluates the query and applies `limit`. Queries override it if they need the reader during evaluation.
+  func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<Reply>
+  /// Whether the response includes query metadata. One for a request that was rejected as malformed does not.
+  func includesMetadata(_ reply: Reply) -> Bool
+  /// Adds what only servers know, before the query is executed.
+  func with(_ server: ServerContext) -> Self
+  /// An index that the caller says this cluster has reached, if the query has to know whether that is true.
+  var claimedIndex: UInt64? { get }
+  /// Why a server with these settings does not answer the query; nil if it does.
+  func refusal(by server: ServerContext) -> ServerError?
+  /// Updates the query's counters, once per read.
+  func count(_ answer: Reply)
+
+  /// Whether this is a `GRPCQuery`, which is cheaper to ask than a cast.
+  static var usesGRPC: Bool { get }
+  /// The RPC request, without the `QueryOptions`.
+  var request: Request { get }
+  init(request: Request) throws(ServerError)
+  /// The RPC response, without query metadata.
+  static func response(_ reply: Reply) throws(ServerError) -> Response
+  static func reply(_ response: Response) -> Reply
+  /// Whether the result is expensive to encode.
+  static func isLong(_ reply: Reply) -> Bool
+  /// The result that servers report with this error message; nil for real errors.
+  static func reply(error: String) -> Reply?
+  /// The query metadata of a response that has any.
+  static func meta(of response: Response) -> RPCQueryMeta?
+  static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
+  /// Whether the query is rejected if the service mesh is disabled (`connect.enabled`).
+  static var needsMesh: Bool { get }
+  /// Whether the query is rejected if local tokens are disabled.
+  static var needsLocalTokens: Bool { get }
+  /// Whether secondary datacenters store the result, so that none of its fields may be lost.
+  static var isReplicated: Bool { get }
+  /// In a secondary datacenter, the query to send to the primary instead; nil if it is executed locally.
+  func forPrimary(_ here: ForwardingContext) -> Self?
+  /// Applies a filter expression, if the response is a collection.
+  static func filter(_ response: inout Response, by expression: String) throws(FilterError)
+
+  /// Under which an agent keeps the last result of this query; nil if it keeps none (`Reuse/CacheableElement.swift`).
+  var heldReplyKey: RecentResults.Key? { get }
+  /// Under which a server keeps the encoding of a result; nil if it keeps none.
+  static func key(of reply: Reply) -> RecentResults.Key?
+  /// A received result, made of the rows that the agent already holds wherever those are equal.
+  static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply
+}
+
+extension ReadQuery {
+  package static var duration: MetricSample? { nil }
+  package var isOpen: Bool { false }
+  package var needsRefining: Bool { false }
+  package func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply { reply }
+  package func with(_ server: ServerContext) -> Self { self }
+  package var claimedIndex: UInt64? { nil }
+  package func refusal(by server: ServerContext) -> ServerError? { nil }
+  package static var usesGRPC: Bool { false }
+  package func includesMetadata(_ reply: Reply) -> Bool { true }
+  package static func isLong(_ reply: Reply) -> Bool { false }
+  package static var needsMesh: Bool { false }
+  package static var needsLocalTokens: Bool { false }
+  package static var isReplicated: Bool { false }
+  package func forPrimary(_ here: ForwardingContext) -> Self? { nil }
+  package func count(_ answer: Reply) {}
+  package static func reply(error: String) -> Reply? { nil }
+  package static func meta(of response: Response) -> RPCQueryMeta? { nil }
+  package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
+  package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
+  package var heldReplyKey: RecentResults.Key? { nil }
+  package static func key(of reply: Reply) -> RecentResults.Key? { nil }
+  package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }
+}
+
+extension ReadQuery where Response: RPCReply {
+  package static func meta(of response: Response) -> RPCQueryMeta? { response.meta }
+  package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) { response.meta = meta }
+  package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {
+    try response.filter(expression)
+  }
+}
+
+/// The server settings that some queries need besides the state.
+package struct ServerContext: Sendable {
+  package var datacenter: String
+  /// The settings, services and leader tasks of the subjects.
+  package var components: Components
+  /// Whether the leader's log is known not to have reached an index, which therefore comes from another cluster.
+  package var isBeyondLog: @Sendable (_ index: UInt64) -> Bool = { _ in false }
+
+  package init(datacenter: String, components: Components = Components()) {
+    self.components = components
+    self.datacenter = datacenter
+  }
+}

@@ -1,0 +1,124 @@
+import Model
+package import ProconsulStore
+
+/// Decodes a state from a snapshot stream, which may arrive in pieces of any size.
+package struct SnapshotDecoder: ~Copyable {
+  private let format: SnapshotFormat
+  private var transaction = StateTransaction(StateSnapshot(), recordsChanges: false)
+  private var header: SnapshotHeader?
+  /// Received bytes that are not decoded yet.
+  private var buffer: [UInt8] = []
+  /// The position of `buffer` in the stream.
+  private var offset = 0
+  /// Decoding is retried when the buffer has this size, so that a long record is not decoded again with every piece.
+  private var wantedCount = 1
+  private var unknownField: UnknownField?
+
+  package init(_ format: SnapshotFormat) { self.format = format }
+
+  /// Consumes the next piece of the stream.
+  package mutating func consume(_ bytes: UnsafeRawBufferPointer) throws(SnapshotError) {
+    buffer.append(contentsOf: bytes)
+    if buffer.count >= wantedCount { try decode(isEnd: false) }
+  }
+
+  /// Ends the stream.
+  package consuming func finish() throws(SnapshotError) -> RestoredState {
+    try decode(isEnd: true)
+    guard let header else { throw .truncated(offset: offset) }
+    for section in format.sections { try section.finish?(&transaction) }
+    let tables = transaction.tables
+    let lastIndex = max(header.lastIndex, tables.index(of: IndexName.restore))
+    return RestoredState(tables: tables, lastIndex: lastIndex, unknownField: unknownField)
+  }
+
+  /// Number of bytes that `lastIndex(in:)` needs at most.
+  package static let headerBytesMax = 64
+
+  /// Reads the highest index of any table from the start of a stream; nil if it is invalid.
+  package static func lastIndex(in beginning: [UInt8]) -> UInt64? {
+    beginning.withUnsafeBytes { bytes in
+      var reader = MessagePackReader(bytes)
+      return try? SnapshotHeader(from: &reader).lastIndex
+    }
+  }
+
+  private mutating func decode(isEnd: Bool) throws(SnapshotError) {
+    let pending = buffer
+    buffer = []
+    let result: Result<Int, SnapshotError> = pending.withUnsafeBytes { bytes in
+      do throws(SnapshotError) {
+        var place = 0
+        while place < bytes.count {
+          let rest = UnsafeRawBufferPointer(rebasing: bytes[place...])
+          guard let count = try decodeNext(rest, at: offset + place, isEnd: isEnd) else { break }
+          place += count
+        }
+        return .success(place)
+      } catch {
+        return .failure(error)
+      }
+    }
+    let done = try result.get()
+    buffer = Array(pending[done...])
+    offset += done
+    wantedCount = max(1, buffer.count * 2)
+  }
+
+  /// Decodes the header or one record. Returns its size, or nil if it is incomplete and more may follow.
+  private mutating func decodeNext(
+    _ bytes: UnsafeRawBufferPointer, at start: Int, isEnd: Bool
+  ) throws(SnapshotError) -> Int? {
+    do {
+      return header == nil ? try decodeHeader(bytes) : try decodeRecord(bytes)
+    } catch let error as MessagePackError {
+      switch error {
+      case .incomplete, .impossibleCount:
+        if isEnd { throw .truncated(offset: start) }
+        return nil
+      default: throw .malformed(offset: start, error)
+      }
+    } catch {
+      throw error as? SnapshotError ?? .inconsistent("\(error)")
+    }
+  }
+
+  private mutating func decodeHeader(_ bytes: UnsafeRawBufferPointer) throws(MessagePackError) -> Int {
+    var reader = MessagePackReader(bytes)
+    let read = try SnapshotHeader(from: &reader)
+    header = read
+    transaction.index = read.lastIndex
+    return reader.offset
+  }
+
+  private mutating func decodeRecord(_ bytes: UnsafeRawBufferPointer) throws -> Int {
+    let type = bytes[0]
+    if type >= SnapshotRecord.firstEnterprise { throw SnapshotError.enterpriseRecord(type: type) }
+    let value = UnsafeRawBufferPointer(rebasing: bytes.dropFirst())
+    var reader = MessagePackReader(value)
+    if try format[type]?.read(&reader, &transaction) != true {
+      reader = MessagePackReader(value)
+      try reader.skip()
+      transaction.tables.unread[type, default: []].append(Array(value[..<reader.offset]))
+    }
+    unknownField = unknownField ?? reader.unknownField
+    return reader.offset + 1
+  }
+}
+
+extension RestoredState {
+  /// Decodes a whole snapshot stream.
+  ///
+  /// - Parameter read: fills the start of a buffer with the next bytes and returns their number; 0 at the end.
+  package init(_ format: SnapshotFormat, reading read: (UnsafeMutableRawBufferPointer) throws -> Int) throws {
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
+    defer { buffer.deallocate() }
+    var decoder = SnapshotDecoder(format)
+    while true {
+      let count = min(try read(buffer), buffer.count)
+      if count <= 0 { break }
+      try decoder.consume(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+    }
+    self = try decoder.finish()
+  }
+}

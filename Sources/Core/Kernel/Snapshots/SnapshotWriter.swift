@@ -1,0 +1,87 @@
+package import Model
+package import ProconsulStore
+
+extension StateSnapshot {
+  /// Writes this version as a snapshot stream (wire/snapshot.md).
+  ///
+  /// - Parameter sink: receives the stream in pieces of about 64 KiB, in order. Its errors end the writing.
+  package func write(_ format: SnapshotFormat, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
+    try withoutActuallyEscaping(sink) { sink in
+      var writer = SnapshotWriter(sink: sink)
+      try writer.write(tables, format)
+    }
+  }
+
+  /// Writes only the records of one section.
+  package func write(_ section: SnapshotSection, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
+    try withoutActuallyEscaping(sink) { sink in
+      var writer = SnapshotWriter(sink: sink)
+      try writer.write(tables, section)
+    }
+  }
+}
+
+/// Encodes tables as records.
+package struct SnapshotWriter {
+  private static let pieceCount = 64 << 10
+
+  private let sink: (UnsafeRawBufferPointer) throws -> Void
+  private var writer = MessagePackWriter()
+  /// The type of the section being written.
+  private var type: UInt8 = 0
+
+  fileprivate init(sink: @escaping (UnsafeRawBufferPointer) throws -> Void) { self.sink = sink }
+
+  /// Adds a record to the current section.
+  package mutating func add(encoding encode: (inout MessagePackWriter) -> Void) throws {
+    writer.raw([type])
+    encode(&writer)
+    if writer.bytes.count >= Self.pieceCount { try flush() }
+  }
+
+  package mutating func add(_ value: some FieldValue) throws { try add { value.encode(&$0) } }
+
+  package mutating func add<Value>(rows: some Sequence<Row<Value>>) throws {
+    for row in rows { try add { row.encode(&$0) } }
+  }
+
+  fileprivate mutating func write(_ tables: Tables, _ format: SnapshotFormat) throws {
+    let lastIndex = format.sections.flatMap(\.indexes).map { tables.index(of: $0) }.max()
+    SnapshotHeader(lastIndex: lastIndex ?? 0).encode(&writer)
+    for section in format.sections {
+      type = section.type
+      try section.write(tables, &self)
+      try addUnread(tables)
+    }
+    for unknown in tables.unread.keys.sorted() where format[unknown] == nil && unknown != SnapshotRecord.chunking {
+      type = unknown
+      try addUnread(tables)
+    }
+    try addChunking(tables)
+    try flush()
+  }
+
+  fileprivate mutating func write(_ tables: Tables, _ section: SnapshotSection) throws {
+    type = section.type
+    try section.write(tables, &self)
+    try flush()
+  }
+
+  private mutating func addUnread(_ tables: Tables) throws {
+    for bytes in tables.unread[type] ?? [] { try add { $0.raw(bytes) } }
+  }
+
+  /// Consul expects this record last, even if no chunked command is incomplete.
+  private mutating func addChunking(_ tables: Tables) throws {
+    type = SnapshotRecord.chunking
+    if tables.unread[type] != nil { return try addUnread(tables) }
+    try add { $0.raw(PartialCommandRecord.write([:])) }
+  }
+
+  private mutating func flush() throws {
+    let bytes = writer.bytes
+    writer = MessagePackWriter()
+    writer.reserve(Self.pieceCount + Self.pieceCount / 4)
+    if !bytes.isEmpty { try bytes.withUnsafeBytes { try sink($0) } }
+  }
+}

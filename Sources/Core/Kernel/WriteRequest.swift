@@ -1,0 +1,106 @@
+import Basics
+package import Model
+import NIOCore
+package import ProconsulAuthorization
+package import ProconsulStore
+package import ProconsulTelemetry
+
+/// A change to the replicated state, with the name and fields of Consul's RPC method.
+///
+/// The leader executes it, starting with `prepare`. Over RPC, it is sent as `request`.
+package protocol WriteRequest: Sendable {
+  associatedtype Reply: Sendable
+  associatedtype Request: RPCWriteRequest
+  associatedtype Response: FieldValue
+  static var method: String { get }
+  /// The metric for the duration of such writes; nil if there is none.
+  static var duration: MetricSample? { get }
+  /// Whether `prepare` does its own authorization. For all other writes, `authorized` checks the permission for each
+  /// record that the prepared command changes.
+  static var authorizesItself: Bool { get }
+  /// Validates the request and turns it into a log command. It must check permissions itself before it returns a result
+  /// without a command, or reveals state in an error.
+  ///
+  /// - Throws: `ServerError.invalid` if the request must not be logged.
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply>
+  /// In a secondary datacenter, whether the primary executes it.
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
+  /// If there is one and its epoch is stale, the command is not logged, and its result is a `StaleEpoch`.
+  var fence: WriteFence? { get }
+
+  /// Whether this is a `GRPCWrite`, which is cheaper to ask than a cast.
+  static var usesGRPC: Bool { get }
+  /// The RPC request, without datacenter and token.
+  var request: Request { get }
+  init(request: Request) throws(ServerError)
+  /// Converts a result to its RPC response.
+  func response(_ reply: Reply) throws(ServerError) -> Response
+  /// Converts an RPC response to its result.
+  func reply(_ response: Response) -> Reply
+}
+
+extension WriteRequest {
+  package static var duration: MetricSample? { nil }
+  package static var authorizesItself: Bool { false }
+  package static var usesGRPC: Bool { false }
+  package var fence: WriteFence? { nil }
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
+}
+
+/// A write that the leader has validated.
+package enum PreparedWrite<Reply: Sendable>: Sendable {
+  /// The result is known without a log entry.
+  case immediate(Reply)
+  /// A command to propose, and the conversion of the state machine's result.
+  case command(Command, @Sendable (CommandResult) throws(ServerError) -> Reply)
+  /// An external system, such as an identity provider, has to be called first. The completion may run on any thread.
+  case asynchronous(
+    @Sendable (_ completion: @escaping @Sendable (Result<PreparedWrite<Reply>, ServerError>) -> Void) -> Void)
+}
+
+extension PreparedWrite {
+  /// Work that takes several commands or may block. It runs asynchronously and calls back on any thread.
+  package static func work(
+    _ body: @escaping @Sendable (_ completion: @escaping @Sendable (Result<Reply, ServerError>) -> Void) -> Void
+  ) -> Self {
+    .asynchronous { completion in body { completion($0.map { .immediate($0) }) } }
+  }
+}
+
+/// What a write can use while the leader prepares it.
+package struct WriteContext: Sendable {
+  package var state: StateSnapshot
+  package var datacenter: String
+  /// The store's clock, in monotonic nanoseconds.
+  package var clock: @Sendable () -> UInt64 = MonotonicClock.now
+  /// The settings, services and leader tasks of the subjects.
+  package var components: Components
+  /// The permissions of the request's token; nil without ACLs.
+  package var access: RequestAuthorization?
+  /// The wall clock.
+  package var now = Timestamp()
+  /// The datacenter in which policies, roles and global tokens are written; nil in the primary itself.
+  package var primaryDatacenter: String?
+  /// Whether local tokens are allowed.
+  package var allowsLocalTokens = true
+  /// Whether the service mesh is enabled.
+  package var hasMesh = true
+  /// For a write that can do without a feature.
+  package var allServersKnow: @Sendable (LogFeature) -> Bool = { _ in true }
+  /// Returns the latest state, for example after the command was applied.
+  package var current: @Sendable () -> StateSnapshot = { StateSnapshot() }
+
+  package init(state: StateSnapshot, datacenter: String, components: Components) {
+    self.state = state
+    self.datacenter = datacenter
+    self.components = components
+  }
+
+  /// The caller's permissions, for filtering the result; nil without ACLs.
+  package func reader() throws(ServerError) -> Reader? { try access?.reader() }
+
+  /// - Throws: `ServerError.denied` or `.tokenNotFound` unless the token has the permission.
+  package func require(_ permission: @autoclosure () -> Permission) throws(ServerError) {
+    try access?.require(permission())
+  }
+}

@@ -1,0 +1,103 @@
+package import Model
+
+/// The wildcard for any service.
+package let anyService = "*"
+
+extension SourceIntention {
+  /// The source part of an intention, without the fields of the legacy endpoints.
+  package init(_ intention: Intention) {
+    self.init()
+    name = intention.sourceName
+    peer = intention.sourcePeer
+    samenessGroup = intention.sourceSamenessGroup
+    action = intention.action
+    permissions = intention.permissions
+    type = intention.sourceType.isEmpty ? "consul" : intention.sourceType
+    description = intention.description
+  }
+
+  /// The precedence: more specific intentions have a higher one (Consul documentation, "Precedence and match order").
+  package static func precedence(source: String, destination: String) -> Int {
+    switch (destination == anyService, source == anyService) {
+    case (false, false): 9
+    case (false, true): 8
+    case (true, false): 6
+    case (true, true): 5
+    }
+  }
+
+  /// Whether both have the same source.
+  func isSameSource(as other: SourceIntention) -> Bool {
+    name == other.name && peer == other.peer && samenessGroup == other.samenessGroup
+  }
+}
+
+extension ServiceIntentions {
+  /// Whether every source was created by the legacy endpoints, which identify intentions by id.
+  package var isLegacy: Bool { !sources.isEmpty && sources.allSatisfy { !$0.legacyID.isEmpty } }
+
+  /// The sources as intentions, in order.
+  package var intentions: [Intention] { sources.map { Intention($0, of: self) } }
+
+  /// The first of the `intentions` whose source meets a condition.
+  package func intention(where isWanted: (SourceIntention) -> Bool) -> Intention? {
+    sources.first(where: isWanted).map { Intention($0, of: self) }
+  }
+
+  /// Those of the `intentions` that concern a local service as their source.
+  package func intentions(from service: String) -> [Intention] {
+    sources.filter { $0.peer.isEmpty && ($0.name == anyService || $0.name.isSameName(as: service)) }
+      .map { Intention($0, of: self) }
+  }
+}
+
+extension Intention {
+  package init(_ source: SourceIntention, of entry: ServiceIntentions) {
+    self.init()
+    id = source.legacyID
+    description = source.description
+    sourceName = source.name
+    sourcePeer = source.peer
+    sourceSamenessGroup = source.samenessGroup
+    destinationName = entry.name
+    sourceType = source.type
+    action = source.action
+    permissions = source.permissions
+    jwt = entry.jwt
+    meta = source.legacyID.isEmpty ? entry.meta : source.legacyMeta
+    precedence = source.precedence
+    createdAt = source.legacyCreateTime ?? Timestamp()
+    updatedAt = source.legacyUpdateTime ?? Timestamp()
+    createIndex = entry.common.createIndex
+    modifyIndex = entry.common.modifyIndex
+    if !id.isEmpty { hash = contentHash }
+  }
+
+  /// A hash of the user's settings.
+  private var contentHash: Bytes {
+    var digest = BLAKE2b()
+    for text in [
+      id, description, sourceNS, sourceName, destinationNS, destinationName, sourceType, action, defaultAddr,
+      String(defaultPort), String(precedence),
+    ] {
+      digest.update(text)
+    }
+    for (key, value) in meta.map({ ($0.key, $0.value) }) {
+      digest.update(key)
+      digest.update(value)
+    }
+    return Bytes(digest.digest())
+  }
+}
+
+extension [Intention] {
+  /// In order of precedence, highest first, then by peer and by name.
+  package func inOrder() -> [Intention] {
+    sorted { a, b in
+      if a.precedence != b.precedence { return a.precedence > b.precedence }
+      if a.sourcePeer != b.sourcePeer { return bytewiseLess(a.sourcePeer, b.sourcePeer) }
+      if a.sourceName != b.sourceName { return bytewiseLess(a.sourceName, b.sourceName) }
+      return bytewiseLess(a.destinationName, b.destinationName)
+    }
+  }
+}

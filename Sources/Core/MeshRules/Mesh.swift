@@ -1,0 +1,30 @@
+package import Model
+
+/// # MeshRules
+///
+/// The semantics of config entries: validation of single entries (`Entries`) and of their dependencies (`EntryGraph`),
+/// discovery chains (`DiscoveryChain`), the binding of routes to API gateways (`Gateways`), intentions (`Intentions`),
+/// and the names that proxies use (`MeshNames`). Pure functions over the records of `Model`. This module does not know
+/// the state store, requests, sockets or clocks.
+
+/// The source of config entries.
+package protocol ConfigEntrySource {
+  /// The entry with this kind and name, compared case-insensitively.
+  func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind?
+  /// All entries of this kind, in byte order of their lower-case names.
+  func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind]
+  /// At least the entries of this kind that have the service among their `destinations`, in any order.
+  func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind]
+}
+
+extension ConfigEntrySource {
+  package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] { entries(kind) }
+}
+
+/// Why a config entry was rejected.
+package struct ConfigEntryError: Error, Equatable, CustomStringConvertible {
+  /// Names the invalid field and the reason.
+  package let description: String
+
+  package init(_ description: String) { self.description = description }
+}

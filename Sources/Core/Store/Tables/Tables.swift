@@ -1,0 +1,94 @@
+import Synchronization
+
+/// All tables of the state. Copying takes a snapshot.
+///
+/// The store knows only the index table. Subjects declare theirs as `TableKey`s, and single values as `StateKey`s.
+@usableFromInline package struct Tables: Sendable {
+  /// By `StateKey.position`; nil for what was never written.
+  @usableFromInline var slots: [AnySlot?] = []
+  /// The index table (wire/raft.md part D).
+  package var index = Table(Self.indexSchema)
+  /// Number of changes that affect permissions.
+  package var accessChanges: UInt64 = 0
+  /// Snapshot records that no subject reads, by type and in order.
+  package var unread: [UInt8: [[UInt8]]] = [:]
+
+  private static let indexSchema = TableSchema<IndexRow>(primary: { .exact($0.name) })
+
+  @inlinable package subscript<Value>(key: StateKey<Value>) -> Value {
+    _read { yield slot(key).value }
+    _modify { yield &uniqueSlot(key).value }
+  }
+
+  @inlinable func slot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
+    guard key.position < slots.count, let slot = slots[key.position] else { return key.initial }
+    // Each key has a position of its own, so the slot has the key's type.
+    assert(slot is Slot<Value>)
+    return unsafeDowncast(slot, to: Slot<Value>.self)
+  }
+
+  /// The slot of a key, copied first if another version of the state shares it.
+  @inlinable mutating func uniqueSlot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
+    while slots.count <= key.position { slots.append(nil) }
+    if !isKnownUniquelyReferenced(&slots[key.position]) {
+      let shared = slot(key)
+      slots[key.position] = Slot(shared.value, countRows: shared.countRows)
+    }
+    return slot(key)
+  }
+
+  /// Number of rows in the tables of all subjects.
+  var rowCount: Int { slots.reduce(0) { $0 + ($1?.rowCount ?? 0) } }
+
+  /// The value of a row in the index table; 0 if it does not exist.
+  package func index(of name: String) -> UInt64 { index[exact: name]?.value ?? 0 }
+}
+
+/// Names a part of the state. Create each key once, in a static constant.
+@usableFromInline package final class StateKey<Value: Sendable>: Sendable {
+  @usableFromInline package let position = keyCount.add(1, ordering: .relaxed).oldValue
+  @usableFromInline package let initial: Slot<Value>
+
+  /// - Parameter countRows: for values that grow with user data, so that their memory is returned after large deletions.
+  package init(initially value: Value, countRows: @escaping @Sendable (Value) -> Int = { _ in 0 }) {
+    initial = Slot(value, countRows: countRows)
+  }
+}
+
+private let keyCount = Atomic(0)
+
+package typealias TableKey<Element: AnyObject & Sendable> = StateKey<Table<Element>>
+
+extension StateKey {
+  /// An empty table; see `TableSchema` for the parameters.
+  package convenience init<Element>(
+    primary: @escaping @Sendable (Element) -> Key, changed: (@Sendable (Element) -> UInt64)? = nil,
+    indexes: [TableSchema<Element>.Index] = []
+  ) where Value == Table<Element> {
+    self.init(initially: Table(TableSchema(primary: primary, changed: changed, indexes: indexes))) { $0.count }
+  }
+}
+
+/// Unchecked: a slot is changed only while it is uniquely referenced.
+@usableFromInline package class AnySlot: @unchecked Sendable {
+  @inlinable init() {}
+
+  @usableFromInline var rowCount: Int { 0 }
+}
+
+/// Unchecked: see `AnySlot`.
+@usableFromInline package final class Slot<Value: Sendable>: AnySlot, @unchecked Sendable {
+  /// Exclusive access to the enclosing `Tables` implies exclusive access here.
+  @usableFromInline @exclusivity(unchecked) package var value: Value
+  @usableFromInline let countRows: @Sendable (Value) -> Int
+
+  @inlinable init(_ value: Value, countRows: @escaping @Sendable (Value) -> Int) {
+    self.value = value
+    self.countRows = countRows
+  }
+
+  @usableFromInline override var rowCount: Int { countRows(value) }
+}
+
+/// The keys of all tables, in an extension for each subject. Nested enumerations give the positions of secondary indexes.
+package enum Schemas {}

@@ -1,0 +1,90 @@
+package import Logging
+package import ProconsulRaft
+package import ProconsulTelemetry
+import Synchronization
+
+/// Data that a subject keeps in a file beside the snapshots, and that a leader sends along with them. Servers can do without it.
+package struct SnapshotAttachment: Sendable {
+  /// In the folder `raft` of the data directory.
+  let fileName: String
+  /// What it holds, for messages.
+  let content: String
+  let failures: MetricCounter
+
+  package init(fileName: String, content: String, failures: MetricCounter) {
+    self.fileName = fileName
+    self.content = content
+    self.failures = failures
+  }
+}
+
+/// The file of a `SnapshotAttachment`. No failure here fails anything else: it is logged, and the file counts as absent.
+package final class AttachmentFile: Sendable {
+  private let attachment: SnapshotAttachment
+  private let disk: any Disk
+  private let folder: String
+  private let logger: Logger
+  /// Held while the file is replaced or read.
+  private let access = Mutex(())
+
+  private var path: String { folder + "/" + attachment.fileName }
+  private var newPath: String { path + ".new" }
+
+  package init(
+    _ attachment: SnapshotAttachment, dataDirectory: String, disk: any Disk = FileSystemDisk(), logger: Logger
+  ) {
+    self.attachment = attachment
+    self.disk = disk
+    folder = dataDirectory + "/raft"
+    self.logger = logger
+  }
+
+  /// - Returns: nil if there is no file, or if it cannot be decoded.
+  package func read<Value: Sendable>(_ decode: (any DiskFile) throws -> Value) -> Value? {
+    access.withLock { _ in
+      do {
+        guard try disk.exists(path) else { return nil }
+        let file = try disk.open(path, .read)
+        defer { file.close() }
+        return try decode(file)
+      } catch {
+        report("cannot read \(attachment.content), which now begins at the last snapshot", error)
+        return nil
+      }
+    }
+  }
+
+  /// - Parameter write: called under the lock, so older content never replaces newer.
+  package func replace(_ write: (_ append: ([UInt8]) throws -> Void) throws -> Void) {
+    access.withLock { _ in
+      do {
+        let file = try disk.open(newPath, .create)
+        defer { file.close() }
+        var size: UInt64 = 0
+        try write { bytes in
+          try file.write(bytes, at: size)
+          size += UInt64(bytes.count)
+        }
+        try file.synchronize()
+        try disk.rename(newPath, to: path)
+        try disk.synchronizeDirectory(folder)
+      } catch {
+        report("cannot store \(attachment.content), so a restart would lose it", error)
+        // That frees their space for the log, and the old file may hold what was to be erased.
+        for path in [newPath, path] { try? disk.remove(path) }
+      }
+    }
+  }
+
+  private func report(_ message: Logger.Message, _ error: any Error) {
+    attachment.failures.increment()
+    logger.error(message, metadata: ["error": "\(error)"])
+  }
+
+  /// For sending it to another server; nil if there is none. It does not wait for a replacement in progress.
+  package func open() -> (any DiskFile)? { try? disk.open(path, .read) }
+
+  package var exists: Bool { (try? disk.exists(path)) ?? false }
+
+  package func remove() { access.withLock { _ in _ = try? disk.remove(path) } }
+}

@@ -1,0 +1,36 @@
+package import NIOCore
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
+
+/// Work that every server does, whether it leads or not. It may keep values in the state that are not replicated.
+package protocol ServerTask: Sendable {
+  /// Starts its timers.
+  func start(on loop: any EventLoop)
+  /// Returns once it writes nothing any more.
+  func stop()
+  /// The configuration was reloaded. It is never called during a restore.
+  func reload(_ settings: Components)
+  /// The state has reached this log index. Called after each batch and each restore, on the thread that applies commands.
+  func applied(through index: UInt64)
+  /// A snapshot's content was written. Called on the thread that wrote it, which it may block.
+  func snapshotWritten()
+  /// Adds what snapshots do not contain to the tables that are about to become the state. It may block.
+  func restore(into tables: inout Tables, snapshotIndex: UInt64)
+  func recordMetrics(in registry: MetricsRegistry)
+}
+
+/// The inputs from which subjects create their server tasks.
+package struct ServerTaskContext: Sendable {
+  package let store: StateStore
+  /// The `SubjectSettings` of all subjects, by their types.
+  package let settings: Components
+  /// The file of `Subject.snapshotAttachment`; nil on a server without a data directory.
+  package let attachment: AttachmentFile?
+
+  package init(store: StateStore, settings: Components = Components(), attachment: AttachmentFile? = nil) {
+    self.store = store
+    self.settings = settings
+    self.attachment = attachment
+  }
+}

@@ -1,0 +1,37 @@
+package import ProconsulKernel
+package import ProconsulRoutes
+
+/// Lists what one subject contributes to a server, to the HTTP API and to the configuration.
+///
+/// A subject is one folder below `Sources/Subjects`. docs/internals/how-to-add.md walks through a new one.
+package protocol Subject: SendableMetatype {
+  /// Its log commands.
+  static var commands: [any LogCommand.Type] { get }
+  /// How its tables are written to snapshots, and restored.
+  static var snapshotSections: [SnapshotSection] { get }
+  /// The file that it keeps beside the snapshots, if any.
+  static var snapshotAttachment: SnapshotAttachment? { get }
+  /// Its RPC methods that read.
+  static var queries: [any ReadQuery.Type] { get }
+  /// Its RPC methods that write.
+  static var writes: [any WriteRequest.Type] { get }
+  static var endpoints: [Endpoint] { get }
+  /// Its block in the agent's configuration, if any.
+  static var settings: (any SubjectSettings.Type)? { get }
+  /// Called once for each server, before it restores its state.
+  static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask]
+  /// Called once for each server, before it can lead.
+  static func addLeaderTasks(to leader: inout LeaderContext)
+}
+
+extension Subject {
+  package static var commands: [any LogCommand.Type] { [] }
+  package static var snapshotSections: [SnapshotSection] { [] }
+  package static var snapshotAttachment: SnapshotAttachment? { nil }
+  package static var queries: [any ReadQuery.Type] { [] }
+  package static var writes: [any WriteRequest.Type] { [] }
+  package static var endpoints: [Endpoint] { [] }
+  package static var settings: (any SubjectSettings.Type)? { nil }
+  package static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [] }
+  package static func addLeaderTasks(to leader: inout LeaderContext) {}
+}

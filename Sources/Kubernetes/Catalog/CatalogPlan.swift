@@ -1,0 +1,96 @@
+import Basics
+import Model
+
+/// The instances that the catalog should have for a Kubernetes cluster, and the writes that get it there.
+struct CatalogPlan {
+  typealias Instances = [CatalogInstance.Key: CatalogInstance]
+
+  /// For each service; the servers refuse more.
+  private static let virtualIPMax = 8
+
+  private(set) var instances: Instances = [:]
+  private(set) var nodeAddresses = [ServiceSync.node: "127.0.0.1"]
+  /// The cluster IPs that lead to each service of the mesh, sorted.
+  private(set) var virtualIPs: [String: [String]] = [:]
+  /// Why an object is left out or left as it was, by the name of that object.
+  private(set) var problems: [String: String] = [:]
+
+  private let present: Instances
+
+  /// An object with a wrong annotation keeps what it has registered, so that a typing error takes down nothing that runs.
+  init(pods: [MeshPod], services: [KubernetesService], sync: ServiceSync?, present: Instances, cluster: String) {
+    self.present = present
+    addPods(pods, ServiceIndex(services), cluster: cluster)
+    guard let sync else { return }
+    let synced = Dictionary(grouping: present.values.filter { $0.node == ServiceSync.node }) {
+      [$0.service.meta[.namespace], $0.service.meta[.serviceName]]
+    }
+    for service in services {
+      let owner = "Service \(service.namespace)/\(service.name)"
+      switch service.sync {
+      case .success(let options): add(sync.instances(of: service, options, cluster: cluster), of: owner)
+      case .failure(let problem):
+        problems[owner] = problem.description
+        add(synced[[service.namespace, service.name]] ?? [], of: owner)
+      }
+    }
+  }
+
+  private mutating func addPods(_ pods: [MeshPod], _ index: ServiceIndex, cluster: String) {
+    let presentByPod = Dictionary(grouping: present.values) { $0.service.meta[.podUID] }
+    var namesByClusterIP: [String: Set<String>] = [:]
+    // Where two pods would have the same id, the older one keeps it.
+    let oldestFirst = pods.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
+    for pod in oldestFirst where !pod.address.isEmpty {
+      let owner = "Pod \(pod.namespace)/\(pod.name)"
+      var instances: [CatalogInstance]
+      var services = index.selecting(pod)
+      switch pod.options {
+      case .success(let options):
+        if let chosen = options.kubernetesService { services = services.filter { $0.name == chosen } }
+        instances = pod.instances(options, behind: services, cluster: cluster)
+      case .failure(let problem):
+        problems[owner] = problem.description
+        instances = presentByPod[pod.uid] ?? []
+        for position in instances.indices { instances[position].readiness = pod.readiness }
+      }
+      nodeAddresses[pod.node] = pod.hostAddress.isEmpty ? pod.address : pod.hostAddress
+      add(instances, of: owner)
+      guard let name = instances.first?.meshName else { continue }
+      for address in services.compactMap(\.clusterIPv4) { namesByClusterIP[address, default: []].insert(name) }
+    }
+    for (address, names) in namesByClusterIP.sorted(by: { $0.key < $1.key }) { addVirtualIP(address, for: names) }
+  }
+
+  /// - Parameter names: the services of the pods that the cluster IP leads to.
+  private mutating func addVirtualIP(_ address: String, for names: Set<String>) {
+    let owner = "cluster IP \(address)"
+    guard names.count == 1, let name = names.first else {
+      problems[owner] = "its Service selects pods of several services: \(names.sorted())"
+      return
+    }
+    guard virtualIPs[name, default: []].count < Self.virtualIPMax else {
+      problems[owner] = "service \(name) already has \(Self.virtualIPMax) others"
+      return
+    }
+    virtualIPs[name, default: []].append(address)
+  }
+
+  private mutating func add(_ new: [CatalogInstance], of owner: String) {
+    if let taken = new.first(where: { instances[$0.key] != nil }) {
+      problems[owner] = "another pod of the same name on node \(taken.node) has the id \(taken.service.id)"
+      return
+    }
+    for instance in new { instances[instance.key] = instance }
+  }
+
+  /// In two rounds: callers learn of instances that became ready before they lose those that no longer are.
+  var registrations: [[CatalogInstance]] {
+    let changed = instances.values.filter { present[$0.key] != $0 }
+    let ready = changed.filter(\.isReady)
+    let notReady = changed.filter { !$0.isReady }
+    return [ready, notReady]
+  }
+
+  var removals: [CatalogInstance] { present.values.filter { instances[$0.key] == nil } }
+}

@@ -1,0 +1,32 @@
+/// What the controller knows about the cluster IPs that the servers have for each service. They cannot be read back.
+struct VirtualIPLedger {
+  private enum Entry: Equatable {
+    case confirmed([String])
+    /// The service may have any addresses.
+    case inDoubt
+  }
+
+  /// A service without an entry has no addresses.
+  private var entries: [String: Entry] = [:]
+
+  mutating func doubt(_ service: String) { entries[service] = .inDoubt }
+
+  /// - Parameter services: further ones that may have addresses.
+  mutating func doubtAll(including services: [String]) {
+    for service in Array(entries.keys) + services { doubt(service) }
+  }
+
+  mutating func confirm(_ addresses: [String], of service: String) {
+    entries[service] = addresses.isEmpty ? nil : .confirmed(addresses)
+  }
+
+  /// The addresses to write, by service.
+  func changes(toReach wanted: [String: [String]]) -> [String: [String]] {
+    var changes: [String: [String]] = [:]
+    for service in Set(wanted.keys).union(entries.keys) {
+      let addresses = wanted[service] ?? []
+      if entries[service] != .confirmed(addresses) { changes[service] = addresses }
+    }
+    return changes
+  }
+}

@@ -1,0 +1,65 @@
+import ConsulClient
+import Logging
+import Model
+
+/// Creates the cluster's Secrets unless another pod has, and writes them into a server's configuration.
+struct ServerSecrets: Sendable {
+  let settings: ServerCompanion.Settings
+  let api: KubernetesAPI
+  let write: ServerCompanion.FileWriter
+  let logger: Logger
+
+  func secret(_ name: String) -> KubernetesSecret {
+    KubernetesSecret(name: "\(settings.prefix)-\(name)", api: api)
+  }
+
+  var inUse: SecretsInUse { SecretsInUse(dataFolder: settings.dataFolder) }
+
+  /// A value that is never made again once the server's data depends on it.
+  private func lastingValue(_ name: String, _ key: String, orElse make: () -> String) async throws -> String {
+    let secret = secret(name)
+    return try await secret.value(key) {
+      try inUse.requireUnused(secret.name)
+      return make()
+    }
+  }
+
+  func path(_ file: String) -> String { "\(settings.folder)/\(file)" }
+
+  func prepare() async throws -> ServerTokens {
+    var configuration: Dynamic = [:]
+    var tokens = ServerTokens()
+    if settings.encryptsGossip {
+      let key = try await lastingValue("gossip-encryption-key", "key") {
+        Base64.encode((0..<32).map { _ in UInt8.random(in: .min ... .max) })
+      }
+      configuration.set("encrypt", .string(key))
+    }
+    if settings.usesACLs {
+      tokens.management = try await lastingValue("bootstrap-acl-token", "token", orElse: Identifier.random)
+      tokens.agent = try await secret("server-acl-tokens").value("agent", orElse: Identifier.random)
+      tokens.dns = try await secret("server-acl-tokens").value("dns", orElse: Identifier.random)
+      let named = ["initial_management": tokens.management, "agent": tokens.agent, "dns": tokens.dns]
+      configuration.set("acl", ["tokens": Dynamic(texts: named)])
+    }
+    if settings.usesTLS {
+      try await ServerCertificate(secrets: self).renewIfDue()
+      let files = ["ca_file": "ca.pem", "cert_file": "server.pem", "key_file": "server.pem"]
+      configuration.set("tls", ["defaults": Dynamic(texts: files.mapValues(path))])
+    }
+    try inUse.record(settings.lastingSecrets.map { secret($0).name }, with: write)
+    try write(Secret(configuration.json), path("secrets.json"))
+    return tokens
+  }
+}
+
+extension ServerCompanion.Settings {
+  /// The Secrets that the server's data will depend on, without the prefix.
+  var lastingSecrets: [String] {
+    var names: [String] = []
+    if encryptsGossip { names.append("gossip-encryption-key") }
+    if usesACLs { names.append("bootstrap-acl-token") }
+    if usesTLS { names.append("ca-key") }
+    return names
+  }
+}

@@ -1,0 +1,114 @@
+import Logging
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulComparison
+import ProconsulKernel
+import ProconsulRaft
+import ProconsulStore
+import Synchronization
+
+/// Every server's part in a comparison: it hashes its state when the log says so, and is suspended while that differs from the
+/// majority's. A suspended server answers nothing from its own state and does not act as the leader. It still votes and stores
+/// the log.
+package final class ComparedState: Sendable {
+  private struct State {
+    var hashes = StateHashes()
+    var differingTables: [String]
+    /// Only the newest: a server that replays its log meets many.
+    var waiting: StateToCompare?
+    var isHashing = false
+    var lastComparison = NIODeadline.now()
+  }
+
+  private let state: Mutex<State>
+  /// Outside the lock, because every read checks it.
+  private let suspended: Atomic<Bool>
+  private let file: SuspensionFile?
+  private let logger: Logger
+
+  init(_ settings: ComparisonSettings, logger: Logger) {
+    self.logger = logger
+    file = settings.file
+    var initial = State(differingTables: settings.file?.load() ?? [])
+    initial.hashes.build = settings.build
+    initial.hashes.process = .random(in: 1 ... .max)
+    suspended = Atomic(!initial.differingTables.isEmpty)
+    state = Mutex(initial)
+    if isSuspended { logSuspension() }
+  }
+
+  package var isSuspended: Bool { suspended.load(ordering: .relaxed) }
+  package var differingTables: [String] { state.withLock { $0.differingTables } }
+  /// When the log last had a comparison, or the server started.
+  var lastComparison: NIODeadline { state.withLock { $0.lastComparison } }
+
+  package var hashes: StateHashes {
+    var hashes = state.withLock { $0.hashes }
+    hashes.isSuspended = isSuspended
+    return hashes
+  }
+
+  /// Called after each batch, on the thread that applies it.
+  ///
+  /// - Returns: whether the batch has suspended this server.
+  func applied(_ batch: AppliedBatch) -> Bool {
+    let wasSuspended = isSuspended
+    for (command, result) in batch.commands(ComparisonCommand.self) {
+      if let compared = result.as(StateToCompare.self) { hash(compared) }
+      let process = hashes.process
+      if let verdict = command.verdicts.first(where: { $0.process == process }) { setDiffering(verdict.tables) }
+    }
+    return isSuspended && !wasSuspended
+  }
+
+  private func hash(_ compared: StateToCompare) {
+    let begins = state.withLock { state in
+      state.lastComparison = .now()
+      state.waiting = compared
+      defer { state.isHashing = true }
+      return !state.isHashing
+    }
+    if begins { NIOThreadPool.singleton.submit { [self] _ in hashWaitingStates() } }
+  }
+
+  private func hashWaitingStates() {
+    while let compared = takeWaiting() {
+      do {
+        let tables = try compared.state.tableHashes(key: compared.key.bytes)
+        state.withLock {
+          $0.hashes.index = compared.state.appliedIndex
+          $0.hashes.tables = tables
+        }
+      } catch {
+        logger.error("cannot hash the state", metadata: ["error": "\(error)"])
+      }
+    }
+  }
+
+  private func takeWaiting() -> StateToCompare? {
+    state.withLock { state in
+      state.isHashing = state.waiting != nil
+      return state.waiting.take()
+    }
+  }
+
+  private func setDiffering(_ tables: [String]) {
+    guard tables != differingTables else { return }
+    state.withLock { $0.differingTables = tables }
+    suspended.store(!tables.isEmpty, ordering: .relaxed)
+    if isSuspended { logSuspension() } else { logger.info("this server has the state of the others again") }
+    do throws(DiskError) {
+      try file?.store(tables)
+    } catch {
+      logger.error("cannot store whether this server's state differs", metadata: ["error": "\(error)"])
+    }
+  }
+
+  private func logSuspension() {
+    let override = file.map { " If no other server is left, delete \($0.path) and restart it." } ?? ""
+    logger.error(
+      "this server's state differs from that of the majority, so it answers no requests from it. Run `consul operator state repair`.\(override)",
+      metadata: ["tables": "\(differingTables.joined(separator: ","))"])
+  }
+}

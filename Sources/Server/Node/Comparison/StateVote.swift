@@ -1,0 +1,31 @@
+import ProconsulComparison
+import ProconsulRaft
+
+/// Decides from the hashes of one index whose state is wrong. A pure core.
+struct StateVote {
+  struct Ballot {
+    var server: RaftServer
+    var tables: [String: UInt64]
+  }
+
+  private let ballots: [Ballot]
+  /// The hashes that a majority of all voters has, if any. The leader's count no more than those of others.
+  private let agreed: [String: UInt64]?
+
+  /// - Parameter quorum: of all voters, also those without a ballot.
+  init(_ ballots: [Ballot], quorum: Int) {
+    self.ballots = ballots
+    let votes = ballots.filter { $0.server.suffrage == .voter }.map(\.tables)
+    agreed = votes.first { candidate in votes.count { $0 == candidate } >= quorum }
+  }
+
+  /// Whether servers may act on the outcome.
+  var hasMajority: Bool { agreed != nil }
+
+  func outcome(of ballot: Ballot) -> (status: StateComparison.Status, tables: [String]) {
+    let others = agreed.map { [$0] } ?? ballots.map(\.tables)
+    let tables = ballot.tables.filter { name, hash in others.contains { $0[name] != hash } }.keys.sorted()
+    if tables.isEmpty { return (.equal, []) }
+    return (hasMajority ? .differs : .disputed, tables)
+  }
+}

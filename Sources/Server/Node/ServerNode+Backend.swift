@@ -1,0 +1,364 @@
+import Basics
+package import Model
+package import NIOCore
+import ProconsulACL
+import ProconsulAuthorization
+package import ProconsulKernel
+import ProconsulRaft
+import ProconsulStore
+import ProconsulTelemetry
+import Synchronization
+
+extension ServerNode: Backend {
+  package var datacenter: String { settings.datacenter }
+  package var datacenters: [String] { [settings.datacenter] }
+  package var leaderAddress: String { raft.leader?.address ?? "" }
+  package var peerAddresses: [String] {
+    let known = raft.configuration.servers.servers.map(\.address)
+    // Servers that want to bootstrap a cluster ask for this. After the loss of a log the cluster exists, although its peers are
+    // unknown here.
+    return known.isEmpty && raft.isIncomplete ? [raft.options.address] : known
+  }
+
+  @discardableResult
+  package func query<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    guard isLocal(options.datacenter) else {
+      completion(.failure(.noPathToDatacenter(options.datacenter)))
+      return nil
+    }
+    if Query.needsMesh, !hasMesh {
+      completion(.failure(.meshDisabled))
+      return nil
+    }
+    if !query.isOpen, let access, !access.knows(options.token) {
+      let handle = DeferredQuery()
+      access.find(options.token, on: loop) { [self] in
+        handle.begin { execute(query, options, on: loop, completion) }
+      }
+      return handle
+    }
+    return execute(query, options, on: loop, completion)
+  }
+
+  /// Calls `done` once the token is resolved: immediately, unless only the leader or the primary datacenter has the token.
+  package func whenResolved(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
+    guard let access, !access.knows(token) else { return done() }
+    access.find(token, on: loop, done)
+  }
+
+  private func execute<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    if Query.needsLocalTokens, let secondary, !secondary.allowsLocalTokens {
+      completion(.failure(ForwardingContext.needsTokenReplication))
+      return nil
+    }
+    guard limiter.allows(.read, Query.method) else {
+      completion(.failure(.rateLimited(elsewhere: true)))
+      return nil
+    }
+    ServerMetrics.query.increment()
+    let facts = facts
+    if let refusal = query.refusal(by: facts) {
+      completion(.failure(refusal))
+      return nil
+    }
+    let query = query.with(facts)
+    switch options.consistency {
+    case .stale:
+      guard answersStaleReads else {
+        completion(.failure(.noLeader))
+        return nil
+      }
+      if let claimed = query.claimedIndex, claimed > raft.lastIndex, !isLeader {
+        return readAfterCatchingUp(query, options, on: loop, completion)
+      }
+      return read(query, options, on: loop, completion)
+    case .leaseBased, .consistent:
+      // A new leader knows the committed state only after an entry of its own term is applied (Raft paper, section 8).
+      guard isLeader else {
+        completion(.failure(.noLeader))
+        return nil
+      }
+      if options.consistency == .consistent { return readVerified(query, options, on: loop, completion) }
+      return read(query, options, on: loop, completion)
+    }
+  }
+
+  /// Only the leader can tell whether this server is behind the caller, or the caller's index is from another cluster.
+  @inline(never)
+  private func readAfterCatchingUp<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery {
+    let handle = DeferredQuery()
+    catchUp.run { [self] leadersLastIndex in
+      loop.execute {
+        var facts = self.facts
+        facts.isBeyondLog = { $0 > leadersLastIndex ?? .max }
+        handle.begin { [facts] in self.read(query.with(facts), options, on: loop, completion) }
+      }
+    }
+    return handle
+  }
+
+  private var facts: ServerContext {
+    var facts = ServerContext(
+      datacenter: settings.datacenter, components: leaderTasks.components)
+    facts.isBeyondLog = { [self] in isLeader && $0 > raft.lastIndex }
+    return facts
+  }
+
+  private func isLocal(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == settings.datacenter }
+
+  private func read<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    let access = query.isOpen ? nil : requestAccess(options.token)
+    let completion = query.needsRefining ? refining(query, token: options.token, on: loop, completion) : completion
+    guard options.minIndex == 0 else { return block(query, options, access: access, on: loop, completion) }
+    do throws(ServerError) {
+      let start = Query.duration == nil ? 0 : MetricClock.now
+      let snapshot = store.current
+      let found = try query.answer(snapshot, for: try access?.reader())
+      Query.duration?.record(since: start)
+      query.count(found.result.value)
+      completion(.success(withMetadata(Answer(found, of: snapshot, isFollowed: options.heldAccessIndex != nil))))
+    } catch {
+      completion(.failure(error))
+    }
+    return nil
+  }
+
+  @inline(never)
+  private func block<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, access: RequestAuthorization?, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    guard settings.overload?.admitsWatch(beside: ServerMetrics.blockingQueries.value) ?? true else {
+      completion(.failure(.overloaded(elsewhere: true)))
+      return nil
+    }
+    let woken: @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void = { [self] result in
+      // Leadership may have ended while the query waited; it then goes to the new leader.
+      let isAllowed = options.consistency == .stale ? answersStaleReads : isLeader
+      completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
+    }
+    let blocking = BlockingQuery(
+      query, store: store, minIndex: options.minIndex, heldAccessIndex: options.heldAccessIndex, access: access,
+      on: loop, completion: woken)
+    let timeout = BlockingTime.timeout(options.maxTime)
+    if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
+    return blocking
+  }
+
+  /// Wraps `completion` so that results are first refined off the event loop.
+  private func refining<Query: ReadQuery>(
+    _ query: Query, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void {
+    { [store, overload = settings.overload] result in
+      guard case .success(let answer) = result else { return completion(result) }
+      let state = store.current
+      FilterThreads.run(for: [token, Query.method], overload, on: loop, then: completion) {
+        Result { () throws(ServerError) in
+          var refined = answer
+          refined.value = try query.refine(answer.value, in: state)
+          return refined
+        }
+      }
+    }
+  }
+
+  /// The permissions of a request's token; nil without ACLs.
+  package func requestAccess(_ token: String) -> RequestAuthorization? {
+    guard let tokens, let access else { return nil }
+    return RequestAuthorization(token, access, listsKeysByPolicy: tokens.settings.listsKeysByPolicy)
+  }
+
+  /// Adds the server's contact with the leader to an answer.
+  func withMetadata<Reply>(_ answer: Answer<Reply>) -> Answer<Reply> {
+    if isLeader || !answer.knownLeader { return answer }
+    let contact = raft.leaderContact
+    var answer = answer
+    answer.knownLeader = contact.isKnown
+    answer.lastContactMilliseconds = contact.age.map { UInt64(clamping: $0.milliseconds) } ?? 0
+    return answer
+  }
+
+  package var leaderSilence: GoDuration? {
+    guard !isLeader, let age = raft.leaderContact.age, age > LeaderSilence.limit else { return nil }
+    return GoDuration(age)
+  }
+
+  /// Whether this server may answer stale reads. Until it has caught up with a leader after its start, its state may be empty or
+  /// of any age, even if it knows that leader.
+  package var answersStaleReads: Bool {
+    if comparedState.isSuspended { return false }
+    if hasCaughtUp.isSet { return true }
+    guard raft.hasCaughtUpAsFollower else { return false }
+    hasCaughtUp.set()
+    return true
+  }
+
+  /// A linearizable read: a quorum confirms this server's leadership before the state is read (Raft paper, section 8).
+  private func readVerified<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    let handle = DeferredQuery()
+    let start = MetricClock.now
+    ServerMetrics.verifyLeader.increment()
+    raft.verifyLeader { result in
+      ServerMetrics.consistentRead.record(since: start)
+      loop.execute {
+        if case .failure(let error) = result { return completion(.failure(ServerError(error))) }
+        handle.begin { self.read(query, options, on: loop, completion) }
+      }
+    }
+    return handle
+  }
+
+  package func write<Request: WriteRequest>(
+    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    guard isLocal(datacenter) else { return completion(.failure(.noPathToDatacenter(datacenter))) }
+    guard isLeader else { return completion(.failure(.noLeader)) }
+    guard limiter.allows(.write, Request.method) else {
+      return completion(.failure(.rateLimited(elsewhere: false)))
+    }
+    whenResolved(token, on: loop) { [self] in
+      let start = MetricClock.now
+      do throws(ServerError) {
+        execute(request, try request.authorized(writeContext(token: token)), since: start, on: loop, completion)
+      } catch {
+        completion(.failure(error))
+      }
+    }
+  }
+
+  private func execute<Request: WriteRequest>(
+    _ request: Request, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
+    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    switch prepared {
+    case .immediate(let reply):
+      Request.duration?.record(since: start)
+      completion(.success(reply))
+    case .command(let command, let reply):
+      let overload = command.body.isEssential ? nil : settings.overload
+      let admitted = overload?.admitWrite()
+      if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
+      ServerMetrics.apply.increment()
+      let span = Tracer.shared.step("raft.apply", .internal)
+      propose(command, behind: request.fence) { result in
+        if let admitted { overload?.writeFinished(admitted) }
+        span?.end(["rpc.method": Request.method, "raft.index": String((try? result.get())?.index ?? 0)], with: result)
+        Request.duration?.record(since: start)
+        let answer = Self.answer(result, reply)
+        loop.execute { completion(answer) }
+      }
+    case .asynchronous(let begin):
+      begin { [self] result in
+        loop.execute {
+          switch result {
+          case .success(let prepared): self.execute(request, prepared, since: start, on: loop, completion)
+          case .failure(let error): completion(.failure(error))
+          }
+        }
+      }
+    }
+  }
+
+  private static func answer<Reply>(
+    _ result: Result<Applied, RaftError>, _ reply: (CommandResult) throws(ServerError) -> Reply
+  ) -> Result<Reply, ServerError> {
+    switch result {
+    case .failure(let error): return .failure(ServerError(error))
+    case .success(let applied):
+      do throws(ServerError) {
+        return .success(try reply(applied.result as? CommandResult ?? .done))
+      } catch {
+        return .failure(error)
+      }
+    }
+  }
+
+  private func writeContext(token: String) -> WriteContext {
+    var context = WriteContext(
+      state: store.current, datacenter: settings.datacenter, components: leaderTasks.components)
+    context.access = requestAccess(token)
+    if let secondary {
+      context.primaryDatacenter = secondary.primary.name
+      context.allowsLocalTokens = secondary.allowsLocalTokens
+    }
+    context.current = { [store] in store.current }
+    context.allServersKnow = { [members] feature in
+      members.outdatedPeers.allSatisfy { feature.isKnown(to: $0.software) }
+    }
+    context.now = WallClock.now()
+    context.hasMesh = hasMesh
+    return context
+  }
+}
+
+extension AuthorizerResolver {
+  /// `done` runs on `loop`.
+  fileprivate func find(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
+    find(token) { loop.execute(done) }
+  }
+}
+
+extension Answer {
+  /// - Parameter snapshot: taken before the token was resolved, so that its access index is not ahead of the permissions.
+  init(_ found: LimitedResult<Reply>, of snapshot: StateSnapshot, isFollowed: Bool) {
+    self.init(value: found.result.value, index: found.includesMetadata ? max(found.result.index, 1) : 1)
+    isFiltered = found.isFiltered
+    knownLeader = found.includesMetadata
+    if isFollowed { accessIndex = snapshot.accessIndex }
+  }
+}
+
+extension Duration {
+  fileprivate var milliseconds: Int64 {
+    let (seconds, attoseconds) = components
+    return seconds.multipliedReportingOverflow(by: 1000).partialValue &+ attoseconds / 1_000_000_000_000_000
+  }
+}
+
+/// A query that starts after an asynchronous step, such as verifying leadership.
+private final class DeferredQuery: PendingQuery {
+  private enum State {
+    case verifying
+    case waiting(any PendingQuery)
+    case cancelled
+  }
+  private let state = Mutex(State.verifying)
+
+  /// Runs `start` unless the query was cancelled.
+  func begin(_ start: () -> (any PendingQuery)?) {
+    if case .cancelled = state.withLock({ $0 }) { return }
+    guard let inner = start() else { return }
+    let isCancelled = state.withLock {
+      if case .cancelled = $0 { return true }
+      $0 = .waiting(inner)
+      return false
+    }
+    if isCancelled { inner.cancel() }
+  }
+
+  func cancel() {
+    let before = state.withLock {
+      let before = $0
+      $0 = .cancelled
+      return before
+    }
+    if case .waiting(let inner) = before { inner.cancel() }
+  }
+}

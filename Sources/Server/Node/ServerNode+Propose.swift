@@ -1,0 +1,48 @@
+import ProconsulKernel
+import ProconsulRaft
+import ProconsulStore
+import ProconsulSubjects
+import Synchronization
+
+extension ServerNode {
+  /// - Parameter completion: must not propose before it returns.
+  func propose(_ command: Command, behind fence: WriteFence?, _ completion: @escaping ProposalCompletion) {
+    guard let fence else { return propose(command, completion) }
+    fences.withLock { fences in
+      guard let term = leadership.currentTerm else { return completion(.failure(.notLeader(leader: nil))) }
+      guard let stale = fences.refusal(of: fence, in: term) else { return propose(command, completion) }
+      completion(.success(Applied(index: raft.appliedIndex, result: CommandResult.value(stale))))
+    }
+  }
+
+  /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
+  func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
+    // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
+    if members.hasConsulServers, members.outdatedPeers(for: command) == nil {
+      let state = store.current
+      if let result = command.body.resultWithoutChange(in: state) {
+        return completion(.success(Applied(index: state.appliedIndex, result: result)))
+      }
+    }
+    raft.propose(command, among: members, completion: completion)
+  }
+}
+
+extension RaftNode {
+  /// Proposes a command. All commands pass through here. `completion` runs on a Raft thread, or immediately for a command that
+  /// cannot be logged, or not yet.
+  ///
+  /// - Parameter members: the servers that will have to apply the command, now and at every restart.
+  func propose(_ command: Command, among members: MemberTable, completion: @escaping ProposalCompletion) {
+    if let outdated = members.outdatedPeers(for: command) {
+      return completion(.failure(.entryTooNew(outdated.description)))
+    }
+    do throws(CommandError) {
+      propose(
+        try LoggableCommand(command, origin: members.commandOrigin, in: Subjects.commands).bytes, completion: completion
+      )
+    } catch {
+      completion(.failure(.unusableEntry(error.description)))
+    }
+  }
+}

@@ -1,0 +1,167 @@
+import Basics
+package import NIOCore
+import ProconsulBaseSubjects
+package import ProconsulKernel
+import ProconsulRaft
+import ProconsulSnapshotArchive
+import ProconsulStore
+import ProconsulSystem
+import Synchronization
+
+extension ServerNode: SnapshotBackend {
+  package func saveSnapshot(
+    _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) {
+    if let refusal = refusal(datacenter: options.datacenter, needsLeader: options.consistency != .stale) {
+      return completion(.failure(refusal))
+    }
+    if options.consistency == .stale { return archive(on: loop, completion) }
+    // A leader that was deposed without noticing may lack acknowledged writes.
+    raft.verifyLeader { [self] result in
+      switch result {
+      case .success: archive(on: loop, completion)
+      case .failure(let error): loop.execute { completion(.failure(ServerError(error))) }
+      }
+    }
+  }
+
+  private func archive(
+    on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) {
+    raft.snapshot { [self] result in
+      let answer: Result<Answer<any SnapshotArchiveStream>, ServerError>
+      switch result {
+      case .failure(let error): answer = .failure(ServerError(error))
+      case .success(let reader):
+        do throws(SnapshotArchiveError) {
+          let archive: any SnapshotArchiveStream = try ArchiveProduction(reader)
+          answer = .success(withMetadata(Answer(value: archive, index: reader.metadata.index)))
+        } catch {
+          answer = .failure(.storage(error.description))
+        }
+      }
+      loop.execute { completion(answer) }
+    }
+  }
+
+  package func restoreSnapshot(
+    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) {
+    if let refusal = refusal(datacenter: datacenter, needsLeader: true) { return completion(.failure(refusal)) }
+    let folder = settings.temporaryDirectory
+    ArchiveWork.run { [self] in
+      let content: ArchiveWork.Content
+      do {
+        content = try ArchiveWork.unpack(archive, in: folder)
+        // Outdated peers that cannot restore the snapshot would stay behind.
+        for server in members.outdatedPeers {
+          _ = try CompatibilityFilter.adapt(content.file, for: server, in: folder)
+          try content.file.rewind()
+        }
+      } catch {
+        return loop.execute { completion(.failure(.rejected("\(error)"))) }
+      }
+      raft.restore(
+        content.file, size: content.size, lastIndex: highestIndexInUse(content),
+        ending: RestoredState.ending(restoredAt:),
+        prepared: content.streaming
+      ) { [leaderTasks] result in
+        let answer = result.map { _ in }.mapError { ServerError($0) }
+        if case .success = answer { leaderTasks.stateReplaced() }
+        loop.execute { completion(answer) }
+      }
+    }
+  }
+
+  /// The cluster that an archive is from may have gone on after it. Its clients hold those later indexes, which must not come to
+  /// mean something else here, so a restore into another cluster leaves out a range.
+  private func highestIndexInUse(_ content: ArchiveWork.Content) -> UInt64 {
+    let own = store.current.historyID
+    let isOwn =
+      !own.isEmpty && content.lastIndex <= raft.lastIndex && (try? content.streaming.state())?.snapshot.historyID == own
+    return isOwn ? content.lastIndex : content.lastIndex + min(Self.indexesLeftOut, .max - content.lastIndex)
+  }
+
+  private static let indexesLeftOut: UInt64 = 1_000_000_000
+
+  private func refusal(datacenter: String, needsLeader: Bool) -> ServerError? {
+    if !datacenter.isEmpty, datacenter != settings.datacenter { return .noPathToDatacenter(datacenter) }
+    return needsLeader && !isLeader ? .noLeader : nil
+  }
+}
+
+/// File and CPU work on archives, which must not run on event loops.
+package enum ArchiveWork {
+  /// Each job has a thread of its own, since one may take minutes.
+  package static func run(_ job: @escaping @Sendable () -> Void) { SystemThread.detached(name: "archive", job) }
+
+  /// The state of an archive, in a file and being decoded.
+  struct Content {
+    let file: SpoolFile
+    let size: Int64
+    /// The highest index of the cluster that the archive was taken from.
+    let lastIndex: UInt64
+    let streaming: StreamingRestore
+  }
+
+  /// Verifies a whole archive and extracts its state to a file.
+  static func unpack(_ archive: SpoolFile, in folder: String) throws -> Content {
+    let file = try SpoolFile(in: folder)
+    let streaming = StreamingRestore(file)
+    var beginning: [UInt8] = []
+    let reader = try SnapshotArchiveReader { bytes in
+      beginning += bytes.prefix(SnapshotDecoder.headerBytesMax - beginning.count)
+      try file.write(bytes)
+      streaming.grew(by: bytes.count)
+    }
+    try archive.rewind()
+    var buffer = [UInt8](repeating: 0, count: 1 << 20)
+    try buffer.withUnsafeMutableBytes { buffer throws in
+      while case let count = try archive.read(into: buffer), count > 0 {
+        try reader.consume(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+      }
+    }
+    let metadata = try reader.finish()
+    try file.rewind()
+    streaming.end()
+    // The tables may contain a higher index than the archive's metadata, if indexes had decreased in that cluster.
+    let lastIndex = max(metadata.index, SnapshotDecoder.lastIndex(in: beginning) ?? 0)
+    return Content(file: file, size: metadata.size, lastIndex: lastIndex, streaming: streaming)
+  }
+}
+
+/// Produces the archive of a stored snapshot on demand.
+private final class ArchiveProduction: SnapshotArchiveStream {
+  private let writer: Mutex<SnapshotArchiveWriter>
+  private let worker = WorkerThread(name: "archive")
+
+  init(_ reader: any SnapshotReader) throws(SnapshotArchiveError) {
+    let milliseconds = WallClock.nanoseconds / 1_000_000
+    let position = reader.metadata.position
+    let servers = position.configuration.servers.map {
+      SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)
+    }
+    let metadata = SnapshotArchiveMetadata(
+      index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
+      size: Int64(clamping: reader.metadata.size),
+      milliseconds: milliseconds)
+    writer = Mutex(try SnapshotArchiveWriter(metadata, modified: milliseconds / 1000) { try reader.read(into: $0) })
+  }
+
+  func next(
+    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<[UInt8]?, ServerError>) -> Void
+  ) {
+    worker.run { [self] in
+      let result: Result<[UInt8]?, ServerError>
+      do throws(SnapshotArchiveError) {
+        result = .success(try writer.withLock { (writer) throws(SnapshotArchiveError) in try writer.next() })
+      } catch {
+        result = .failure(.storage(error.description))
+      }
+      loop.execute { completion(result) }
+    }
+  }
+}

@@ -1,0 +1,313 @@
+import Basics
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulRPCFraming
+import ProconsulTelemetry
+import Synchronization
+import SystemPackage
+
+/// The connection to one server and the calls on it. Runs entirely on its event loop.
+///
+/// Unchecked: every request uses it, and a check at each access would cost time. Other threads only hand calls to its
+/// loop.
+final class RPCConnection: YamuxDelegate, @unchecked Sendable {
+  private enum State {
+    case new
+    case connecting
+    case connected(YamuxHandler, any Channel)
+    case over
+  }
+
+  /// An open stream.
+  private final class Stream {
+    var decoder: RPCMessageDecoder<RPCResponseHeader>
+    var call: RPCCall?
+
+    init(replyBytesMax: Int) { decoder = RPCMessageDecoder(bodyBytesMax: replyBytesMax) }
+  }
+
+  /// How long streams beyond `idleStreamsMax` stay open, for the next burst of calls.
+  private static let surplusTime = TimeAmount.seconds(1)
+  /// The least time between two searches for calls that have timed out.
+  private static let timeoutPrecision = TimeAmount.milliseconds(10)
+
+  let address: String
+  private let client: RPCClient
+  private let loop: any EventLoop
+  private var state = State.new
+  private let over = Atomic<Bool>(false)
+  private var streams: [UInt32: Stream] = [:]
+  /// Streams without a call, most recently used last.
+  private var idle: [UInt32] = []
+  /// Calls that wait for the connection or a stream.
+  private var waiting: [RPCCall] = []
+  private var sequence: UInt64 = 0
+  private var lastUse = NIODeadline.now()
+  private var idleCheck: Scheduled<Void>?
+  private var surplusCheck: Scheduled<Void>?
+  /// One timer for all calls, no later than the first deadline. Nearly all calls end in time and never touch it.
+  private var timeoutCheck: (deadline: NIODeadline, task: Scheduled<Void>)?
+
+  init(to address: String, client: RPCClient, on loop: any EventLoop) {
+    self.address = address
+    self.client = client
+    self.loop = loop
+  }
+
+  /// Whether the connection accepts no more calls.
+  var isOver: Bool { over.load(ordering: .acquiring) }
+
+  func perform(_ call: RPCCall) {
+    if loop.inEventLoop { begin(call) } else { loop.execute { self.begin(call) } }
+  }
+
+  func cancel(_ call: RPCCall) {
+    if loop.inEventLoop { cancelNow(call) } else { loop.execute { self.cancelNow(call) } }
+  }
+
+  func shutdown() { loop.execute { self.end(.shutDown) } }
+
+  // MARK: Calls
+
+  private func begin(_ call: RPCCall) {
+    if call.isOver { return }
+    if case .over = state { return call.finish(.failure(.connecting("connection is closed"))) }
+    checkTimeouts(at: call.deadline)
+    if case .connected(let handler, _) = state {
+      send(call, handler)
+    } else {
+      waiting.append(call)
+      connect()
+    }
+  }
+
+  private func checkTimeouts(at deadline: NIODeadline) {
+    if let timeoutCheck, timeoutCheck.deadline <= deadline { return }
+    timeoutCheck?.task.cancel()
+    timeoutCheck = (deadline, loop.scheduleTask(deadline: deadline) { self.failOverdueCalls() })
+  }
+
+  private func failOverdueCalls() {
+    timeoutCheck = nil
+    let now = NIODeadline.now()
+    let calls = streams.values.compactMap(\.call) + waiting
+    if let next = calls.lazy.map(\.deadline).filter({ $0 > now }).min() {
+      checkTimeouts(at: max(next, now + Self.timeoutPrecision))
+    }
+    for call in calls where call.deadline <= now {
+      cancelNow(call)
+      call.finish(.failure(.timeout))
+    }
+  }
+
+  private func send(_ call: RPCCall, _ handler: YamuxHandler) {
+    guard let id = idle.popLast() ?? open(handler) else { return waiting.append(call) }
+    sequence += 1
+    call.stream = id
+    streams[id]?.call = call
+    var bytes = ByteBuffer()
+    var header = RPCRequestHeader(sequence: sequence, method: call.method)
+    header.traceParent = call.span?.context.traceParent ?? ""
+    bytes.writeRPCMessage(header, body: call.body)
+    handler.write(bytes, to: id)
+  }
+
+  private func open(_ handler: YamuxHandler) -> UInt32? {
+    guard let id = handler.open() else { return nil }
+    streams[id] = Stream(replyBytesMax: client.settings.replyBytesMax)
+    return id
+  }
+
+  /// Removes a cancelled call from its stream. Closing the stream tells the server.
+  private func cancelNow(_ call: RPCCall) {
+    lastUse = .now()
+    guard let id = call.stream, streams[id]?.call === call else {
+      waiting.removeAll { $0 === call }
+      return
+    }
+    close(id)
+  }
+
+  private func close(_ id: UInt32) {
+    streams[id] = nil
+    if case .connected(let handler, _) = state { handler.close(id) }
+  }
+
+  private func sendWaiting() {
+    guard case .connected(let handler, _) = state else { return }
+    while !waiting.isEmpty, !idle.isEmpty || handler.mayOpen {
+      let call = waiting.removeFirst()
+      if !call.isOver { send(call, handler) }
+    }
+  }
+
+  // MARK: The connection
+
+  private func connect() {
+    guard case .new = state else { return }
+    state = .connecting
+    client.settings.dialer.open(.multiplex, to: address, on: loop)
+      .whenComplete { result in
+        switch result {
+        case .success(let channel): self.connected(channel)
+        case .failure(let error):
+          let path = (self.client.settings.localAddress.map { "\($0):0->" } ?? "") + self.address
+          self.end(.connecting(Self.failure(error, dialling: path)))
+        }
+      }
+  }
+
+  private func connected(_ channel: any Channel) {
+    guard case .connecting = state else { return channel.close(promise: nil) }
+    let handler = YamuxHandler(.dialler, settings: client.settings.yamux, delegate: self)
+    do {
+      try channel.pipeline.syncOperations.addHandler(handler)
+    } catch {
+      channel.close(promise: nil)
+      return end(.connecting("\(error)"))
+    }
+    state = .connected(handler, channel)
+    sendWaiting()
+    checkUseLater()
+  }
+
+  private func checkUseLater() {
+    idleCheck = loop.scheduleTask(deadline: lastUse + client.settings.idleTimeout) { self.checkUse() }
+  }
+
+  private func checkUse() {
+    guard case .connected = state else { return }
+    let isUsed = streams.values.contains { $0.call != nil } || !waiting.isEmpty
+    if isUsed { lastUse = .now() }
+    if lastUse + client.settings.idleTimeout <= .now() {
+      end(.connecting("connection is closed"))
+    } else {
+      checkUseLater()
+    }
+  }
+
+  /// - Parameter error: the error for calls that were not sent.
+  private func end(_ error: RPCError) {
+    let before = state
+    if case .over = before { return }
+    state = .over
+    over.store(true, ordering: .releasing)
+    client.forget(self)
+    idleCheck.take()?.cancel()
+    surplusCheck.take()?.cancel()
+    timeoutCheck.take()?.task.cancel()
+    let unsent = waiting
+    let sent = streams.values.compactMap(\.call)
+    waiting = []
+    streams = [:]
+    idle = []
+    if case .connected(let handler, _) = before { handler.disconnect(error.description) }
+    for call in unsent { call.finish(.failure(error)) }
+    for call in sent { call.finish(.failure(error == .shutDown ? .shutDown : .broken("EOF"))) }
+  }
+
+  static func split(_ address: String) -> (host: String, port: Int)? {
+    guard let (host, port) = HostAndPort.split(address), !host.isEmpty else { return nil }
+    return (host, Int(port))
+  }
+
+  /// Describes why connecting to an address failed.
+  static func failure(_ error: any Error, dialling address: String) -> String {
+    if let error = error as? DialFailure { return error.description }
+    return "dial tcp \(address): \(reason(error))"
+  }
+
+  static func reason(_ error: any Error) -> String {
+    switch error {
+    case let error as NIOConnectionError:
+      let inner = error.connectionErrors.first?.error ?? error.dnsAAAAError ?? error.dnsAError
+      return inner.map { reason($0) } ?? "no address"
+    case let error as IOError where error.errnoCode == Errno.connectionRefused.rawValue:
+      return "connect: connection refused"
+    case let error as IOError: return "connect: \(error.description)"
+    case ChannelError.connectTimeout: return "i/o timeout"
+    default: return "\(error)"
+    }
+  }
+
+  // MARK: Responses
+
+  func yamux(_ handler: YamuxHandler, _ event: YamuxSession.Event) {
+    switch event {
+    case .data(let id, let bytes):
+      handler.consume(bytes.readableBytes, of: id)
+      receive(bytes, on: id)
+      sendWaiting()
+    case .ended(let id), .reset(let id):
+      let stream = streams.removeValue(forKey: id)
+      let call = stream?.call
+      if stream != nil, call == nil { idle.removeAll { $0 == id } }
+      handler.close(id)
+      call?.finish(.failure(.broken("EOF")))
+      sendWaiting()
+    case .goneAway:
+      // Pending calls are still answered; new ones use a new connection.
+      over.store(true, ordering: .releasing)
+      client.forget(self)
+      let unsent = waiting
+      waiting = []
+      for call in unsent { call.finish(.failure(.connecting("session shutdown"))) }
+      for id in idle { close(id) }
+      idle = []
+      endIfDone()
+    case .opened: break
+    }
+  }
+
+  func yamuxReadComplete(_ handler: YamuxHandler) { sendWaiting() }
+
+  func yamuxClosed(_ handler: YamuxHandler, _ reason: String) { end(.connecting("session shutdown")) }
+
+  private func receive(_ bytes: ByteBuffer, on id: UInt32) {
+    guard let stream = streams[id] else { return }
+    stream.decoder.append(bytes)
+    do throws(MessageFramingError) {
+      guard let message = try stream.decoder.next(), let call = stream.call.take() else { return }
+      finish(call, on: id, message)
+    } catch {
+      stream.call?.finish(.failure(.malformed(error.description)))
+      close(id)
+    }
+  }
+
+  private func finish(_ call: RPCCall, on id: UInt32, _ message: RPCMessageDecoder<RPCResponseHeader>.Message) {
+    call.stream = nil
+    lastUse = .now()
+    let text = message.header.error
+    guard text.isEmpty else {
+      close(id)
+      call.finish(.failure(.remote(text)))
+      endIfDone()
+      // The server has lost a connection of its own.
+      if text.hasSuffix("EOF") || text.hasSuffix("stream closed") || text.hasSuffix("session shutdown") {
+        end(.connecting("session shutdown"))
+      }
+      return
+    }
+    if isOver { close(id) } else { keep(id) }
+    call.finish(.success(message.body))
+    endIfDone()
+  }
+
+  private func keep(_ id: UInt32) {
+    idle.append(id)
+    let limit = client.settings.idleStreamsMax
+    guard idle.count > limit, surplusCheck == nil else { return }
+    surplusCheck = loop.scheduleTask(in: Self.surplusTime) { [self] in
+      surplusCheck = nil
+      for id in idle.dropLast(limit) { close(id) }
+      idle = idle.suffix(limit)
+    }
+  }
+
+  /// Closes a connection that accepts no more calls after its last response.
+  private func endIfDone() {
+    if isOver, streams.isEmpty { end(.connecting("session shutdown")) }
+  }
+}

@@ -1,0 +1,92 @@
+import Model
+import NIOCore
+import ProconsulCA
+import ProconsulCertificates
+import ProconsulKernel
+import ProconsulServer
+package import TransportSecurity
+
+/// What a server provides to agents without a certificate (`auto_encrypt.allow_tls`).
+package struct AutoEncryptSettings: Sendable {
+  private let security: TransportSecurity
+
+  package init(_ security: TransportSecurity) { self.security = security }
+
+  /// The CAs of the servers' own certificates, in PEM.
+  var manualAuthorities: [String] { security.manualAuthorities.map { SignedCertificate.pem(der: $0) } }
+  var verifiesServerHostname: Bool { security.verifiesServerHostname(.internalRPC) }
+}
+
+extension RPCMethodTable {
+  /// The methods for agents without a certificate.
+  mutating func registerUncertified(_ settings: AutoEncryptSettings?) {
+    registerAutoConfiguration()
+    answer("AutoEncrypt.Sign") {
+      [backend, server] (request: CASignRequest, loop, completion: @escaping RPCAnswer<AutoEncryptReply>) in
+      guard let settings else {
+        return completion(
+          .failure(
+            .invalid("this server does not issue certificates to agents; set auto_encrypt.allow_tls on the servers")))
+      }
+      guard request.datacenter == server.datacenter else {
+        return completion(
+          .failure(
+            .invalid(
+              "the agent is in datacenter '\(request.datacenter)', but this server is in '\(server.datacenter)'; "
+                + "correct the agent's datacenter setting or its join addresses")))
+      }
+      AutoEncryptCall(backend, settings, on: loop, completion).start(request)
+    }
+  }
+}
+
+/// Issues a certificate to a new agent, together with the CAs that it needs.
+private struct AutoEncryptCall: Sendable {
+  private let backend: ClusterBackend
+  private let settings: AutoEncryptSettings
+  private let loop: any EventLoop
+  private let completion: @Sendable (Result<AutoEncryptReply, ServerError>) -> Void
+
+  init(
+    _ backend: ClusterBackend, _ settings: AutoEncryptSettings, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<AutoEncryptReply, ServerError>) -> Void
+  ) {
+    self.backend = backend
+    self.settings = settings
+    self.loop = loop
+    self.completion = completion
+  }
+
+  func start(_ request: CASignRequest) {
+    do throws(ServerError) {
+      // Other identities require a certificate.
+      guard case .agent = try LeafSigningRequest(pem: request.csr).identity.kind else {
+        throw .invalid("SPIFFE ID in CSR must be an agent ID")
+      }
+    } catch {
+      return completion(.failure(error))
+    }
+    backend.write(ConnectCASign(signingRequest: request.csr), datacenter: "", token: request.token, on: loop) {
+      result in
+      switch result {
+      case .failure(let error): completion(.failure(error))
+      case .success(let issued): addRoots(to: issued)
+      }
+    }
+  }
+
+  private func addRoots(to issued: IssuedCertificate) {
+    backend.query(ConnectCARoots(), QueryOptions(), on: loop) { result in
+      completion(
+        result.map { answer in
+          var reply = AutoEncryptReply()
+          reply.issuedCert = issued
+          reply.connectCARoots = IndexedCARoots(answer.value)
+          reply.connectCARoots.meta = RPCQueryMeta(answer)
+          reply.manualCARoots = settings.manualAuthorities
+          reply.verifyServerHostname = settings.verifiesServerHostname
+          return reply
+        })
+    }
+  }
+}

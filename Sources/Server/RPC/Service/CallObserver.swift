@@ -1,0 +1,67 @@
+import Model
+import NIOCore
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulRPCFraming
+import ProconsulServer
+import ProconsulTelemetry
+
+/// Observes one received call for tracing, the audit log and the method's metric.
+struct CallObserver: Sendable {
+  /// What all requests with a token have in common.
+  private struct Credentials: Record {
+    var token = ""
+
+    static let schema = Schema<Credentials>("Credentials") { $0.field("Token", \.token) }
+  }
+
+  let span: OpenSpan?
+  private let audited: AuditedRequest?
+  private let labels: [MetricLabel]?
+  private let start = MetricClock.now
+
+  /// Nil if none of these is enabled.
+  init?(_ header: RPCRequestHeader, _ body: ByteBuffer, from peer: String, _ methods: RPCMethods) {
+    let isMeasured = MetricsRegistry.shared.recordsCalls
+    guard isMeasured || methods.settings.audit != nil || !header.traceParent.isEmpty, methods.has(header.method) else {
+      return nil
+    }
+    let server = methods.backend.server
+    span = Tracer.shared.serving(header.method, beginsTrace: false) {
+      "\($0)" == "traceparent" ? header.traceParent : nil
+    }
+    labels =
+      isMeasured
+      ? [
+        MetricLabel("method", header.method), MetricLabel("rpc_type", "net/rpc"),
+        MetricLabel("leader", String(server?.isLeader == true)),
+      ] : nil
+    // Agents ping servers and report coordinates constantly.
+    let isRoutine = header.method.hasPrefix("Status.") || header.method == CoordinateUpdate.method
+    audited = (isRoutine ? nil : methods.settings.audit).map { log in
+      var event = AuditEvent(.rpc, header.method, from: peer)
+      event.body = Array(body.readableBytesView)
+      let isConfigEntry = [ConfigEntryApply.method, ConfigEntryDelete.method].contains(header.method)
+      // Requests with a config entry have their own encoding.
+      guard isConfigEntry, let request = try? ConfigEntryApply.Request(decoding: body) else {
+        let token = (try? Credentials(decoding: body))?.token
+        return AuditedRequest(event, token: token ?? "", token == nil ? nil : server?.access, to: log)
+      }
+      let subject: Dynamic = ["Kind": .string(request.entry.kind.rawValue), "Name": .string(request.entry.name)]
+      event.body = Array(ByteBuffer.messagePack(subject).readableBytesView)
+      return AuditedRequest(event, token: request.token, server?.access, to: log)
+    }
+  }
+
+  /// - Parameter error: nil for success.
+  func ended(error: String?) {
+    span?.end(error: error)
+    if let labels {
+      MetricsRegistry.shared.sample("rpc.server.call", labels + [MetricLabel("errored", String(error != nil))]).record(
+        since: start)
+    }
+    audited?.ended(
+      error.map { ServerError(RPCError.remote($0)).isRefusal ? .denied : .failed } ?? .allowed,
+      answer: Array((error ?? "").utf8))
+  }
+}

@@ -1,0 +1,317 @@
+import Model
+package import NIOCore
+import ProconsulAuthorization
+import ProconsulKernel
+package import ProconsulOperator
+import ProconsulRPCFraming
+package import ProconsulServer
+package import ProconsulTelemetry
+
+/// The RPC methods of a server: for each name the type of its argument and the function that executes it.
+///
+/// Forwarded requests and responses keep their bytes: only the server that executes a request has to understand all of it.
+package final class RPCMethods: Sendable {
+  package struct Settings: Sendable {
+    /// Limit of a request in bytes; the largest are transactions with large values.
+    package var requestBytesMax = 64 << 20
+    /// Nil if calls are not audited.
+    package var audit: AuditLog?
+    /// Collects diagnostics of this server's process, on a thread that may block.
+    package var vitals: (@Sendable () -> ServerStats)?
+    /// Timeout for the rest of a request, unless it keeps making progress.
+    package var requestTimeout = TimeAmount.seconds(10)
+
+    package init() {}
+  }
+
+  typealias Completion = @Sendable (Result<ByteBuffer, RPCFailure>) -> Void
+  typealias Method = @Sendable (ByteBuffer, any EventLoop, @escaping Completion) -> (any PendingQuery)?
+
+  let settings: Settings
+  let backend: ClusterBackend
+  private let methods: [String: Method]
+  private let services: Set<String>
+  /// The reads that may be refused under overload.
+  let dispensable: Set<String>
+
+  package init(_ backend: ClusterBackend, server: ServerNode, settings: Settings = Settings()) {
+    self.settings = settings
+    self.backend = backend
+    var table = RPCMethodTable(backend: backend, server: server)
+    table.registerAll()
+    if let vitals = settings.vitals { table.registerVitals(vitals) }
+    // Client agents that cannot resolve tokens would deny every request.
+    dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }
+    methods = table.methods
+    services = Set(table.methods.keys.compactMap { $0.split(separator: ".").first.map(String.init) })
+  }
+
+  /// The methods for agents without a certificate.
+  ///
+  /// - Parameter settings: nil if the server issues no certificates; calls are then rejected.
+  package init(uncertified backend: ClusterBackend, server: ServerNode, _ settings: AutoEncryptSettings?) {
+    var limits = Settings()
+    // A certificate request is small, and the caller is not authenticated.
+    limits.requestBytesMax = 64 << 10
+    self.settings = limits
+    self.backend = backend
+    var table = RPCMethodTable(backend: backend, server: server)
+    table.registerUncertified(settings)
+    methods = table.methods
+    services = []
+    dispensable = []
+  }
+
+  /// The names of all methods.
+  package var names: [String] { methods.keys.sorted() }
+
+  func has(_ name: String) -> Bool { methods[name] != nil }
+
+  /// Executes a call. `completion` runs on `loop`, once.
+  /// - Returns: the pending query of a blocking call.
+  func perform(
+    _ name: String, _ body: ByteBuffer, on loop: any EventLoop, _ completion: @escaping Completion
+  ) -> (any PendingQuery)? {
+    if let method = methods[name] { return method(body, loop, completion) }
+    let parts = name.split(separator: ".", omittingEmptySubsequences: false)
+    if parts.count != 2 {
+      completion(.failure(.illFormed(name)))
+    } else {
+      completion(.failure(services.contains(String(parts[0])) ? .unknownMethod(name) : .unknownService(name)))
+    }
+    return nil
+  }
+}
+
+/// Receives the result of a call.
+typealias RPCAnswer<Reply> = @Sendable (Result<Reply, ServerError>) -> Void
+
+/// Builds the method table.
+struct RPCMethodTable {
+  let backend: ClusterBackend
+  let server: ServerNode
+  private(set) var methods: [String: RPCMethods.Method] = [:]
+  private(set) var reads: Set<String> = []
+  private let replies = ReplyEncoder()
+
+  init(backend: ClusterBackend, server: ServerNode) {
+    self.backend = backend
+    self.server = server
+  }
+
+  mutating func register(_ name: String, _ method: @escaping RPCMethods.Method) {
+    precondition(methods[name] == nil, "\(name) is registered twice")
+    methods[name] = method
+  }
+
+  // MARK: Kinds of methods
+
+  /// A read of the state. The options determine which server executes it.
+  ///
+  /// This and the other generic kinds of method are compiled once: a copy for each method would double this module's time to compile.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  mutating func read<Query: ReadQuery>(_ query: Query.Type) {
+    reads.insert(Query.method)
+    register(Query.method) { [backend, server, replies] body, loop, completion in
+      var request: Query.Request
+      do throws(MessagePackError) {
+        request = try Query.Request(decoding: body)
+      } catch {
+        completion(.failure(.undecodable(error)))
+        return nil
+      }
+      let isChanged = backend.redirect(Query.self, &request)
+      let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
+      let received = request.options
+      let options = received.queryOptions(datacenter: request.datacenter)
+      let requirements = RouteRequirements(Query.method, options)
+      let shortened = options.minIndex == 0 ? nil : backend.shortening(request)
+      return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) { [request] done in
+        do throws(ServerError) {
+          return server.query(try Query(request: request), requirements.continuing(options), on: loop) { result in
+            switch result {
+            case .failure(let error): done(.failure(error))
+            case .success(let answer) where received.filter.isEmpty:
+              replies.encode(answer, of: Query.self, received, on: loop, done)
+            case .success(let answer): Self.filter(answer, of: Query.self, received, server, on: loop, done)
+            }
+          }
+        } catch {
+          done(.failure(error))
+          return nil
+        }
+      }
+    }
+  }
+
+  /// Applies the caller's filter expression off the event loop.
+  @inline(never)
+  private static func filter<Query: ReadQuery>(
+    _ answer: Answer<Query.Reply>, of query: Query.Type, _ options: RPCQueryOptions, _ server: ServerNode,
+    on loop: any EventLoop, _ done: @escaping RPCMethods.LocalCompletion
+  ) {
+    FilterThreads.run(for: [options.token, Query.method], server.settings.overload, on: loop, then: done) {
+      Result { () throws(ServerError) in
+        try ReplyEncoder.encode(answer.value, of: query, RPCQueryMeta(answer), filter: options.filter)
+      }
+    }
+  }
+
+  /// A write, executed by the leader.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  mutating func write<Request: WriteRequest>(_ type: Request.Type) {
+    write(Request.method, redirect: { $0.redirect(Request.self, &$1) }) { (request: Request.Request, call) in
+      call.perform { () throws(ServerError) in try Request(request: request) }
+    }
+  }
+
+  /// A method that covers several operations; `choose` selects one by the request and must check permissions itself where it
+  /// uses no `WriteRequest`. `redirect` returns whether it changed the request's datacenter or token.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  mutating func write<Arguments: RPCWriteRequest>(
+    _ name: String,
+    redirect: @escaping @Sendable (ClusterBackend, inout Arguments) -> Bool = { $0.redactToken(&$1) },
+    _ choose: @escaping @Sendable (Arguments, RPCWriteCall) throws(ServerError) -> Void
+  ) {
+    register(name) { [backend, server] body, loop, completion in
+      var request: Arguments
+      do throws(MessagePackError) {
+        request = try Arguments(decoding: body, whole: true)
+      } catch {
+        completion(.failure(.undecodable(error)))
+        return nil
+      }
+      let isChanged = redirect(backend, &request)
+      let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
+      return backend.route(
+        RouteRequirements(write: name, datacenter: request.datacenter), forwarded, on: loop, completion
+      ) {
+        [request] completion in
+        let call = RPCWriteCall(server: server, token: request.token, loop: loop, completion: completion)
+        server.whenResolved(request.token, on: loop) {
+          do throws(ServerError) {
+            try choose(request, call)
+          } catch {
+            call.fail(error)
+          }
+        }
+        return nil
+      }
+    }
+  }
+
+  /// A method that this server executes itself, leader or not.
+  mutating func thisServer<Arguments: Record, Reply: FieldValue>(
+    _ name: String, _ answer: @escaping @Sendable (ServerNode, Arguments) throws(ServerError) -> Reply
+  ) {
+    register(name) { [server] body, _, completion in
+      do {
+        completion(.success(.messagePack(try answer(server, try Arguments(decoding: body)))))
+      } catch let error as MessagePackError {
+        completion(.failure(.undecodable(error)))
+      } catch let error as ServerError {
+        completion(.failure(RPCFailure(error)))
+      } catch {
+        completion(.failure(RPCFailure("\(error)")))
+      }
+      return nil
+    }
+  }
+
+  /// A method with its own implementation. `completion` may be called on any thread.
+  mutating func answer<Arguments: Record, Reply: FieldValue>(
+    _ name: String,
+    _ answer: @escaping @Sendable (Arguments, any EventLoop, @escaping RPCAnswer<Reply>) -> Void
+  ) {
+    register(name) { body, loop, completion in
+      let request: Arguments
+      do throws(MessagePackError) {
+        request = try Arguments(decoding: body)
+      } catch {
+        completion(.failure(.undecodable(error)))
+        return nil
+      }
+      answer(request, loop) { result in
+        let result = result.map { ByteBuffer.messagePack($0) }.mapError { RPCFailure($0) }
+        if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
+      }
+      return nil
+    }
+  }
+
+  /// An operator method, executed by the leader.
+  ///
+  /// - Parameter permission: nil if none is needed.
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  mutating func leader<Arguments: RPCReadRequest, Reply: FieldValue>(
+    _ name: String, _ permission: Permission? = .operatorRead,
+    _ answer: @escaping @Sendable (ServerNode, Arguments) throws(ServerError) -> Reply
+  ) {
+    register(name) { [backend, server] body, loop, completion in
+      var request: Arguments
+      do throws(MessagePackError) {
+        request = try Arguments(decoding: body)
+      } catch {
+        completion(.failure(.undecodable(error)))
+        return nil
+      }
+      let options = request.options.queryOptions(datacenter: request.datacenter)
+      let forwarded = backend.forwarded(&request, body)
+      return backend.route(RouteRequirements(aboutServers: name, options), forwarded, on: loop, completion) {
+        [request] completion in
+        server.whenResolved(request.options.token, on: loop) {
+          do throws(ServerError) {
+            if let permission { try server.require(permission, token: request.options.token) }
+            completion(.success(.messagePack(try answer(server, request))))
+          } catch {
+            completion(.failure(error))
+          }
+        }
+        return nil
+      }
+    }
+  }
+}
+
+extension ServerNode {
+  /// Checks the permission for a request that is neither a query nor a write.
+  /// - Throws: `ServerError.denied` or `.tokenNotFound`.
+  func require(_ permission: Permission, token: String) throws(ServerError) {
+    try requestAccess(token)?.require(permission)
+  }
+}
+
+extension RPCMethods {
+  typealias LocalCompletion = @Sendable (Result<ByteBuffer, ServerError>) -> Void
+}
+
+/// A received write that this server executes.
+struct RPCWriteCall: Sendable {
+  let server: ServerNode
+  let token: String
+  let loop: any EventLoop
+  let completion: RPCMethods.LocalCompletion
+
+  func require(_ permission: Permission) throws(ServerError) { try server.require(permission, token: token) }
+
+  func perform<Request: WriteRequest>(_ make: () throws(ServerError) -> Request) {
+    do throws(ServerError) {
+      let request = try make()
+      server.write(request, datacenter: "", token: token, on: loop) { [completion] result in
+        do throws(ServerError) {
+          completion(.success(.messagePack(try request.response(try result.get()))))
+        } catch {
+          completion(.failure(error))
+        }
+      }
+    } catch {
+      completion(.failure(error))
+    }
+  }
+
+  func done(_ result: Result<Void, ServerError>) {
+    completion(result.map { ByteBuffer.messagePack(RPCEmpty()) })
+  }
+
+  func fail(_ error: ServerError) { completion(.failure(error)) }
+}

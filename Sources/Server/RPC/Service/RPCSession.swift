@@ -1,0 +1,172 @@
+import Basics
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulRPCFraming
+import ProconsulServer
+import ProconsulTelemetry
+
+/// The server side of a net/rpc session. Requests are executed one at a time (wire/rpc.md, section 4).
+final class RPCSession {
+  private enum State {
+    case idle
+    /// Executing a request; `waiting` is set if it can be cancelled.
+    case busy(waiting: (any PendingQuery)?)
+    case over
+  }
+
+  private let methods: RPCMethods
+  private let loop: any EventLoop
+  /// The caller's IP address.
+  private let peer: String
+  private let load: LoopLoad?
+  /// Sends bytes to the caller.
+  private let send: (ByteBuffer) -> Void
+  /// Ends the session.
+  private let end: () -> Void
+  /// Acknowledges received bytes.
+  private let consume: (Int) -> Void
+  private var decoder: RPCMessageDecoder<RPCRequestHeader>
+  /// Reports invalid input before the session ends.
+  private let violation: (String) -> Void
+  private var state = State.idle
+  /// Received bytes that are not acknowledged yet, because a request is being executed.
+  private var unconsumed = 0
+  private var isHandling = false
+  /// Runs while a request is partly received.
+  private var deadline: Scheduled<Void>?
+  /// Bytes that arrived since the deadline was set.
+  private var progress = 0
+
+  /// A method's name, a sequence number and a trace context.
+  private static let headerBytesMax = 512
+  /// The minimum bytes of an incomplete request that must arrive per `requestTimeout`.
+  private static let progressMin = 64 << 10
+
+  init(
+    _ methods: RPCMethods, on channel: any Channel, send: @escaping (ByteBuffer) -> Void,
+    consume: @escaping (Int) -> Void, violation: @escaping (String) -> Void, end: @escaping () -> Void
+  ) {
+    self.methods = methods
+    loop = channel.eventLoop
+    peer = channel.remoteAddress?.ipAddress ?? ""
+    load = methods.backend.server?.settings.overload?.load(of: loop, carriesRaft: true)
+    self.send = send
+    self.consume = consume
+    self.violation = violation
+    self.end = end
+    decoder = RPCMessageDecoder(headerBytesMax: Self.headerBytesMax, bodyBytesMax: methods.settings.requestBytesMax)
+  }
+
+  func receive(_ bytes: ByteBuffer) {
+    loop.assertInEventLoop()
+    if case .over = state { return consume(bytes.readableBytes) }
+    decoder.append(bytes)
+    progress += bytes.readableBytes
+    if case .idle = state {
+      consume(bytes.readableBytes)
+      handleNext()
+    } else {
+      unconsumed += bytes.readableBytes
+    }
+  }
+
+  /// The caller has half-closed the session and expects no more responses.
+  func callerEnded() {
+    loop.assertInEventLoop()
+    if case .over = state { return }
+    cancel()
+    end()
+  }
+
+  /// Cancels the current request.
+  func cancel() {
+    loop.assertInEventLoop()
+    deadline.take()?.cancel()
+    guard case .busy(let waiting) = state else {
+      state = .over
+      return
+    }
+    state = .over
+    waiting?.cancel()
+  }
+
+  private func handleNext() {
+    // A synchronous response arrives inside this loop.
+    guard !isHandling else { return }
+    isHandling = true
+    defer { isHandling = false }
+    while case .idle = state {
+      let message: RPCMessageDecoder<RPCRequestHeader>.Message?
+      do throws(MessageFramingError) {
+        message = try decoder.next()
+      } catch {
+        // The request is unknown, so no response is possible.
+        state = .over
+        violation("net/rpc: \(error)")
+        return end()
+      }
+      guard let message else {
+        if decoder.isInsideMessage, deadline == nil { expectProgress() }
+        return
+      }
+      deadline.take()?.cancel()
+      state = .busy(waiting: nil)
+      ServerMetrics.request.increment()
+      handle(message.header, message.body)
+    }
+  }
+
+  private func expectProgress() {
+    progress = 0
+    deadline = loop.assumeIsolated().scheduleTask(in: methods.settings.requestTimeout) { [weak self] in
+      guard let self, case .idle = state else { return }
+      if progress >= Self.progressMin { return expectProgress() }
+      state = .over
+      violation("net/rpc: the rest of a request did not arrive in time")
+      end()
+    }
+  }
+
+  private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
+    let observer = CallObserver(header, body, from: peer, methods)
+    let done: RPCMethods.Completion = loop.confined { [self] result in
+      if case .failure(let failure) = result {
+        observer?.ended(error: failure.text)
+      } else {
+        observer?.ended(error: nil)
+      }
+      answer(header, result)
+    }
+    func perform() {
+      let pending = (observer?.span).asParent { methods.perform(header.method, body, on: loop, done) }
+      if case .busy = state { state = .busy(waiting: pending) }
+    }
+    guard let load, methods.dispensable.contains(header.method) else { return perform() }
+    if !load.run(for: [peer, header.method].hashValue, perform) {
+      done(.failure(RPCFailure(.overloaded(elsewhere: true))))
+    }
+  }
+
+  private func answer(_ header: RPCRequestHeader, _ result: Result<ByteBuffer, RPCFailure>) {
+    guard case .busy = state else { return }
+    var response = RPCResponseHeader(sequence: header.sequence, method: header.method)
+    var bytes = ByteBuffer()
+    switch result {
+    case .success(let body):
+      state = .idle
+      bytes.writeRPCMessage(response, body: body)
+    case .failure(let failure):
+      ServerMetrics.requestError.increment()
+      // Errors may quote the request, and callers reject oversized headers.
+      response.error = failure.text.shortened(to: 32 << 10)
+      bytes.writeRPCMessage(response, body: RPCBody.empty)
+      state = failure.endsSession ? .over : .idle
+    }
+    send(bytes)
+    if case .over = state { return end() }
+    consume(unconsumed)
+    unconsumed = 0
+    handleNext()
+  }
+}

@@ -1,0 +1,66 @@
+import Model
+import NIOCore
+import NIOHPACK
+import ProconsulACL
+import ProconsulAuthorization
+import ProconsulGRPC
+import ProconsulKernel
+import ProconsulServer
+import ProconsulStore
+
+/// Starts the subscriptions that a server serves from its own state.
+struct LocalSubscriptions: Sendable {
+  /// The subscriber keeps its view, and tries another server.
+  private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
+
+  private let server: any LocalReplica
+  private let publisher: EventPublisher
+
+  init(_ server: any LocalReplica, group: any EventLoopGroup) {
+    self.server = server
+    publisher = EventPublisher(server.store, group: group)
+  }
+
+  func begin(_ request: SubscribeRequest, _ metadata: HPACKHeaders, _ call: GRPCServerCall) throws(GRPCStatus)
+    -> any GRPCCallHandler
+  {
+    let formerNumbers = SubscribeService.usesFormerNumbers(metadata)
+    let heldAccessIndex = SubscribeService.accessIndex(in: metadata)
+    let subject = try SubscribeService.subject(request)
+    // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
+    guard server.answersStaleReads else { throw Self.notCurrent }
+    let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
+      // Taken before the token is resolved, so that its access index is not ahead of the permissions.
+      let state = server.store.current
+      let subscription = Subscription(
+        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers,
+        metadata: heldAccessIndex == nil ? [:] : [SubscribeService.accessIndexName: String(state.accessIndex)])
+      let isOutdated = state.permissions(of: request.token, mayDifferSince: heldAccessIndex ?? 0)
+      subscription.start(subject, seen: request.index, mayResume: !isOutdated)
+      return subscription
+    }
+    let isTokenKnown = server.access?.knows(request.token) ?? true
+    let viewIndex = metadata.first(name: SubscribeService.viewIndexName).flatMap { UInt64($0) }
+    let seen = max(request.index, viewIndex ?? 0, heldAccessIndex ?? 0)
+    if isTokenKnown, seen <= server.appliedIndex { return try subscribe() }
+    let awaited = PendingSubscription(call)
+    server.whenCurrent(with: seen) { [server, token = request.token] isCurrent in
+      guard isCurrent else { return awaited.begin { () throws(GRPCStatus) in throw Self.notCurrent } }
+      guard let access = server.access, !access.knows(token) else { return awaited.begin(subscribe) }
+      access.find(token) { awaited.begin(subscribe) }
+    }
+    return awaited
+  }
+
+  private func permissions(_ token: String) throws(GRPCStatus) -> Subscription.Permissions? {
+    guard let resolver = server.access else { return nil }
+    do throws(AccessControlError) {
+      let authorizer = try resolver.authorizer(for: token)
+      return Subscription.Permissions(
+        authorizer: authorizer, audience: StreamAuthorization(token, authorizer, resolver),
+        isAnonymous: token.isEmpty || token == ACLToken.anonymousSecret.revealed)
+    } catch {
+      throw GRPCStatus(.permissionDenied, ServerError.tokenNotFound.description)
+    }
+  }
+}

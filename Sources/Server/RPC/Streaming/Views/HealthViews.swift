@@ -1,0 +1,246 @@
+import Model
+package import NIOCore
+package import ProconsulBaseSubjects
+package import ProconsulKernel
+import Synchronization
+
+/// The health of services on a client agent: one event stream per service from one of the servers, instead of one blocking
+/// query per client (`use_streaming_backend`).
+///
+///     clients ── HealthViews ── ServiceSubscription ──Subscribe──▶ a server
+///
+/// A subscription starts with the first query for a service and ends when the service has not been queried for a while.
+package final class HealthViews: HealthStreams {
+  /// Identifies a stream. Servers filter results by ACLs, so each token needs its own.
+  struct Key: Hashable, Sendable {
+    let service: String
+    let connect: Bool
+    let datacenter: String
+    let peer: String
+    let token: String
+  }
+
+  package struct Settings: Sendable {
+    /// Each subscription costs a server memory, too (docs/reference/limits.md).
+    package var retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 256, lifetime: .minutes(20))
+    /// Timeout for the first response.
+    package var answerTimeout = TimeAmount.seconds(60)
+    /// How long streaming is not retried after a server without support for it.
+    package var refusalTime = TimeAmount.minutes(1)
+    /// The first delay before a failed stream is reopened; doubles with every failure.
+    package var firstPause = TimeAmount.milliseconds(200)
+    package var longestPause = TimeAmount.seconds(60)
+
+    package init() {}
+  }
+
+  private struct State {
+    /// Until then streaming is not tried, because the servers do not support it.
+    var refusedUntil: NIODeadline?
+    var isOver = false
+  }
+
+  let settings: Settings
+  let servers: ServerList
+  let connections: StreamConnections
+  let rows: RowPool
+  private let datacenter: String
+  private let group: any EventLoopGroup
+  private let services: SweptTable<Key>
+  private let state = Mutex(State())
+
+  /// - Parameters:
+  ///   - datacenter: the agent's own.
+  ///   - servers: the servers to subscribe to.
+  package init(
+    datacenter: String, servers: ServerList, connections: StreamConnections, group: any EventLoopGroup,
+    rows: RowPool = RowPool(), settings: Settings = Settings()
+  ) {
+    self.rows = rows
+    self.datacenter = datacenter
+    self.servers = servers
+    self.connections = connections
+    self.group = group
+    self.settings = settings
+    services = SweptTable(settings.retention)
+  }
+
+  /// Number of subscriptions.
+  package var count: Int { services.count }
+
+  /// Whether streaming supports a query. Distances and gateways are known to servers only.
+  package func answers(_ query: HealthServiceNodes) -> Bool {
+    guard query.canBeStreamed else { return false }
+    return state.withLock { state in
+      guard let until = state.refusedUntil else { return !state.isOver }
+      if until > .now() { return false }
+      state.refusedUntil = nil
+      return !state.isOver
+    }
+  }
+
+  /// Answers a query from the service's stream.
+  ///
+  /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
+  package func read(
+    _ query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop,
+    fallback: @escaping @Sendable () -> (any PendingQuery)?,
+    _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    let key = Key(
+      service: query.service.folded, connect: query.connect,
+      datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
+      token: options.token)
+    let service = services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
+    if let view = service.result(after: options.position) {
+      completion(.success(query.answer(view)))
+      return nil
+    }
+    let waiter = ViewWaiter(query, after: options.position, on: loop, fallback: fallback, completion)
+    waiter.start(service, atMost: options.minIndex > 0 ? BlockingTime.timeout(options.maxTime) : settings.answerTimeout)
+    return waiter
+  }
+
+  /// Removes a subscription that has ended.
+  func forget(_ service: ServiceSubscription) { services.remove(service, for: service.key) }
+
+  /// Whether the agent is shutting down.
+  var isOver: Bool { state.withLock { $0.isOver } }
+
+  /// Disables streaming for a while, because the servers do not support it.
+  func refused() {
+    state.withLock { $0.refusedUntil = .now() + settings.refusalTime }
+  }
+
+  /// Closes all streams.
+  package func shutdown() {
+    state.withLock { $0.isOver = true }
+    services.endAll()
+    connections.shutdown()
+  }
+}
+
+extension HealthServiceNodes {
+  /// Applies the query's filters to the instances of a view.
+  fileprivate func select(_ instances: [ServiceInstance]) -> [ServiceInstance] {
+    var result = instances
+    // A server that knows nothing of peers streams its local instances.
+    if !peer.isEmpty { result.removeAll { $0.node.value.peerName.isEmpty } }
+    if !connect, !tags.isEmpty {
+      result = result.filter { instance in
+        tags.allSatisfy { tag in instance.service.value.tags.contains { $0.isSameName(as: tag) } }
+      }
+    }
+    if !selection.nodeMeta.isEmpty {
+      result = result.filter { $0.node.value.meta.contains(all: selection.nodeMeta) }
+    }
+    return health.apply(to: result)
+  }
+
+  func answer(_ result: ViewResult) -> CachedAnswer<[ServiceInstance]> {
+    var answer = Answer(value: select(result.instances), at: result.position)
+    answer.isStreamed = true
+    answer.isFiltered = result.isFiltered
+    return CachedAnswer(answer: answer, age: result.age)
+  }
+}
+
+/// The content of a view at one time.
+struct ViewResult: Sendable {
+  var instances: [ServiceInstance]
+  var position: ReadPosition
+  var isFiltered = false
+  /// Seconds since the stream was lost, during which the view may be stale; nil for a result that was waited for.
+  var age: UInt64?
+}
+
+extension ViewResult {
+  init(_ view: HealthView, age: UInt64? = nil) {
+    self.init(instances: view.instances, position: view.position, isFiltered: view.isFiltered, age: age)
+  }
+}
+
+/// A query that waits for the next version of a view.
+final class ViewWaiter: PendingQuery, Sendable {
+  private struct State {
+    var completion: (@Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void)?
+    var deadline: WaitTimer?
+    weak var service: ServiceSubscription?
+    /// The fallback query.
+    var other: (any PendingQuery)?
+    var isCancelled = false
+  }
+
+  let loop: any EventLoop
+  let position: ReadPosition
+  private let query: HealthServiceNodes
+  private let fallback: @Sendable () -> (any PendingQuery)?
+  private let state: Mutex<State>
+
+  init(
+    _ query: HealthServiceNodes, after position: ReadPosition, on loop: any EventLoop,
+    fallback: @escaping @Sendable () -> (any PendingQuery)?,
+    _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
+  ) {
+    self.query = query
+    self.position = position
+    self.loop = loop
+    self.fallback = fallback
+    state = Mutex(State(completion: completion))
+  }
+
+  func start(_ service: ServiceSubscription, atMost limit: TimeAmount) {
+    state.withLock { $0.service = service }
+    let deadline = WaitTimer(limit, on: loop) { [weak self, weak service] in
+      guard let self, let service else { return }
+      service.forget(self)
+      // Without any result this is an error; otherwise the current result is returned unchanged.
+      finish(
+        service.result(after: .start).map { .success($0) } ?? .failure(.rejected("rpc error making call: timeout")))
+    }
+    let isOver = state.withLock { state in
+      if state.completion != nil { state.deadline = deadline }
+      return state.completion == nil
+    }
+    if isOver { deadline.cancel() }
+    service.wait(self)
+  }
+
+  /// Call it on `loop`.
+  func finish(_ result: Result<ViewResult, ServerError>) {
+    take()?(result.map { query.answer($0) })
+  }
+
+  /// Sends the query to the servers instead. Call it on `loop`.
+  func useFallback() {
+    guard take() != nil else { return }
+    let other = fallback()
+    let isCancelled = state.withLock { state in
+      state.other = other
+      return state.isCancelled
+    }
+    if isCancelled { other?.cancel() }
+  }
+
+  private func take() -> (@Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void)? {
+    let (completion, deadline) = state.withLock { state in
+      defer {
+        state.completion = nil
+        state.deadline = nil
+      }
+      return (state.completion, state.deadline)
+    }
+    deadline?.cancel()
+    return completion
+  }
+
+  func cancel() {
+    _ = take()
+    let (service, other) = state.withLock { state in
+      state.isCancelled = true
+      return (state.service, state.other)
+    }
+    service?.forget(self)
+    other?.cancel()
+  }
+}

@@ -1,0 +1,34 @@
+import Model
+package import ProconsulKernel
+package import ProconsulRoutes
+import ProconsulStore
+import ProconsulSubjectAPI
+
+/// Nodes, service instances and their health checks.
+package enum CatalogSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [RegisterRequest.self, DeregisterRequest.self]
+  package static let queries: [any ReadQuery.Type] = [
+    CatalogNodes.self, CatalogServices.self, CatalogServiceList.self, CatalogServiceNodes.self,
+    CatalogNodeServices.self, CatalogNodeServiceList.self, CatalogByAddress.self, HealthServiceNodes.self,
+    HealthServiceChecks.self, HealthNodeChecks.self, HealthChecksInState.self, NodeDetailsList.self,
+    NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self, HealthProblems.self,
+  ]
+  package static let writes: [any WriteRequest.Type] = [Fenced<CatalogRegister>.self, Fenced<CatalogDeregister>.self]
+  package static let endpoints = Endpoints.catalog + Endpoints.health
+
+  package static let snapshotSections = [
+    SnapshotSection(
+      SnapshotRecord.registration, of: RegisterRequest.self, feature: nil,
+      indexes: [IndexName.nodes, IndexName.services, IndexName.checks]
+    ) { tables, writer in
+      try writer.addRegistrations(of: tables)
+    } restore: { request, transaction in
+      try transaction.restore(request)
+    }
+    .withFeatures { (request: RegisterRequest) in
+      request.service?.features ?? []
+    } inState: { tables in
+      Set(tables.services.rows.values.lazy.flatMap(\.service.value.features))
+    }
+  ]
+}

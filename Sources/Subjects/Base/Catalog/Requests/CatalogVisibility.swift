@@ -1,0 +1,51 @@
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+
+// Which parts of the catalog a token may see.
+
+extension Node: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.nodeRead(node), at: peerName) }
+}
+
+extension NodeService: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(service), at: peerName) }
+}
+
+extension ServiceSummary: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(name)) }
+}
+
+extension GatewayService: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(service.name)) }
+}
+
+extension HealthCheck: Guarded {
+  package func isVisible(to reader: Reader) -> Bool {
+    reader.allows(.nodeRead(node), at: peerName)
+      && (serviceName.isEmpty || reader.allows(.serviceRead(serviceName), at: peerName))
+  }
+}
+
+extension ServiceInstance: Guarded {
+  package func isVisible(to reader: Reader) -> Bool {
+    reader.allows(.nodeRead(node.value.node), at: node.value.peerName)
+      && reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
+  }
+}
+
+extension NodeDetails {
+  mutating func limit(to reader: Reader) -> Bool {
+    let hidesServices = services.limit(to: reader)
+    let hidesChecks = checks.limit(to: reader)
+    return hidesServices || hidesChecks
+  }
+}
+
+extension AddressOwners: GuardedReply {
+  package mutating func limit(to reader: Reader) -> Bool {
+    let hidesNode = node.limit(to: reader)
+    let hidesServices = services.limit(to: reader)
+    return hidesNode || hidesServices
+  }
+}

@@ -1,0 +1,25 @@
+package import NIOCore
+package import ProconsulKernel
+
+/// Event streams for the health of services, on client agents.
+package protocol HealthStreams: EventStreams {
+  /// Whether streaming supports a query.
+  func answers(_ query: HealthServiceNodes) -> Bool
+  /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
+  func read(
+    _ query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop,
+    fallback: @escaping @Sendable () -> (any PendingQuery)?,
+    _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
+  ) -> (any PendingQuery)?
+}
+
+extension HealthServiceNodes {
+  package func read(
+    _ views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop,
+    fallback: @escaping @Sendable () -> (any PendingQuery)?,
+    _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
+  ) -> StreamedRead? {
+    guard let views = views as? any HealthStreams, views.answers(self) else { return nil }
+    return StreamedRead(pending: views.read(self, options, on: loop, fallback: fallback, completion))
+  }
+}

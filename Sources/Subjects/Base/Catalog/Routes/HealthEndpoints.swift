@@ -1,0 +1,148 @@
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+/// `/v1/health/`: checks, and instances together with theirs.
+extension Endpoints {
+  private static let read: Endpoint.Traits = [.consistency, .metaOnFailure]
+
+  static let health: [Endpoint] = [
+    Endpoint(
+      "/v1/health/node/", read,
+      Route(
+        .get, .servers, Health.node,
+        doc: .init(
+          "Lists the checks of a node.", suffix: ":node", needs: "node:read, service:read",
+          parameters: ["peer", "filter"]))),
+    Endpoint(
+      "/v1/health/checks/", read,
+      Route(
+        .get, .servers, Health.checks,
+        doc: .init(
+          "Lists the checks of a service.", suffix: ":service", needs: "service:read and node:read",
+          parameters: ["near", "node-meta", "peer", "filter"]))),
+    Endpoint(
+      "/v1/health/state/", read,
+      Route(
+        .get, .servers, Health.state,
+        doc: .init(
+          "Lists the checks in a state, or all for `any`.", suffix: ":state", needs: "node:read, service:read",
+          parameters: ["near", "node-meta", "peer", "filter"]))),
+    Endpoint(
+      "/v1/health/service/", .consistency,
+      Route(
+        .get, .servers, Health.service,
+        doc: .init(
+          "Lists the instances of a service with their nodes and checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/health/connect/", .consistency,
+      Route(
+        .get, .servers, Health.connect,
+        doc: .init(
+          "Lists the proxies and mesh-native instances of a service with their checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+    Endpoint(
+      "/v1/health/ingress/", .consistency,
+      Route(
+        .get, .servers, Health.ingress,
+        doc: .init(
+          "Lists the ingress gateways for a service with their checks.", suffix: ":service",
+          needs: "service:read and node:read",
+          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+  ]
+}
+
+package enum Health {
+  // MARK: checks
+
+  static func node(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
+    try sendChecks(HealthNodeChecks(node: request.suffix, peer: request.peer), options, request, exchange)
+  }
+
+  static func checks(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
+    let query = HealthServiceChecks(service: request.suffix, selection: request.selection(api), peer: request.peer)
+    try sendChecks(query, options, request, exchange)
+  }
+
+  static func state(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("The path names no state; append passing, warning, critical or any") }
+    let query = HealthChecksInState(status: request.suffix, selection: request.selection(api), peer: request.peer)
+    try sendChecks(query, options, request, exchange)
+  }
+
+  private static func sendChecks<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, _ request: borrowing Request, _ exchange: Exchange
+  ) throws(HTTPError) where Query.Reply == [Row<HealthCheck>] {
+    let filter = try FilterParameter<HealthCheck>(request)
+    exchange.read(query, options) { answer in
+      filter.select(from: answer.value, as: { $0.value }, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), .records, found) { $1.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  // MARK: instances
+
+  static func service(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try instances(request, exchange)
+  }
+
+  static func connect(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try instances(request, exchange, connect: true)
+  }
+
+  /// The ingress gateways for a service.
+  static func ingress(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try instances(request, exchange, ingress: true)
+  }
+
+  private static func instances(
+    _ request: borrowing Request, _ exchange: Exchange, connect: Bool = false, ingress: Bool = false
+  ) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if request.suffix.isEmpty { throw .badRequest("The path names no service; append the service's name") }
+    let onlyPassing = try passingOnly(request)
+    let filter = try FilterParameter<HealthEntry>(request)
+    var query = HealthServiceNodes(
+      service: request.suffix, tags: request.query.all("tag"), connect: connect,
+      selection: request.selection(exchange.api))
+    query.ingress = ingress
+    query.peer = request.peer
+    query.mergesConfiguration = request.mergesConfiguration
+    // A server reads its own state instead of streaming, and only reports streaming in the header.
+    let isLikeStreamed =
+      exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && query.canBeStreamed
+      && (options.minIndex > 0 || options.cache != nil)
+    exchange.readFollowed(query, options) { answer in
+      filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
+        var found = found
+        var head = exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed)
+        if onlyPassing, !found.arePassing {
+          let (positions, isDegraded) = found.discoverable(onlyPassing: true)
+          found = positions.map { found[$0] }
+          if isDegraded { head.headers.append(("X-Consul-Discovery-Degraded", "true")) }
+        }
+        exchange.list(head, .health, found) { $1.encodeHealth(&$0) }
+      }
+    }
+  }
+
+  /// `passing` without a value means yes.
+  static func passingOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
+    guard !request.query.isEmpty, let text = request.query["passing"] else { return false }
+    if text.isEmpty { return true }
+    guard let value = GoBool(text) else { throw .badRequest("?passing is not a boolean; use true, false or no value") }
+    return value.isTrue
+  }
+}

@@ -1,0 +1,51 @@
+package import Model
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
+
+extension RegisterRequest: RecordCommand {
+  package static let commandType = CommandType(0, feature: nil)
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    try transaction.register(self)
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    var catalog = CatalogPermissions(state)
+    return catalog.toRegister(self)
+  }
+
+  package var requiredFeatures: [LogFeature] {
+    (checks.contains(where: \.followsSession) ? [.sessionCheck] : []) + (service?.features ?? [])
+  }
+
+  package static var contentFeatures: [LogFeature] { [.sessionCheck] + NodeService.allFeatures }
+  package var exceededLimit: String? { PartLimits.problem(self) }
+
+  package var applyMetric: MetricSample? { Self.metric }
+  private static let metric = MetricsRegistry.shared.sample("fsm.register")
+}
+
+/// Deleting a check or a node invalidates its sessions and releases their locks by design, so that needs no further
+/// permission.
+extension DeregisterRequest: RecordCommand {
+  package static let commandType = CommandType(1, feature: nil)
+
+  package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    transaction.deregister(self)
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    CatalogPermissions(state).toDeregister(self)
+  }
+
+  package var applyMetric: MetricSample? { Self.metric }
+  private static let metric = MetricsRegistry.shared.sample("fsm.deregister")
+}
+
+extension LogFeature {
+  /// Servers without support refuse the session of such a check, and so lack its locks.
+  static let sessionCheck = LogFeature(name: "a check of type session", consul: ReleaseNumber(1, 21))
+}

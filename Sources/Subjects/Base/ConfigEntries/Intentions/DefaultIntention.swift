@@ -1,0 +1,18 @@
+package import ProconsulKernel
+
+/// What applies to a connection that no intention matches.
+package struct DefaultIntention: Sendable {
+  let allows: Bool
+
+  package init(allows: Bool) { self.allows = allows }
+}
+
+extension ServerContext {
+  package init(datacenter: String, allowsByDefault: Bool) {
+    self.init(datacenter: datacenter)
+    components[DefaultIntention.self] = DefaultIntention(allows: allowsByDefault)
+  }
+
+  /// False if nothing says otherwise.
+  var allowsByDefault: Bool { components[DefaultIntention.self]?.allows ?? false }
+}

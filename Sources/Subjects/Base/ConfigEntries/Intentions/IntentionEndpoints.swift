@@ -1,0 +1,265 @@
+import Model
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulRoutes
+
+/// `/v1/connect/intentions` and `/v1/agent/connect/authorize`: who may call whom.
+extension Endpoints {
+  static let intentions: [Endpoint] = [
+    Endpoint(
+      "/v1/connect/intentions", [.metaOnFailure],
+      Route(
+        .get, .servers, Intentions.list,
+        doc: .init("Lists intentions.", needs: "intention:read", parameters: ["filter"])),
+      Route(
+        .post, .servers, Intentions.create,
+        doc: .init("Creates an intention with an ID, for older clients.", needs: "intention:write"))),
+    Endpoint(
+      "/v1/connect/intentions/match", [.metaOnFailure, .consistency],
+      Route(
+        .get, .servers, Intentions.match,
+        doc: .init(
+          "Lists the intentions that apply to a source or destination, by precedence.", needs: "intention:read",
+          parameters: ["by", "name", "cached"]))),
+    Endpoint(
+      "/v1/connect/intentions/check", [],
+      Route(
+        .get, .servers, Intentions.check,
+        doc: .init(
+          "Reports whether a source may connect to a destination.", needs: "service:read",
+          parameters: ["source", "destination", "source-type"]))),
+    Endpoint(
+      "/v1/connect/intentions/exact", [],
+      Route(
+        .get, .servers, Intentions.readExact,
+        doc: .init(
+          "Shows the intention between two services.", needs: "intention:read", parameters: ["source", "destination"])),
+      Route(
+        .put, .servers, Intentions.upsert,
+        doc: .init(
+          "Creates or replaces the intention between two services.", needs: "intention:write",
+          parameters: ["source", "destination"])),
+      Route(
+        .delete, .servers, Intentions.deleteExact,
+        doc: .init(
+          "Deletes the intention between two services.", needs: "intention:write",
+          parameters: ["source", "destination"]))),
+    Endpoint(
+      "/v1/connect/intentions/", [],
+      Route(
+        .get, .servers, Intentions.readByID,
+        doc: .init("Shows an intention by ID, for older clients.", suffix: ":id", needs: "intention:read")),
+      Route(
+        .put, .servers, Intentions.update,
+        doc: .init("Updates an intention by ID, for older clients.", suffix: ":id", needs: "intention:write")),
+      Route(
+        .delete, .servers, Intentions.deleteByID,
+        doc: .init("Deletes an intention by ID, for older clients.", suffix: ":id", needs: "intention:write"))),
+    Endpoint(
+      "/v1/agent/connect/authorize", [],
+      Route(
+        .post, .handler, Intentions.authorize,
+        doc: .init("Decides whether a client certificate's identity may connect to a service.", needs: "service:write"))
+    ),
+  ]
+}
+
+enum Intentions {
+  private static let notFound = HTTPError.notFound(MatchedPhrase.intentionNotFound)
+
+  static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let filter = try FilterParameter<Intention>(request)
+    exchange.read(IntentionList(), options) { answer in
+      filter.select(from: answer.value.intentions, for: exchange) { found in
+        exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
+      }
+    }
+  }
+
+  static func match(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    guard let by = request.query["by"] else { throw .server("?by is missing; add by=source or by=destination") }
+    guard let side = IntentionSide(rawValue: by) else {
+      throw .server("Unknown value for ?by; use by=source or by=destination")
+    }
+    var names: [String] = []
+    for text in request.query.all("name") { names.append(try end(text, of: "name")) }
+    if names.isEmpty { throw .server("?name is missing; add name=SERVICE") }
+    let services = names
+    exchange.readCached(IntentionMatch(services, as: side), options) { answer in
+      let found = Dictionary(zip(services, answer.value), uniquingKeysWith: { first, _ in first })
+      exchange.json(exchange.head(answer, options)) {
+        found.mapValues { $0.isEmpty && side == .source ? nil : $0 }.encodeJSON(&$0, [])
+      }
+    }
+  }
+
+  static func check(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var options = request.readOptions(exchange)
+    options.minIndex = 0
+    let (source, destination) = try ends(request)
+    if let type = request.query["source-type"], !["", "consul"].contains(type) {
+      throw .server("Unknown ?source-type \"\(type)\"; omit it or use consul")
+    }
+    exchange.read(IntentionCheck(source: source, destination: destination), options) { answer in
+      exchange.json { writer in
+        writer.beginObject()
+        writer.member("Allowed")
+        writer.bool(answer.value)
+        writer.endObject()
+      }
+    }
+  }
+
+  // MARK: By source and destination
+
+  static func readExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    // `peer:PEER/SERVICE`
+    var source = request.query["source"]
+    var peer = ""
+    if let text = source, text.hasPrefix("peer:") {
+      let parts = text.dropFirst("peer:".count).split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+      guard parts.count == 2, !parts[0].isEmpty else {
+        throw .server("source \"\(text)\" is invalid: use peer:PEER/SERVICE")
+      }
+      peer = String(parts[0])
+      source = String(parts[1])
+    }
+    let ends = try ends(source, request.query["destination"])
+    read(IntentionGet(.ends(source: ends.source, peer: peer, destination: ends.destination)), options, exchange)
+  }
+
+  static func upsert(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let (source, destination) = try ends(request)
+    var intention = try request.decode(Intention.self)
+    intention.id = ""
+    intention.sourceName = source
+    intention.destinationName = destination
+    exchange.write(IntentionApply(.upsert, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
+  }
+
+  static func deleteExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var intention = Intention()
+    let (source, destination) = try ends(request)
+    intention.sourceName = source
+    intention.destinationName = destination
+    exchange.write(IntentionApply(.delete, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
+  }
+
+  // MARK: By ID, for older clients
+
+  static func create(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    write(.create, try request.decode(Intention.self), request.datacenter, exchange)
+  }
+
+  static func readByID(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    if let problem = IntentionGet.problem(ofID: request.suffix) { throw .badRequest(problem) }
+    read(IntentionGet(.id(request.suffix)), options, exchange)
+  }
+
+  static func update(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var intention = try request.decode(Intention.self)
+    intention.id = request.suffix
+    write(.update, intention, request.datacenter, exchange)
+  }
+
+  static func deleteByID(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var intention = Intention()
+    intention.id = request.suffix
+    exchange.write(IntentionApply(.delete, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
+  }
+
+  private static func read(_ query: IntentionGet, _ options: QueryOptions, _ exchange: Exchange) {
+    exchange.read(query, options) { answer in
+      guard let intention = answer.value else { return exchange.fail(notFound) }
+      exchange.json { intention.encodeJSON(&$0) }
+    }
+  }
+
+  private static func write(_ op: IntentionOp, _ intention: Intention, _ datacenter: String, _ exchange: Exchange) {
+    exchange.write(IntentionApply(op, intention), datacenter: datacenter) { id in
+      exchange.json { writer in
+        writer.beginObject()
+        writer.member("ID")
+        writer.string(id)
+        writer.endObject()
+      }
+    }
+  }
+
+  // MARK: Names
+
+  private static func ends(_ request: borrowing Request) throws(HTTPError) -> (source: String, destination: String) {
+    try ends(request.query["source"], request.query["destination"])
+  }
+
+  private static func ends(_ source: String?, _ destination: String?) throws(HTTPError) -> (
+    source: String, destination: String
+  ) {
+    guard let source else { throw .server("?source is missing; add source=SERVICE") }
+    guard let destination else {
+      throw .server("?destination is missing; add destination=SERVICE")
+    }
+    return (try end(source, of: "source"), try end(destination, of: "destination"))
+  }
+
+  /// The service in `[[partition/]namespace/]service`. The partition and namespace are ignored.
+  private static func end(_ text: String, of parameter: String) throws(HTTPError) -> String {
+    let problem = "\(parameter) \"\(text)\" is invalid: "
+    if text.hasPrefix("peer:") {
+      throw .server(problem + "a peer cannot be named here; use the service-intentions config entry")
+    }
+    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    if parts.count > 3 { throw .server(problem + "it has too many slashes; use SERVICE or NAMESPACE/SERVICE") }
+    return String(parts.last ?? "")
+  }
+
+  // MARK: Decisions for proxies
+
+  /// A proxy's request to authorize an incoming connection.
+  private struct AuthorizeRequest: Record {
+    var target = ""
+    var clientCertURI = ""
+    var clientCertSerial = ""
+
+    static let schema = Schema<AuthorizeRequest>("structs.ConnectAuthorizeRequest") {
+      $0.field("Target", \.target)
+      $0.field("ClientCertURI", \.clientCertURI)
+      $0.field("ClientCertSerial", \.clientCertSerial)
+    }
+  }
+
+  static func authorize(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let asked = try request.decode(AuthorizeRequest.self)
+    if asked.target.isEmpty { throw .badRequest("Target is empty; set it to the destination service") }
+    guard let identity = SPIFFEIdentity(uri: asked.clientCertURI) else {
+      throw .badRequest("ClientCertURI is not a SPIFFE ID of the mesh; send the URI SAN of the client's certificate")
+    }
+    // Only the default namespace exists, so intentions never apply to services in another.
+    guard case .service("default", _, let source) = identity.kind else {
+      throw .badRequest("ClientCertURI does not identify a service in the default namespace")
+    }
+    try exchange.permissions.require(.serviceWrite(asked.target))
+    var options = request.readOptions(exchange)
+    options.minIndex = 0
+    if api.settings.usesCache { options.cache = CacheFreshness() }
+    let allowsByDefault = api.settings.allowsIntentionsByDefault
+    exchange.readCached(IntentionMatch([asked.target], as: .destination), options) { answer in
+      let decision = IntentionDecision(
+        source: source, among: answer.value.first ?? [], allowsByDefault: allowsByDefault)
+      exchange.json(exchange.head()) { writer in
+        writer.beginObject()
+        writer.member("Authorized")
+        writer.bool(decision.isAllowed)
+        writer.member("Reason")
+        writer.string(decision.reason)
+        writer.endObject()
+      }
+    }
+  }
+}

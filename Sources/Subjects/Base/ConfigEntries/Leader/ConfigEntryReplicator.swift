@@ -1,0 +1,95 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulACL
+import ProconsulKernel
+import ProconsulStore
+
+/// Replicates the primary datacenter's config entries while this server leads a secondary one.
+final class ConfigEntryReplicator: LeaderTask {
+  private let secondary: SecondaryDatacenter
+  private let datacenter: String
+  private let store: StateStore
+  private let loop: any EventLoop
+  /// Whether requests without a token see nothing (default policy `deny`).
+  private let needsToken: Bool
+  private let propose: Replicator.Propose
+  private let rounds: ReplicationRounds
+
+  init(
+    _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool, store: StateStore, loop: any EventLoop,
+    logger: Logger, propose: @escaping Replicator.Propose
+  ) {
+    self.secondary = secondary
+    self.datacenter = datacenter
+    self.needsToken = needsToken
+    self.store = store
+    self.loop = loop
+    self.propose = propose
+    rounds = ReplicationRounds(
+      secondary, of: "config-entries", failure: "failed to replicate config entries",
+      logger: logger)
+  }
+
+  /// Starts or restarts replication: the state may have been replaced.
+  func startLeading() {
+    rounds.start { (index, token) async throws(ServerError) in try await self.round(since: index, token: token) }
+  }
+
+  func stopLeading() { rounds.stop() }
+
+  /// Waits for a change in the primary and applies it here.
+  /// - Returns: the index of the replicated state.
+  private func round(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
+    var options = QueryOptions()
+    options.token = token.revealed
+    if needsToken, options.token.isEmpty {
+      // Without a token, the primary does not report that results were filtered.
+      throw .permissionDenied("acl.tokens.replication is not set")
+    }
+    options.minIndex = index
+    let call = CancellableCall<Answer<[ConfigEntry]>>()
+    let answer = try await call.result { [options] completion in
+      self.secondary.query(ConfigEntryListAll(ConfigEntryReplicationPlan.kinds), options, on: self.loop, completion)
+    }
+    if answer.isFiltered {
+      // Filtered entries would look deleted.
+      throw .permissionDenied("the replication token may not read all config entries of the primary datacenter")
+    }
+    try await apply(
+      ConfigEntryReplicationPlan(
+        local: store.current.configEntries(ConfigEntryReplicationPlan.kinds).value, primary: answer.value,
+        datacenter: datacenter
+      ).changes)
+    return answer.index
+  }
+
+  /// A change may depend on another one, so rejected changes are retried as long as any succeeds.
+  private func apply(_ changes: [ConfigEntryRequest]) async throws(ServerError) {
+    var remaining = changes
+    while !remaining.isEmpty {
+      var refused: [ConfigEntryRequest] = []
+      var reason: ServerError?
+      for change in remaining {
+        do throws(ServerError) {
+          try await log(change)
+        } catch .rejected(let text) {
+          refused.append(change)
+          reason = .rejected("\(change.entry.kind.rawValue)/\(change.entry.name): \(text)")
+        }
+      }
+      if let reason, refused.count == remaining.count { throw reason }
+      remaining = refused
+    }
+  }
+
+  private func log(_ change: ConfigEntryRequest) async throws(ServerError) {
+    if Task.isCancelled { throw .noLeader }
+    let call = CancellableCall<CommandResult>()
+    let result = try await call.result { completion in
+      self.propose(Command(change), completion)
+      return nil
+    }
+    _ = try result.success(prefix: "")
+  }
+}

@@ -1,0 +1,31 @@
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+
+// Who may read and write config entries, by their kind (Consul documentation, "Configuration entries", ACLs).
+
+extension ConfigEntryKind {
+  /// Nil for what everyone may read.
+  func readPermission(_ name: String) -> Permission? {
+    switch traits.read {
+    case .unrestricted: nil
+    case .service: .serviceRead(name)
+    case .intention: .intentionRead(name)
+    case .mesh: .meshRead
+    }
+  }
+
+  func writePermission(_ name: String) -> Permission {
+    switch traits.write {
+    case .service: .serviceWrite(name)
+    case .intention: .intentionWrite(name)
+    case .mesh: .meshWrite
+    }
+  }
+}
+
+extension ConfigEntry: Guarded {
+  package func isVisible(to reader: Reader) -> Bool {
+    kind.readPermission(name).map { reader.allows($0) } ?? true
+  }
+}

@@ -1,0 +1,86 @@
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+
+/// One config entry.
+package struct ConfigEntryGet: CacheableQuery {
+  package static let method = "ConfigEntry.Get"
+  package var kind: ConfigEntryKind
+  package var name: String
+
+  package init(_ kind: ConfigEntryKind, _ name: String) {
+    self.kind = kind
+    self.name = name
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<ConfigEntry?> { state.configEntry(kind, name) }
+  package func permission(_ reader: Reader) -> Permission? { kind.readPermission(name) }
+  package func limit(_ reply: inout ConfigEntry?, to reader: Reader) -> Bool { false }
+
+  package var request: ConfigEntryQuery { ConfigEntryQuery(kind, name) }
+  package init(request: ConfigEntryQuery) throws(ServerError) { self.init(try request.knownKind(), request.name) }
+  package typealias Response = ConfigEntryResponse
+}
+
+/// All config entries of a kind.
+package struct ConfigEntryList: CacheableQuery {
+  package static let method = "ConfigEntry.List"
+  package var kind: ConfigEntryKind
+
+  package init(_ kind: ConfigEntryKind) { self.kind = kind }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedConfigEntries> {
+    state.configEntries([kind]).map { IndexedConfigEntries(kind, $0) }
+  }
+
+  package var request: ConfigEntryQuery { ConfigEntryQuery(kind, "") }
+  package init(request: ConfigEntryQuery) throws(ServerError) { self.init(try request.knownKind()) }
+  package typealias Response = IndexedConfigEntries
+}
+
+/// The arguments of a query for one config entry, or for all of a kind.
+package struct ConfigEntryQuery: RPCReadRequest {
+  package var datacenter = ""
+  var kind = ""
+  var name = ""
+  package var options = RPCQueryOptions()
+
+  package init() {}
+
+  init(_ kind: ConfigEntryKind, _ name: String) {
+    self.kind = kind.rawValue
+    self.name = name
+  }
+
+  fileprivate func knownKind() throws(ServerError) -> ConfigEntryKind {
+    guard let known = ConfigEntryKind(rawValue: kind) else {
+      throw .invalid("\(MatchedPhrase.unknownEntryKind): \(kind)")
+    }
+    return known
+  }
+
+  package static let schema = Schema<ConfigEntryQuery>("structs.ConfigEntryQuery") {
+    $0.field("Datacenter", \.datacenter)
+    $0.field("Kind", \.kind)
+    $0.field("Name", \.name)
+    $0.embed(\.options)
+  }
+}
+
+/// The config entries of several kinds, for other datacenters.
+package struct ConfigEntryListAll: DescribedQuery {
+  package static let method = "ConfigEntry.ListAll"
+  /// Empty for all kinds. Unknown kinds have no entries.
+  private var kinds: [String] = []
+
+  package init() {}
+  package init(_ kinds: [ConfigEntryKind]) { self.kinds = kinds.map(\.rawValue) }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ConfigEntry]> {
+    state.configEntries(kinds.isEmpty ? ConfigEntryKind.allCases : kinds.compactMap(ConfigEntryKind.init))
+  }
+
+  package static let arguments = describe("structs.ConfigEntryListAllRequest") { $0.field("Kinds", \.query.kinds) }
+  package typealias Response = IndexedGenericConfigEntries
+}

@@ -1,0 +1,79 @@
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+package import ProconsulTelemetry
+
+extension ConfigEntryRequest: RecordCommand {
+  package static let commandType = CommandType(22, feature: .configEntries)
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    try transaction.apply(self)
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    [RequiredPermission(entry.kind.writePermission(entry.name))]
+      + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
+      + entry.referencedServices.map { RequiredPermission(.serviceRead($0)) }
+  }
+
+  package var requiredFeatures: [LogFeature] {
+    let operation = ConfigEntryOp(rawValue: op).flatMap(LogFeature.operation)
+    return [.configEntries] + entry.features + [operation].compactMap { $0 }
+  }
+
+  package static var contentFeatures: [LogFeature] {
+    ConfigEntryKind.allCases.map(LogFeature.entry) + ConfigEntryOp.allCases.compactMap(LogFeature.operation)
+      + IntentionRequest.contentFeatures + LogFeature.entryFields
+  }
+
+  package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
+    state.resultIfEntriesStay(Command(self))
+  }
+
+  package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.config_entry.\(entry.kind.rawValue)", op) }
+}
+
+extension IntentionRequest: RecordCommand {
+  package static let commandType = CommandType(12, feature: .intentions)
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    try transaction.apply(self)
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    guard let mutation else { return [RequiredPermission(.intentionWrite("*"))] }
+    // An intention is part of the entry of its destination, which the request may name only through the intention's id.
+    var names = [mutation.destination.name].filter { !$0.isEmpty }
+    if !mutation.id.isEmpty, let stored = state.intention(id: mutation.id).value?.destinationName,
+      !names.contains(stored)
+    {
+      names.append(stored)
+    }
+    return names.map { RequiredPermission(.intentionWrite($0), isHidden: true) }
+  }
+
+  package var requiredFeatures: [LogFeature] {
+    // The form logged by leaders before 1.9.
+    if mutation == nil, intention != nil { return [] }
+    return [.intentions] + (mutation?.value?.features ?? []).compactMap { $0 }
+  }
+
+  package static var contentFeatures: [LogFeature] { [.tokenOfCaller, .sourceOfPeer, .sourceOfGroup] }
+
+  package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
+    state.resultIfEntriesStay(Command(self))
+  }
+
+  package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.intention", op) }
+}
+
+extension StateSnapshot {
+  /// The result of a command if it would leave the config entries as they are.
+  fileprivate func resultIfEntriesStay(_ command: Command) -> CommandResult? {
+    var trial = StateTransaction(self, recordsChanges: false)
+    let result = trial.apply(command, index: .max)
+    return trial.tables.index(of: IndexName.configEntries) == .max ? nil : result
+  }
+}

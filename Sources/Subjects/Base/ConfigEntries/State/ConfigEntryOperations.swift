@@ -1,0 +1,190 @@
+package import Model
+import ProconsulKernel
+import ProconsulMeshRules
+package import ProconsulStore
+
+extension StateTransaction {
+  /// - Returns: for a check-and-set, whether the index matched.
+  mutating func apply(_ request: ConfigEntryRequest) throws(StateError) -> CommandResult {
+    let entry = request.entry
+    let old = tables.configEntry(entry.kind, entry.name)
+    switch ConfigEntryOp(rawValue: request.op) {
+    case .upsert: try setConfigEntry(entry, datacenter: request.datacenter)
+    case .upsertIfUnchanged:
+      guard (old?.modifyIndex ?? 0) == entry.modifyIndex else { return .bool(false) }
+      try setConfigEntry(entry, datacenter: request.datacenter)
+    case .upsertStatusIfUnchanged:
+      guard (old?.modifyIndex ?? 0) == entry.modifyIndex else { return .bool(false) }
+      try setConfigEntry(entry, datacenter: request.datacenter, withStatus: true)
+    case .delete:
+      try deleteConfigEntry(entry.kind, entry.name, datacenter: request.datacenter)
+      return .done
+    case .deleteIfUnchanged:
+      if let old, old.modifyIndex != entry.modifyIndex { return .bool(false) }
+      try deleteConfigEntry(entry.kind, entry.name, datacenter: request.datacenter)
+    case nil: throw .unknownOperation(kind: "config entry", operation: request.op)
+    }
+    return .bool(true)
+  }
+
+  /// Creates or replaces a config entry. An unchanged entry is written only if a Consul leader committed it: Consul's servers
+  /// give it a new index, which the next check-and-set expects.
+  ///
+  /// - Parameters:
+  ///   - datacenter: the datacenter of the entries.
+  ///   - withStatus: whether to write the entry's status; otherwise the stored status is kept.
+  /// - Throws: `StateError.configEntry` if the entry conflicts with others.
+  package mutating func setConfigEntry(
+    _ entry: ConfigEntry, datacenter: String, withStatus: Bool = false
+  ) throws(StateError) {
+    let old = tables.configEntry(entry.kind, entry.name)
+    var entry = entry
+    if !withStatus { entry = entry.keepingStatus(of: old) }
+    entry.record.common.createIndex = old?.record.common.createIndex ?? index
+    if let old {
+      // The hash is ignored: restored entries may have one that was computed differently.
+      entry.record.common.modifyIndex = old.modifyIndex
+      entry.record.common.hash = old.record.common.hash
+      if entry == old, origin != .consul { return }
+    }
+    entry = entry.hashed()
+    entry.record.common.modifyIndex = index
+    try check(.put(entry), datacenter)
+    let links = linkedServices(before: entry.kind, entry.name)
+    store(entry)
+    assignVirtualIPs(for: entry, linkedBefore: links)
+  }
+
+  /// Deletes a config entry, if it exists.
+  ///
+  /// - Throws: `StateError.configEntry` if others depend on it.
+  package mutating func deleteConfigEntry(
+    _ kind: ConfigEntryKind, _ name: String, datacenter: String
+  ) throws(StateError) {
+    let key = Key.of(kind.rawValue, name)
+    guard let row = tables.configEntries[key] else { return }
+    try check(.delete(kind, name: row.entry.name), datacenter)
+    let links = linkedServices(before: kind, name)
+    tables.configEntries.remove(key, owner: owner)
+    updateMentions(from: row.entry, to: nil)
+    configEntryChanged(kind, name)
+    if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
+    if let links { linksChanged(of: name, before: links) }
+  }
+
+  /// The services behind a terminating gateway before a change of its entry; nil for entries of other kinds.
+  private func linkedServices(before kind: ConfigEntryKind, _ name: String) -> [String]? {
+    kind == .terminatingGateway ? linkedServices(name) : nil
+  }
+
+  private func check(_ change: ConfigEntryChange, _ datacenter: String) throws(StateError) {
+    do throws(ConfigEntryError) {
+      try EntryGraph.check(change, in: tables, datacenter: datacenter)
+    } catch {
+      throw .configEntry(error)
+    }
+  }
+
+  /// Stores an entry unchanged, with its own indexes.
+  mutating func store(_ entry: ConfigEntry) {
+    put(entry)
+    configEntryChanged(entry.kind, entry.name)
+  }
+
+  private mutating func put(_ entry: ConfigEntry) {
+    let old = tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
+    updateMentions(from: old?.entry, to: entry)
+  }
+
+  private mutating func configEntryChanged(_ kind: ConfigEntryKind, _ name: String) {
+    bumpIndex(IndexName.configEntries)
+    if kind == .ingressGateway || kind == .terminatingGateway { gatewaysChanged() }
+    notifyWatchers(of: .configEntries(kind))
+    notifyWatchers(of: .configEntry(kind, name.folded))
+  }
+
+  /// Changes one intention.
+  mutating func apply(_ request: IntentionRequest) throws(StateError) {
+    guard let op = IntentionOp(rawValue: request.op) else {
+      throw .unknownOperation(kind: "Intention", operation: request.op)
+    }
+    // The last step of a migration. It deletes the legacy table, which does not exist here.
+    if op == .deleteAll { return }
+    if let mutation = request.mutation { return try change(op, mutation, datacenter: request.datacenter) }
+    guard let intention = request.intention else { return }
+    let steps = try steps(op, intention)
+    try attempt { (transaction) throws(StateError) in
+      for step in steps { try transaction.change(step.op, step.mutation, datacenter: request.datacenter) }
+    }
+  }
+
+  /// Converts a command of releases before 1.9.
+  private func steps(_ op: IntentionOp, _ intention: Intention) throws(StateError) -> [IntentionChange.Step] {
+    let old = tables.legacyIntentions(id: intention.id)?.intention { $0.legacyID == intention.id }
+    do throws(ConfigEntryError) {
+      return try IntentionChange.steps(
+        op, legacy: intention, replacing: old, entry: tables.entry(ServiceIntentions.self, intention.destinationName))
+    } catch {
+      throw .configEntry(error)
+    }
+  }
+
+  private mutating func change(
+    _ op: IntentionOp, _ mutation: IntentionMutation, datacenter: String
+  ) throws(StateError) {
+    let outcome: IntentionChange.Outcome
+    do throws(ConfigEntryError) {
+      outcome = try tables.outcome(of: op, mutation)
+    } catch {
+      throw .configEntry(error)
+    }
+    switch outcome {
+    case .write(let entry): try setConfigEntry(ConfigEntry(entry), datacenter: datacenter)
+    case .delete(let destination):
+      try deleteConfigEntry(.serviceIntentions, destination, datacenter: datacenter)
+    case .nothing: break
+    }
+  }
+
+  /// Converts the intentions of a release before 1.9 to config entries. If any cannot be converted, the restore fails: the
+  /// missing one might deny access.
+  mutating func restore(_ intentions: [Intention]) throws(SnapshotError) {
+    let groups = Dictionary(grouping: intentions, by: \.destinationName.folded)
+    for key in groups.keys.sorted() {
+      let group = (groups[key] ?? []).sorted { ($0.createIndex, $0.id) < ($1.createIndex, $1.id) }
+      guard let destination = group.first?.destinationName else { continue }
+      do throws(ConfigEntryError) {
+        let entry = tables.entry(ServiceIntentions.self, destination)
+        let converted = try ServiceIntentions.converted(group, destination: destination, entry: entry)
+        guard let converted else { continue }
+        put(ConfigEntry(converted))
+        bumpIndex(IndexName.configEntries, to: converted.common.modifyIndex)
+      } catch {
+        throw .inconsistent(
+          "intentions of an older release with the destination \(destination.goQuoted) cannot be converted "
+            + "to a service-intentions entry: \(error)")
+      }
+    }
+  }
+}
+
+extension Tables {
+  /// The validated and sorted config entry after a change of one of its intentions.
+  func outcome(
+    of op: IntentionOp, _ mutation: IntentionMutation
+  ) throws(ConfigEntryError) -> IntentionChange.Outcome {
+    let entry =
+      mutation.id.isEmpty
+      ? entry(ServiceIntentions.self, mutation.destination.name) : legacyIntentions(id: mutation.id)
+    let outcome = try IntentionChange.outcome(op, mutation, entry: entry)
+    guard case .write(let written) = outcome else { return outcome }
+    return .write(try written.validated())
+  }
+
+  /// The config entry with an intention of the legacy API.
+  func legacyIntentions(id: String) -> ServiceIntentions? {
+    entries(ServiceIntentions.self, mentioning: [id], as: .legacyID).first { entry in
+      entry.sources.contains { $0.legacyID == id }
+    }
+  }
+}

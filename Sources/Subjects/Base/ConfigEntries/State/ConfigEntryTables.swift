@@ -1,0 +1,45 @@
+package import Model
+package import ProconsulStore
+
+extension Tables {
+  var configEntries: Table<ConfigEntryRow> {
+    _read { yield self[Schemas.configEntries] }
+    _modify { yield &self[Schemas.configEntries] }
+  }
+}
+
+extension Schemas {
+  static let configEntries = TableKey<ConfigEntryRow>(primary: { .of($0.entry.kind.rawValue, $0.entry.name) })
+}
+
+extension IndexName {
+  static let configEntries = "config-entries"
+  /// The services behind gateways.
+  static let gatewayServices = "gateway-services"
+  /// Only in snapshots of Consul.
+  static let meshTopology = "mesh-topology"
+  static let legacyIntentions = "connect-intentions"
+}
+
+extension WatchPoint {
+  /// All config entries of a kind.
+  package static func configEntries(_ kind: ConfigEntryKind) -> Self { .part(kindTopic, scope: kind.rawValue) }
+  /// The name must be folded (lower case).
+  package static func configEntry(_ kind: ConfigEntryKind, _ name: String) -> Self {
+    .part(entryTopic, name: name, scope: kind.rawValue)
+  }
+
+  private static let kindTopic = WatchTopic { old, new, _, kind in
+    old.configEntries.rows.differs(from: new.configEntries.rows, below: .of(kind, closed: true))
+  }
+  private static let entryTopic = WatchTopic { old, new, name, kind in
+    old.configEntries[.of(kind, name)] !== new.configEntries[.of(kind, name)]
+  }
+}
+
+/// A config entry of any kind.
+final class ConfigEntryRow: Sendable {
+  let entry: ConfigEntry
+
+  init(_ entry: ConfigEntry) { self.entry = entry }
+}

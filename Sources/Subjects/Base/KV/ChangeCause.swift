@@ -1,0 +1,53 @@
+import Model
+import ProconsulACL
+package import ProconsulKernel
+package import ProconsulStore
+
+/// Why a key changes.
+package enum ChangeCause: String, Sendable, CaseIterable {
+  case write, rollback
+  /// The end of the key's TTL.
+  case ttl
+  /// The end of the session that held the key.
+  case session
+}
+
+extension CommandAuthor {
+  package init(_ cause: ChangeCause, accessorID: String = "") {
+    self.init()
+    if cause != .write { self.cause = cause.rawValue }
+    self.accessorID = accessorID
+  }
+
+  /// The author for the `Token` field of a command, which no release of Consul or Proconsul needs to apply it (wire/raft.md,
+  /// "The author of a command").
+  package var logged: String {
+    if self == CommandAuthor() { return "" }
+    return "\(cause.isEmpty ? ChangeCause.write.rawValue : cause):\(accessorID)"
+  }
+
+  /// Nil for any other text, such as the secret that Consul's leaders log there.
+  package init?(logged text: String) {
+    guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")),
+      let cause = ChangeCause(rawValue: String(text[..<colon]))
+    else { return nil }
+    self.init(cause, accessorID: String(text[text.utf8.index(after: colon)...]))
+  }
+}
+
+extension WriteContext {
+  /// The caller, as the author of a command.
+  package func author(_ cause: ChangeCause = .write) throws(ServerError) -> CommandAuthor {
+    CommandAuthor(cause, accessorID: try reader()?.accessorID ?? "")
+  }
+}
+
+extension StateTransaction {
+  /// Takes the author from the `Token` field of a command.
+  package mutating func attribute(to token: String) {
+    guard !token.isEmpty else { return }
+    author =
+      CommandAuthor(logged: token)
+      ?? CommandAuthor(.write, accessorID: tables.aclToken(Secret(token))?.value.accessorID ?? "")
+  }
+}

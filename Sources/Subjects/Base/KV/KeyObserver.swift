@@ -1,0 +1,31 @@
+package import Model
+package import ProconsulStore
+
+/// Sees each change of a key within its transaction. No replicated table may depend on what it does.
+package typealias KeyObserver =
+  @Sendable (_ transaction: inout StateTransaction, _ key: String, _ old: Row<KVEntry>?, _ new: Row<KVEntry>?) -> Void
+
+extension Tables {
+  /// Snapshots do not contain it.
+  package var keyObserver: KeyObserver? {
+    get { self[Schemas.keyObserver].observer }
+    set { self[Schemas.keyObserver].observer = newValue }
+  }
+}
+
+/// A closure that is stored in a generic container directly is wrapped anew at each access.
+private struct ObserverSlot {
+  var observer: KeyObserver?
+}
+
+extension Schemas {
+  fileprivate static let keyObserver = StateKey(initially: ObserverSlot())
+}
+
+extension StateTransaction {
+  /// Every change of the table of keys passes through here.
+  mutating func keyChanged(_ key: String, from old: Row<KVEntry>?, to new: Row<KVEntry>?) {
+    guard let observer = tables.keyObserver else { return }
+    observer(&self, key, old, new)
+  }
+}

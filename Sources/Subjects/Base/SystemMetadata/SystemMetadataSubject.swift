@@ -1,0 +1,66 @@
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+import ProconsulSubjectAPI
+package import ProconsulTelemetry
+
+/// Keys and values in which servers record facts about the cluster itself.
+package enum SystemMetadataSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [SystemMetadataRequest.self]
+
+  package static let snapshotSections = [
+    SnapshotSection(
+      SnapshotRecord.systemMetadata, of: SystemMetadataEntry.self, feature: .systemMetadata,
+      indexes: [IndexName.systemMetadata]
+    ) { tables, writer in
+      try writer.add(rows: tables.systemMetadata.rows.values)
+    } restore: { entry, transaction in
+      transaction.store(entry)
+    }
+    .withFeatures(ofRecord: \SystemMetadataEntry.features) {
+      Set($0.systemMetadata.rows.values.lazy.flatMap(\.value.features))
+    }
+    .renewable
+  ]
+}
+
+extension SystemMetadataRequest: RecordCommand {
+  package static let commandType = CommandType(31, feature: .systemMetadata)
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    try transaction.apply(self)
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    [RequiredPermission(.operatorWrite)]
+  }
+
+  package var requiredFeatures: [LogFeature] { [.systemMetadata] + (entry?.features ?? []) }
+  package static var contentFeatures: [LogFeature] { [.virtualIPRanges] }
+
+  package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.system_metadata", op) }
+}
+
+extension Tables {
+  var systemMetadata: Table<Row<SystemMetadataEntry>> {
+    _read { yield self[Schemas.systemMetadata] }
+    _modify { yield &self[Schemas.systemMetadata] }
+  }
+}
+
+extension Schemas {
+  static let systemMetadata = TableKey<Row<SystemMetadataEntry>>(primary: { .of($0.value.key) })
+}
+
+extension IndexName {
+  static let systemMetadata = "system-metadata"
+}
+
+extension SnapshotRecord {
+  static let systemMetadata: UInt8 = 31
+}
+
+extension LogFeature {
+  static let systemMetadata = LogFeature(name: "system metadata", consul: ReleaseNumber(1, 9))
+}

@@ -1,0 +1,60 @@
+package import Model
+package import ProconsulKernel
+package import ProconsulRoutes
+package import ProconsulStore
+import ProconsulSubjectAPI
+package import ProconsulTelemetry
+
+/// Several operations on keys, sessions and the catalog, applied atomically.
+package enum TransactionSubject: Subject {
+  package static let commands: [any LogCommand.Type] = [TxnRequest.self]
+  package static let queries: [any ReadQuery.Type] = [TxnRead.self]
+  package static let writes: [any WriteRequest.Type] = [TxnApply.self]
+  package static let endpoints = Endpoints.transactions
+}
+
+extension TxnRequest: RecordCommand {
+  package static let commandType = CommandType(8, feature: nil)
+
+  package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    transaction.attribute(to: token)
+    return .value(transaction.apply(ops))
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    var permissions = TxnPermissions(state)
+    return ops.flatMap { permissions.permissions(for: $0) }
+  }
+
+  package var requiredFeatures: [LogFeature] {
+    var features = ops.compactMap { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap(LogFeature.verb) }
+    features += ops.flatMap { $0.kv?.dirEnt.features ?? [] }
+    if ops.first?.kv.flatMap(UnchangedKeys.keys) != nil { features.append(.unchangedKeys) }
+    if ops.contains(where: { $0.check?.value.check.followsSession == true }) { features.append(.sessionCheck) }
+    return features + ops.flatMap { $0.service?.value.service.features ?? [] }
+  }
+
+  package static var contentFeatures: [LogFeature] {
+    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expiringKeys, .unchangedKeys]
+      + NodeService.allFeatures
+  }
+
+  package var exceededLimit: String? {
+    ops.lazy.compactMap { $0.service.flatMap { PartLimits.problem($0.value.service) } }.first
+  }
+
+  package var applyMetric: MetricSample? { Self.metric }
+  private static let metric = MetricsRegistry.shared.sample("fsm.txn")
+}
+
+extension LogFeature {
+  /// In transactions, which a server without support for the verb rolls back.
+  static func verb(_ verb: KVVerb) -> LogFeature? {
+    switch verb {
+    case .set, .cas, .lock, .unlock, .delete, .get, .deleteCAS, .deleteTree, .getTree, .checkIndex, .checkSession,
+      .checkNotExists:
+      nil
+    case .getOrEmpty: LogFeature(name: "a transaction with \(verb.rawValue)", consul: ReleaseNumber(1, 14))
+    }
+  }
+}

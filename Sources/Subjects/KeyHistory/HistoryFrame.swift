@@ -1,0 +1,100 @@
+import Model
+import ProconsulRaft
+
+/// One piece of the history file: its length and CRC-32C in four bytes each, big-endian, and this record in MessagePack.
+struct HistoryFrame: Record {
+  private static let currentVersion = 1
+  private static let headerSize = 8
+  /// A frame ends once its values have this many bytes, or it has `changesMax` changes.
+  private static let valueBytes = 1 << 20
+  private static let changesMax = 1024
+
+  var version = 0
+  /// The file has every change up to this index of the Raft log.
+  var through: UInt64 = 0
+  /// The position of its `ChangeLog` in the history.
+  var log = 0
+  var prefix = ""
+  var oldestIndex: UInt64 = 0
+  var changes: [Row<KeptChange>] = []
+  var isLast = false
+
+  static let schema = Schema<HistoryFrame>("HistoryFrame") {
+    $0.field("Version", \.version)
+    $0.field("Through", \.through)
+    $0.field("Log", \.log)
+    $0.field("Prefix", \.prefix)
+    $0.field("OldestIndex", \.oldestIndex)
+    $0.field("Changes", \.changes)
+    $0.field("Last", \.isLast)
+  }
+
+  static func write(_ history: KeyHistory, through index: UInt64, to append: ([UInt8]) throws -> Void) throws {
+    for (position, log) in history.logs.enumerated() {
+      var frame = HistoryFrame(
+        version: currentVersion, through: index, log: position, prefix: log.rule.prefix, oldestIndex: log.oldestIndex)
+      var bytes = 0
+      for row in log.changes {
+        frame.changes.append(row)
+        bytes += row.value.size
+        guard bytes >= valueBytes || frame.changes.count == changesMax else { continue }
+        try append(frame.framed)
+        frame.changes = []
+        bytes = 0
+      }
+      frame.isLast = position == history.logs.count - 1
+      try append(frame.framed)
+    }
+  }
+
+  private var framed: [UInt8] {
+    let body = messagePack
+    let header = UInt64(body.count) << 32 | UInt64(body.withUnsafeBytes { CRC32C.of($0) })
+    return withUnsafeBytes(of: header.bigEndian, Array.init) + body
+  }
+
+  /// The changes up to an index; none if the file ends before it.
+  static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [ChangeLog] {
+    let size = try file.size()
+    var offset: UInt64 = 0
+    var logs: [ChangeLog] = []
+    var newest = (log: 0, index: UInt64(0))
+    while true {
+      let frame = try HistoryFrame(file, at: &offset, size: size)
+      guard frame.through >= index else { return [] }
+      if frame.log == logs.count {
+        let rule = RetentionRule(prefix: frame.prefix, sizeLimit: .max)
+        logs.append(ChangeLog(rule, oldestIndex: min(frame.oldestIndex, index)))
+      }
+      guard frame.log == logs.indices.last else {
+        throw StateMachineError("a frame is missing before byte \(offset)")
+      }
+      if frame.log != newest.log { newest = (frame.log, 0) }
+      for row in frame.changes where row.value.change.index <= index {
+        guard row.value.change.index >= newest.index else {
+          throw StateMachineError("changes are out of order before byte \(offset)")
+        }
+        newest.index = row.value.change.index
+        logs[frame.log].append(row)
+      }
+      if frame.isLast { return logs }
+    }
+  }
+}
+
+extension HistoryFrame {
+  private init(_ file: any DiskFile, at offset: inout UInt64, size: UInt64) throws {
+    let damage = StateMachineError("the file is damaged at byte \(offset)")
+    let header = try file.read(Self.headerSize, at: offset).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+    let start = offset + UInt64(Self.headerSize)
+    offset = start + header >> 32
+    guard offset <= size else { throw damage }
+    let body = try file.read(Int(header >> 32), at: start)
+    self = try body.withUnsafeBytes { bytes in
+      guard CRC32C.of(bytes) == UInt32(truncatingIfNeeded: header) else { throw damage }
+      var reader = MessagePackReader(bytes)
+      return try HistoryFrame(from: &reader)
+    }
+    guard version == Self.currentVersion else { throw StateMachineError("the file has the unknown version \(version)") }
+  }
+}

@@ -1,0 +1,66 @@
+import Model
+import ProconsulSubjectAPI
+
+/// The block `kv_history`.
+struct HistorySettings: Sendable {
+  /// The first one is for all keys.
+  var rules = [RetentionRule()]
+}
+
+extension HistorySettings: SubjectSettings {
+  /// Every write is compared with each of them.
+  private static let prefixesMax = 64
+  private static let prefixRetention = "720h"
+  /// In bytes, like the next.
+  private static let defaultSizeMax = Int64(RetentionRule().sizeLimit)
+  private static let sizeLimitMin = 64 << 10
+
+  static let title = "History of keys"
+
+  static let options = [
+    SubjectOption(
+      "kv_history.retention", .duration, default: "15m",
+      "How long a server keeps the changes of all keys; 0s keeps none."),
+    SubjectOption(
+      "kv_history.max_bytes", .int, default: .int(defaultSizeMax),
+      "Memory for those changes, in bytes; beyond it the oldest are dropped early."),
+    SubjectOption(
+      "kv_history.prefixes", .blocks(prefixOptions), "Prefixes whose changes are kept longer, up to \(prefixesMax)."),
+  ]
+
+  private static let prefixOptions = [
+    SubjectOption("prefix", .string, "The start of the keys, such as `config/`."),
+    SubjectOption("retention", .duration, "How long their changes are kept; by default \(prefixRetention)."),
+    SubjectOption("max_bytes", .int, "Memory for their changes, in bytes; by default \(defaultSizeMax)."),
+  ]
+
+  init(_ reader: inout some OptionReader) {
+    let retention = reader.duration(reader.string("kv_history.retention"), named: "kv_history.retention")
+    rules = [RetentionRule(duration: retention, sizeLimit: reader.int("kv_history.max_bytes"))]
+    Self.check(rules[0], named: "kv_history", &reader)
+    let blocks = reader.blocks("kv_history.prefixes")
+    for (position, block) in blocks.enumerated() {
+      addPrefix(block, named: "kv_history.prefixes[\(position)]", &reader)
+    }
+    if blocks.count > Self.prefixesMax { reader.problem("kv_history.prefixes: list at most \(Self.prefixesMax)") }
+  }
+
+  private mutating func addPrefix(_ block: Dynamic, named path: String, _ reader: inout some OptionReader) {
+    let rule = RetentionRule(
+      prefix: block["prefix"]?.string ?? "",
+      duration: reader.duration(block["retention"]?.string ?? Self.prefixRetention, named: path + ".retention"),
+      sizeLimit: Int(block["max_bytes"]?.int ?? Self.defaultSizeMax))
+    if rule.prefix.isEmpty { reader.problem("\(path).prefix: is required; kv_history.retention is for all keys") }
+    if rule.prefix.hasPrefix("/") { reader.problem("\(path).prefix: keys do not begin with a slash; remove it") }
+    if rules.dropFirst().contains(where: { $0.prefix == rule.prefix }) {
+      reader.problem("\(path).prefix: \(rule.prefix.goQuoted) is listed twice")
+    }
+    Self.check(rule, named: path, &reader)
+    rules.append(rule)
+  }
+
+  private static func check(_ rule: RetentionRule, named path: String, _ reader: inout some OptionReader) {
+    if rule.duration < .zero { reader.problem("\(path).retention: is negative; use 0s to keep nothing") }
+    if rule.sizeLimit < sizeLimitMin { reader.problem("\(path).max_bytes: choose \(sizeLimitMin) or more") }
+  }
+}

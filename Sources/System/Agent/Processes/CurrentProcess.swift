@@ -1,0 +1,96 @@
+#if canImport(Darwin)
+  package import Darwin
+  import MachO
+#else
+  // `environ` is a mutable global; this process does not change it.
+  @preconcurrency import Glibc
+#endif
+
+package enum CurrentProcess {
+  package static var id: Int32 { getpid() }
+  package static var parentID: Int32 { getppid() }
+  package static var isRoot: Bool { geteuid() == 0 }
+
+  package static func exit(_ status: Int32) -> Never { systemExit(status) }
+
+  package static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+
+  /// Each is `NAME=value`, and need not be UTF-8.
+  package static var environment: [[UInt8]] {
+    var entries: [[UInt8]] = []
+    var next = environ
+    while let entry = next.pointee {
+      entries.append(Array(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
+      next += 1
+    }
+    return entries
+  }
+
+  /// Without the name of the program. `CommandLine.arguments` would repair invalid UTF-8.
+  package static var arguments: [[UInt8]] {
+    UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst().compactMap { word in
+      word.map { Array(UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
+    }
+  }
+
+  /// A path that starts this program again. On Linux it does so even after the file was replaced.
+  package static var executable: String? {
+    #if canImport(Darwin)
+      var path = [CChar](repeating: 0, count: Int(PATH_MAX))
+      var size = UInt32(path.count)
+      return _NSGetExecutablePath(&path, &size) == 0 ? path.withUnsafeBytes { String(nullTerminated: $0) } : nil
+    #else
+      if SystemInterface.isLinux { return "/proc/self/exe" }
+      guard let name = CommandLine.arguments.first else { return nil }
+      if name.contains("/") { return name }
+      return variable("PATH")?.split(separator: ":").map { "\($0)/\(name)" }.first(where: FileSystem.isExecutable)
+    #endif
+  }
+
+  /// Runs another program in this process, with no signal blocked or ignored.
+  ///
+  /// - Parameter words: its name and arguments.
+  package static func replace(by path: String, words: [[UInt8]]) throws(SystemError) -> Never {
+    // The threads of the concurrency runtime block signals, and NIO ignores SIGPIPE.
+    var none = sigset_t()
+    sigemptyset(&none)
+    pthread_sigmask(SIG_SETMASK, &none, nil)
+    Signal.brokenPipe.restoreDefault()
+    execv(path, words.map { strdup($0.map(CChar.init(truncatingIfNeeded:)) + [0]) } + [nil])
+    throw .last("exec", path)
+  }
+
+  /// Returns free memory to the system; nil where the C library cannot. glibc keeps free blocks between used ones.
+  package static let trimHeap: (@Sendable () -> Void)? = {
+    guard SystemInterface.isLinux, let symbol = dlsym(nil, "malloc_trim") else { return nil }
+    let trim = unsafeBitCast(symbol, to: (@convention(c) (_ padding: Int) -> Int32).self)
+    return { _ = trim(0) }
+  }()
+}
+
+private func systemExit(_ status: Int32) -> Never { exit(status) }
+
+/// getrlimit(2)
+package enum ResourceLimit {
+  case descriptors
+  /// In bytes.
+  case addressSpace
+
+  /// The limit in force, and the highest that the process may set.
+  package var current: (soft: UInt64, hard: UInt64)? {
+    var limit = rlimit()
+    return getrlimit(resource, &limit) == 0 ? (UInt64(limit.rlim_cur), UInt64(limit.rlim_max)) : nil
+  }
+
+  /// - Returns: whether the process now has this limit.
+  package func set(soft: UInt64, hard: UInt64) -> Bool {
+    var limit = rlimit(rlim_cur: rlim_t(soft), rlim_max: rlim_t(hard))
+    return setrlimit(resource, &limit) == 0
+  }
+
+  #if canImport(Darwin)
+    private var resource: Int32 { self == .descriptors ? RLIMIT_NOFILE : RLIMIT_AS }
+  #else
+    private var resource: Int32 { Int32((self == .descriptors ? RLIMIT_NOFILE : RLIMIT_AS).rawValue) }
+  #endif
+}

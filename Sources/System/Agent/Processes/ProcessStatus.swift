@@ -1,0 +1,78 @@
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
+
+/// The figures of this process. One that the system does not tell is 0.
+package struct ProcessStatus: Sendable {
+  package var cpuSeconds = 0.0
+  package var residentBytes = 0.0
+  package var virtualBytes = 0.0
+  /// Since 1970.
+  package var startSeconds = 0.0
+  package var threads = 0
+  package var openDescriptors = 0
+  package var descriptorLimit = 0.0
+
+  package static func read() -> ProcessStatus {
+    var status = ProcessStatus()
+    #if canImport(Darwin)
+      status.readUsage()
+      status.readTask()
+    #else
+      if SystemInterface.isLinux { status.readProcFile() } else { status.readUsage() }
+    #endif
+    // The list of descriptors contains the one that reads it.
+    let descriptors = try? FileSystem.names(in: SystemInterface.isLinux ? "/proc/self/fd" : "/dev/fd")
+    status.openDescriptors = descriptors.map { $0.count - 1 } ?? 0
+    status.descriptorLimit = Double(ResourceLimit.descriptors.current?.soft ?? 0)
+    return status
+  }
+
+  /// The bytes of its data that are in main memory, and those that are reserved. Only Linux tells them from code and files.
+  package static var dataBytes: (resident: Double, reserved: Double) {
+    guard SystemInterface.isLinux else {
+      let status = read()
+      return (status.residentBytes, status.virtualBytes)
+    }
+    let sizes = ProcFile.sizes("/proc/self/status")
+    return (sizes["RssAnon"] ?? 0, sizes["VmData"] ?? 0)
+  }
+
+  private mutating func readUsage() {
+    var usage = rusage()
+    #if canImport(Darwin)
+      guard getrusage(RUSAGE_SELF, &usage) == 0 else { return }
+    #else
+      guard getrusage(RUSAGE_SELF.rawValue, &usage) == 0 else { return }
+      // The peak, in KiB: POSIX has no current figure.
+      residentBytes = Double(usage.ru_maxrss) * 1024
+    #endif
+    for time in [usage.ru_utime, usage.ru_stime] { cpuSeconds += Double(time.tv_sec) + Double(time.tv_usec) / 1e6 }
+  }
+
+  #if canImport(Darwin)
+    private mutating func readTask() {
+      var info = proc_taskallinfo()
+      let size = Int32(MemoryLayout<proc_taskallinfo>.size)
+      guard proc_pidinfo(getpid(), PROC_PIDTASKALLINFO, 0, &info, size) == size else { return }
+      residentBytes = Double(info.ptinfo.pti_resident_size)
+      virtualBytes = Double(info.ptinfo.pti_virtual_size)
+      threads = Int(info.ptinfo.pti_threadnum)
+      startSeconds = Double(info.pbsd.pbi_start_tvsec)
+    }
+  #else
+    /// proc_pid_stat(5)
+    private mutating func readProcFile() {
+      let fields = ProcFile.statusFields(ofProcess: "self").map { Double($0) ?? 0 }
+      guard fields.count > 21 else { return }
+      let ticksPerSecond = Double(max(sysconf(Int32(_SC_CLK_TCK)), 1))
+      cpuSeconds = (fields[11] + fields[12]) / ticksPerSecond
+      threads = Int(fields[17])
+      startSeconds = Double(HostMachine.bootSeconds) + fields[19] / ticksPerSecond
+      virtualBytes = fields[20]
+      residentBytes = fields[21] * Double(sysconf(Int32(_SC_PAGESIZE)))
+    }
+  #endif
+}

@@ -1,0 +1,16 @@
+#if canImport(Darwin)
+  import Darwin
+#else
+  import Glibc
+#endif
+
+package enum Syslog {
+  /// May block.
+  ///
+  /// - Parameter priority: the facility times eight, plus the severity (RFC 5424, section 6.2.1).
+  package static func send(_ line: String, priority: Int32) {
+    line.withCString { text in
+      withVaList([text]) { vsyslog(priority, "%s", $0) }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+/// Which calls this process makes where Linux has better ones than POSIX.
+package enum SystemInterface: String, Sendable {
+  case linux
+  /// Only what POSIX and the BSDs have, too. On Linux, `PROCONSUL_SYSTEM=posix` selects it, so that it can be tested there.
+  case posix
+  /// Like `posix`, with Darwin's own calls for syncing files and for the figures of processes and the machine.
+  case darwin
+
+  #if canImport(Darwin)
+    package static let current = SystemInterface.darwin
+  #else
+    package static let current: SystemInterface =
+      CurrentProcess.variable("PROCONSUL_SYSTEM") == "posix" ? .posix : .linux
+  #endif
+
+  package static var isLinux: Bool { current == .linux }
+
+  /// As Go names it.
+  package static var operatingSystem: String { current == .darwin ? "darwin" : "linux" }
+
+  /// Whether systemd manages this host: only then does this directory exist (sd_booted(3)).
+  package static var hasSystemd: Bool { isLinux && FileSystem.exists("/run/systemd/system") }
+}
+
+/// Files that Linux generates on reading (proc(5)).
+enum ProcFile {
+  /// The file's text; "" if it cannot be read, or the interface is not that of Linux.
+  static func text(_ path: String) -> String {
+    String(decoding: SystemInterface.isLinux ? bytes(path) : [], as: UTF8.self)
+  }
+
+  static func bytes(_ path: String) -> [UInt8] {
+    guard let file = try? OpenFile(path, .read) else { return [] }
+    var content: [UInt8] = []
+    withUnsafeTemporaryAllocation(byteCount: 16 << 10, alignment: 1) { buffer in
+      while let count = try? file.read(into: buffer), count > 0 { content += buffer[..<count] }
+    }
+    return content
+  }
+
+  /// The sizes in a file of lines such as `MemTotal:  1024 kB`, in bytes.
+  static func sizes(_ path: String) -> [String: Double] {
+    var sizes: [String: Double] = [:]
+    for line in text(path).split(separator: "\n") {
+      let words = line.split(whereSeparator: { $0 == " " || $0 == ":" || $0 == "\t" })
+      if words.count > 2, words[2] == "kB", let size = Double(words[1]) { sizes[String(words[0])] = size * 1024 }
+    }
+    return sizes
+  }
+
+  /// The fields of `/proc/PID/stat` after the name of the program, which is in parentheses and may contain anything.
+  static func statusFields(ofProcess id: String) -> [Substring] {
+    let line = text("/proc/\(id)/stat").utf8
+    return line.lastIndex(of: UInt8(ascii: ")")).map { Substring(line[$0...].dropFirst()).split(separator: " ") } ?? []
+  }
+}

@@ -1,0 +1,47 @@
+import Model
+import Testing
+
+@testable import ProconsulKubernetes
+
+struct ServerCompanionTests {
+  @Test(arguments: [
+    (#""Name": "s0", "Voter": true, "Healthy": true, "Address": "10.1.0.7:8300""#, true),
+    (#""Name": "s0", "Voter": false, "Healthy": true, "Address": "10.1.0.7:8300""#, false),
+    (#""Name": "s0", "Voter": true, "Healthy": false, "Address": "10.1.0.7:8300""#, false),
+    (#""Name": "s0", "Voter": true, "Healthy": true, "Address": "10.1.0.6:8300""#, false),
+    (#""Name": "s1", "Voter": true, "Healthy": true, "Address": "10.1.0.7:8300""#, false),
+  ])
+  func aServerIsReadyOnceThisPodIsAHealthyVoter(server: String, isReady: Bool) {
+    let health = document(#"{"Servers": [{\#(server)}]}"#)
+    #expect(VoterCheck.isHealthyVoter("s0", at: "10.1.0.7", in: health) == isReady)
+  }
+
+  @Test func theCertificateNamesTheServerAndItsServices() {
+    var settings = ServerCompanion.Settings()
+    settings.nodeName = "s0"
+    #expect(
+      ServerCertificate.dnsNames(settings, namespace: "mesh") == [
+        "server.dc1.consul", "s0.server.dc1.consul", "localhost", "consul-server", "consul-server.mesh",
+        "consul-server.mesh.svc", "consul-api", "consul-api.mesh", "consul-api.mesh.svc",
+      ])
+  }
+
+  @Test func aFeatureThatIsOffProtectsNoSecret() {
+    var settings = ServerCompanion.Settings()
+    #expect(settings.lastingSecrets == ["gossip-encryption-key", "bootstrap-acl-token", "ca-key"])
+    settings.usesACLs = false
+    #expect(settings.lastingSecrets == ["gossip-encryption-key", "ca-key"])
+  }
+
+  @Test(
+    arguments: [(100, 100, false), (3600, 7200, false), (3600, 100, true), (-100, 100, true)] as [(Int, Int, Bool)])
+  func aCertificateIsRenewedWhenItsLifetimeNoLongerFits(issuedFor: Int, configured: Int, isDue: Bool) throws {
+    let authority = try IssuedCertificate.authority("test", lifetime: .seconds(86400))
+    let issued = try IssuedCertificate(names: ["a"], lifetime: .seconds(issuedFor), by: authority)
+    #expect(IssuedCertificate.isDue(issued.certificate, lifetime: .seconds(configured)) == isDue)
+  }
+
+  @Test(arguments: [nil, "", "not PEM"]) func aMissingCertificateIsDue(pem: String?) {
+    #expect(IssuedCertificate.isDue(pem, lifetime: .seconds(3600)))
+  }
+}
