@@ -37,3 +37,37 @@ jobs:
           .ci/run
         env:
           BUILD_CACHE: ""
+
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 60
+    # Nobody has compiled the project on a Mac yet. Once this job has passed, it becomes binding.
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Build the client library
+        run: swift build --product ConsulClient
+      - name: Build the agent
+        run: |
+          brew install libyaml
+          yaml=$(brew --prefix libyaml)
+          swift build --product proconsul -Xcc "-I$yaml/include" -Xlinker "-L$yaml/lib"
+        env:
+          PROCONSUL_AGENT: "1"
+      - name: Keep a key and a service through a crash
+        run: |
+          consul=.build/debug/proconsul
+          start() {
+            $consul agent -server -bootstrap -bind=127.0.0.1 -data-dir="$RUNNER_TEMP/data" &
+            curl --fail --silent --retry 30 --retry-delay 1 --retry-all-errors 'http://127.0.0.1:8500/v1/catalog/nodes?consistent'
+          }
+          start
+          $consul kv put color blue
+          $consul services register -name=web -port=8080
+          kill -9 $!
+          start
+          test "$($consul kv get color)" = blue
+          dig +short @127.0.0.1 -p 8600 web.service.consul SRV | grep 8080
+          $consul leave
