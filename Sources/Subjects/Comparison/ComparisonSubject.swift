@@ -6,7 +6,7 @@ package import ProconsulRoutes
 import ProconsulSubjectAPI
 
 /// The comparison of the servers' states. It has no table: this folder has its command, its request and its routes, and
-/// `Server/Comparison` does the work.
+/// `Node/Comparison` does the work.
 package enum ComparisonSubject: Subject {
   package static let commands: [any LogCommand.Type] = [ComparisonCommand.self]
   package static let writes: [any WriteRequest.Type] = [CompareStates.self]
