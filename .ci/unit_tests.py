@@ -35,12 +35,13 @@ NEEDS_SHARED = "../shared is absent"
 MISUSE = "NIO API misuse"
 # The tests listen on fixed addresses, so a machine runs one bundle at a time.
 LOCK = pathlib.Path(tempfile.gettempdir(), f"proconsul-unit-tests-{os.getuid()}.lock")
-# For a module. The time limit of a test cannot end one that waits for a future of SwiftNIO.
-SECONDS_MAX = 1200
+# For a module. The time limit of a test cannot end one that waits for a future of SwiftNIO, and tests that compute for long have
+# none, because their time depends on the machine.
+SECONDS_MAX = 1800
 # Many tests wait for timers.
 PROCESSES = 3 * len(os.sched_getaffinity(0))
 # The modules that take longest begin first.
-LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Agent", "Raft", "Gossip", "Subjects", "RPC", "Server"]]
+LONGEST = [f"Proconsul{name}Tests" for name in ["Raft", "Agent", "Subjects", "Server", "Authorization", "Gossip", "Codec", "RPCFraming"]]
 
 
 @dataclasses.dataclass

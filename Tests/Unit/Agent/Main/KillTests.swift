@@ -9,7 +9,7 @@ import Testing
   private static let roundCount = 50
   private static let address = "127.87.3.1"
 
-  @Test(.timeLimit(.minutes(3))) func acknowledgedWritesSurviveKilling() throws {
+  @Test func acknowledgedWritesSurviveKilling() throws {
     let seed = TestSeed.value
     print("seed \(seed)")
     var random = SeededRandom(seed: seed)

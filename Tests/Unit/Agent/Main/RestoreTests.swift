@@ -8,7 +8,7 @@ import Testing
 @Suite struct RestoreTests {
   private static let address = "127.87.1.1"
 
-  @Test(.timeLimit(.minutes(1))) func aLargeArchiveIsRestoredAndADamagedOneChangesNothing() async throws {
+  @Test func aLargeArchiveIsRestoredAndADamagedOneChangesNothing() async throws {
     let folder = FileManager.default.temporaryDirectory.path + "/restore-\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -24,7 +24,7 @@ import Testing
 
 /// Changes every reloadable option in running agents.
 @Suite struct ReloadTests {
-  @Test(.timeLimit(.minutes(5))) func everyReloadableOptionHasAnEffect() async throws {
+  @Test func everyReloadableOptionHasAnEffect() async throws {
     let samples = try OptionSamples()
     defer { samples.remove() }
     // Some options matter on clients only, others in a secondary datacenter.
