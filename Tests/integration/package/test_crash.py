@@ -9,7 +9,7 @@ from harness import PROJECT, get, program, wait_until
 from .test_debian import AS_SINGLE_SERVER, INSTALL, unit, wait_for_leader
 
 # The handler of GET /v1/kv/.
-HANDLER = r"\$s17ProconsulSubjects2KVO3get\w+"
+HANDLER = r"\$s\d+Proconsul[A-Za-z]+2KVO3get\w+"
 ILLEGAL_INSTRUCTION = {"x86_64": b"\x0f\x0b", "aarch64": bytes(4)}
 
 
