@@ -37,6 +37,13 @@ def may_retry(name):
     return re.search(r"\bsleep:", text) and not re.search(r"\bacl\b|intention", text, re.IGNORECASE)
 
 
+def awaiting_status(step):
+    """`until: '404'` looks for that text in the whole answer, where a random id or a time can contain it, too."""
+    if "http" in step and step.get("until") == "404":
+        return step | {"until": '"status": 404'}
+    return step
+
+
 @pytest.fixture(scope="session")
 def conform():
     """The module conform.py, which performs scenarios and compares the results."""
@@ -64,8 +71,12 @@ def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatc
     monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)
     scenario = marked(FOLDER / f"scenarios/{name}.yaml", tmp_path)
 
+    class Run(conform.Run):
+        def until(self, step, perform):
+            return super().until(awaiting_status(step), perform)
+
     def failures():
-        results = conform.Run(binary, scenario, BLOCK).perform()
+        results = Run(binary, scenario, BLOCK).perform()
         steps = conform.judge(name, scenario, FOLDER / f"golden/{name}.json", results, False)
         return [f"step {number} ({conform.describe(step)[:100]}): {'; '.join(notes[:4])}"
                 for number, step, outcome, notes in steps if outcome == "fail"]
