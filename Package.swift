@@ -406,6 +406,12 @@ let agent: [Target] = [
       "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
+    "ProconsulLastGood", at: "Sources/Agent/LastGood",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulACL", "ProconsulBaseSubjects", "ProconsulFiles",
+      "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
+    ]),
+  module(
     "ProconsulHTTPAPI", at: "Sources/Agent/HTTPAPI",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
@@ -423,6 +429,7 @@ let agent: [Target] = [
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
       "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel",
+      "ProconsulLastGood",
       "ProconsulLocalAgent", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
       "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
       "ProconsulServer", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
@@ -639,6 +646,13 @@ let unitTests: [Target] = [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulChecks", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer",
       "ProconsulSubjectTestSupport", "ProconsulSystem", "ProconsulTestSupport", "SystemPackage",
+    ]),
+  tests(
+    "ProconsulLastGoodTests", at: "Tests/Unit/Agent/LastGood",
+    [
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBaseSubjects",
+      "ProconsulKernel",
+      "ProconsulLastGood",
     ]),
   tests(
     "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",

@@ -10,6 +10,7 @@ from . import (
     history,
     kv,
     large,
+    outages,
     peering,
     production,
     proxy,
@@ -52,6 +53,7 @@ GROUPS = {
     "history": [
         Measure("history_writes", "durable writes with and without a history", history.beside_writes, rounds=1),
         Measure("history_readers", "10,000 readers of one prefix's changes", history.readers),
+        Measure("mirrors", "1,000 mirrors of 5,000 services, through a client agent", outages.mirrors, rounds=1),
         Measure("history_size", "a full history of 64 MiB, and of 640 MiB", history.when_full, rounds=1),
     ],
     "growth": [
@@ -101,5 +103,6 @@ GROUPS = {
         beside_consul("forwarded", "writes through a follower, 64 connections", replication.forwarded_writes),
         Measure("comparison", "what comparing the states of three servers costs", replication.comparison, rounds=1),
         beside_consul("production", "three servers and a client agent with TLS, gossip encryption and ACLs", production.datacenter),
+        beside_consul("outage", "DNS at a client agent while the servers are away", outages.servers_away),
     ],
 }

@@ -14,6 +14,7 @@ package enum Subjects {
   package static let all: [any Subject.Type] = [
     VirtualIPSubject.self,
     CatalogSubject.self,
+    CatalogHistorySubject.self,
     CoordinateSubject.self,
     SessionSubject.self,
     ACLSubject.self,

@@ -84,7 +84,8 @@ func makeProbe(
     return HTTPProbe(
       url: target.http, method: definition.method.isEmpty ? "GET" : definition.method,
       headers: definition.header, body: definition.body, followsRedirects: !definition.disableRedirects, tls: tls,
-      timeout: timeout, outputLimit: outputLimit, dialer: dialer)
+      timeout: timeout, outputLimit: outputLimit, dialer: dialer,
+      expected: ExpectedResponse(codes: definition.expectedStatus, text: definition.expectedText))
   case .grpc:
     return GRPCProbe(
       target: target.grpc, tls: definition.grpcUseTLS ? http2 : nil, timeout: timeout, dialer: dialer

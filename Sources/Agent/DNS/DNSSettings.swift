@@ -1,3 +1,5 @@
+package import Model
+
 /// The DNS settings: `dns_config`, `domain`, `alt_domain`, `recursors`, and the agent's node and datacenter. Defaults are those
 /// of the configuration reference.
 package struct DNSSettings: Sendable, Equatable {
@@ -36,6 +38,12 @@ package struct DNSSettings: Sendable, Equatable {
 
   /// Exclude instances with warnings, too, not only critical ones. Prepared queries have their own setting.
   package var onlyPassing = false
+  /// Instances come first in proportion to their weights, instead of equally often.
+  package var ordersByWeight = false
+  /// Instances in the asker's zone come first, then those in its region.
+  package var prefersLocalZone = false
+  /// The agent's, for askers that are no node of the catalog.
+  package var locality: Locality?
   /// Set the TC bit if records were omitted, so that clients retry over TCP.
   package var enableTruncate = false
   /// Maximum number of records in a UDP response to a client without EDNS; values above 8 have no effect.

@@ -4,7 +4,9 @@ import Model
 /// `consul watch`: shows a view of the cluster once, or runs a program whenever it changes.
 enum WatchCommand {
   private static let changes = Flag.bool(
-    "changes", "Follow every change under -prefix instead of its latest state. Prints one line of JSON for each.")
+    "changes",
+    "Follow every change under -prefix, or of -type=catalog, instead of the latest state. Prints one line of JSON for each."
+  )
   private static let index = Flag<UInt64?>.optionalUInt("index", "Resume -changes after this index; by default now.")
   private static let history = Flag.string(
     "history", "The CONSUL_HISTORY that came with -index, so that a restore since then is noticed.")
@@ -14,11 +16,11 @@ enum WatchCommand {
     "name", "Name of the events to watch; for the type event. By default all events.")
   private static let passingOnly = Flag.string(
     "passingonly", placeholder: "true|false",
-    "Whether to omit instances with failing checks; for the type service.")
+    "Whether to omit instances with failing checks; for the types service and health.")
   private static let prefix = Flag.string("prefix", "Key prefix to watch; for the type keyprefix, and for -changes.")
     .offering(.keys)
   private static let service = Flag.string(
-    "service", "Service to watch; for the types service and checks."
+    "service", "Service to watch; for the types service, health and checks."
   ).offering(.services)
   private static let shell = Flag.bool(
     "shell", default: true, "Run the program in a shell: SHELL from the environment, or /bin/sh.")
@@ -26,7 +28,7 @@ enum WatchCommand {
   private static let tag = Flag.strings(
     "tag", "Show only instances with this tag; for the type service. May be given several times.")
   private static let type = Flag.string(
-    "type", "What to watch: key, keyprefix, services, nodes, service, checks or event."
+    "type", "What to watch: key, keyprefix, services, nodes, service, health, checks or event; with -changes, catalog."
   ).offering(.fixed(Watch.typeNames))
 
   /// Types supported only in agent configurations.
@@ -42,12 +44,17 @@ enum WatchCommand {
 
             $ consul watch -type=key -key=app/settings
             $ consul watch -type=service -service=web ./update-balancer.sh
+            $ consul watch -type=health -filter='"public" in Service.Tags' ./update-balancer.sh
 
         With -changes, it misses no change of the keys under a prefix. A program receives them as a JSON list, and the
         place to resume from in CONSUL_INDEX and CONSUL_HISTORY. If the servers no longer have the next change, the exit
         code is 2.
 
             $ consul watch -changes -prefix=app/ -index=844
+
+        The same for the catalog begins with its contents, unless -index is given.
+
+            $ consul watch -changes -type=catalog
 
         Otherwise -type is required. The other options depend on the type.
         """,
@@ -85,6 +92,9 @@ enum WatchCommand {
 
   private static func watch(_ invocation: Invocation) throws -> Watch {
     guard !invocation[type].isEmpty else { throw CommandFailure("Watch type must be specified", showsHelp: true) }
+    guard invocation[type] != "catalog" else {
+      throw CommandFailure("-type=catalog is a feed of changes: add -changes")
+    }
     guard !internalTypes.contains(invocation[type]) else {
       throw CommandFailure("Type \(invocation[type]) works only in the watches of an agent's configuration")
     }
@@ -121,38 +131,59 @@ enum WatchCommand {
 
   private static func followChanges(_ invocation: Invocation) async throws -> Int32 {
     let others = [filter, key, name, passingOnly, service, state].map { invocation[$0] } + invocation[tag]
-    guard others.allSatisfy(\.isEmpty), ["", "keyprefix"].contains(invocation[type]) else {
-      throw CommandFailure("-changes follows the keys under -prefix: remove the options of other types")
+    let isCatalog = invocation[type] == "catalog" && invocation[prefix].isEmpty
+    guard others.allSatisfy(\.isEmpty), isCatalog || ["", "keyprefix"].contains(invocation[type]) else {
+      throw CommandFailure(
+        "-changes follows the keys under -prefix, or with -type=catalog the catalog: remove the other options")
     }
-    let kv = try invocation.client().kv
+    let client = try invocation.client()
     let options = invocation.queryOptions
-    let console = invocation.console
+    let report: @Sendable (any Error) -> Void = {
+      invocation.console.err("Watch failed, and is retried: \(describe($0))")
+    }
     var start = (index: invocation[index] ?? 0, history: invocation[history].isEmpty ? nil : invocation[history])
+    if isCatalog {
+      if invocation[index] == nil {
+        let contents = try await explaining("Error querying Consul agent") {
+          try await client.catalog.contents(options)
+        }
+        try await show(contents, \.json, invocation)
+        start = (contents.index, contents.history)
+      }
+      let pages = client.catalog.changes(after: start.index, history: start.history, options, onFailure: report)
+      return try await show(pages, \.json, remedy: "Start again without -index.", invocation)
+    }
     if invocation[index] == nil {
       let now = try await explaining("Error querying Consul agent") {
-        try await kv.page(prefix: invocation[prefix], limit: 1, options)
+        try await client.kv.page(prefix: invocation[prefix], limit: 1, options)
       }
       start = (now.index, start.history ?? now.history)
     }
-    let pages = kv.changes(prefix: invocation[prefix], after: start.index, history: start.history, options) {
-      console.err("Watch failed, and is retried: \(describe($0))")
-    }
+    let pages = client.kv.changes(
+      prefix: invocation[prefix], after: start.index, history: start.history, options, onFailure: report)
+    return try await show(pages, \.json, remedy: "Read the keys again.", invocation)
+  }
+
+  private static func show<Change>(
+    _ pages: ChangeFeed<Change>, _ json: (Change) -> Dynamic, remedy: String, _ invocation: Invocation
+  ) async throws -> Int32 {
     do {
-      for try await page in pages {
-        let shown = page.elements.map(\.json)
-        if invocation.arguments.isEmpty {
-          console.write(.out, shown.flatMap { ($0.json + "\n").utf8 })
-        } else {
-          try await runHandler(
-            with: Array(Dynamic.array(shown).json.utf8), index: page.index, history: page.history, invocation)
-        }
-      }
+      for try await page in pages { try await show(page, json, invocation) }
     } catch let error as HistoryGone {
-      throw CommandFailure("Changes were missed: \(error). Read the keys again.", code: 2)
+      throw CommandFailure("Changes were missed: \(error). \(remedy)", code: 2)
     } catch is CancellationError {
       return 0
     }
     return 0
+  }
+
+  private static func show<Change>(_ page: KVPage<Change>, _ json: (Change) -> Dynamic, _ invocation: Invocation)
+    async throws
+  {
+    let shown = page.elements.map(json)
+    if invocation.arguments.isEmpty { return invocation.console.write(.out, shown.flatMap { ($0.json + "\n").utf8 }) }
+    try await runHandler(
+      with: Array(Dynamic.array(shown).json.utf8), index: page.index, history: page.history, invocation)
   }
 
   private static func runHandler(with json: [UInt8], index: UInt64, history: String? = nil, _ invocation: Invocation)

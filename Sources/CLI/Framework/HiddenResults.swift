@@ -9,6 +9,7 @@ final class HiddenResults: Sendable {
   private let console: Console
   private let wasTold = Mutex(false)
   private let wasAnonymityChecked = Mutex(false)
+  private let wasAgeTold = Mutex(false)
 
   init(console: Console) { self.console = console }
 
@@ -16,6 +17,9 @@ final class HiddenResults: Sendable {
   var areKnown: Bool { wasTold.withLock { $0 } }
 
   func examine(_ response: APIResponse, to request: APIRequest, by client: ConsulClient) async {
+    if let age = response.metadata.lastGoodAge, !wasAgeTold.withLock({ exchange(&$0, with: true) }) {
+      console.err("[WARN] No server answers. This is the agent's last good answer, from \(GoDuration(age)) ago.")
+    }
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
       return tell("ACLs have hidden some results, because the token may not read them.")
     }

@@ -41,6 +41,8 @@ package struct Answer<Reply: Sendable>: Sendable {
   package var isFiltered = false
   /// Whether the result comes from an event stream instead of a blocking query.
   package var isStreamed = false
+  /// Set if no server answered, and this is the last good answer: the seconds since one confirmed it.
+  package var lastGoodAge: UInt64?
 
   package init(value: Reply, index: UInt64) {
     self.value = value

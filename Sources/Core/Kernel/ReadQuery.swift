@@ -72,6 +72,10 @@ package protocol ReadQuery: Sendable {
 
   /// Under which an agent keeps the last result of this query; nil if it keeps none (`Reuse/CacheableElement.swift`).
   var heldReplyKey: RecentResults.Key? { get }
+  /// Whether a client agent keeps its last good answer (`KeptQuery`).
+  static var isKept: Bool { get }
+  /// Equal for equal queries that are kept.
+  var keptHash: Int { get }
   /// Under which a server keeps the encoding of a result; nil if it keeps none.
   static func key(of reply: Reply) -> RecentResults.Key?
   /// A received result, made of the rows that the agent already holds wherever those are equal.
@@ -99,6 +103,8 @@ extension ReadQuery {
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
   package var heldReplyKey: RecentResults.Key? { nil }
+  package var keptHash: Int { 0 }
+  package static var isKept: Bool { false }
   package static func key(of reply: Reply) -> RecentResults.Key? { nil }
   package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }
 }

@@ -3,7 +3,7 @@ package import ProconsulRaft
 package import ProconsulTelemetry
 import Synchronization
 
-/// Data that a subject keeps in a file beside the snapshots, and that a leader sends along with them. Servers can do without it.
+/// Data that a subject keeps in a file beside the snapshots. Servers can do without it.
 package struct SnapshotAttachment: Sendable {
   /// In the folder `raft` of the data directory.
   let fileName: String

@@ -28,7 +28,14 @@ package struct ServerTaskContext: Sendable {
   /// The file of `Subject.snapshotAttachment`; nil on a server without a data directory.
   package let attachment: AttachmentFile?
 
-  package init(store: StateStore, settings: Components = Components(), attachment: AttachmentFile? = nil) {
+  /// Such a file that is not sent to other servers; nil likewise.
+  package let localFile: @Sendable (SnapshotAttachment) -> AttachmentFile?
+
+  package init(
+    store: StateStore, settings: Components = Components(), attachment: AttachmentFile? = nil,
+    localFile: @escaping @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil }
+  ) {
+    self.localFile = localFile
     self.store = store
     self.settings = settings
     self.attachment = attachment

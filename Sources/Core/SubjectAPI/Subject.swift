@@ -9,7 +9,7 @@ package protocol Subject: SendableMetatype {
   static var commands: [any LogCommand.Type] { get }
   /// How its tables are written to snapshots, and restored.
   static var snapshotSections: [SnapshotSection] { get }
-  /// The file that it keeps beside the snapshots, if any.
+  /// The file that it keeps beside the snapshots and that a leader sends along with them, if any.
   static var snapshotAttachment: SnapshotAttachment? { get }
   /// Its RPC methods that read.
   static var queries: [any ReadQuery.Type] { get }

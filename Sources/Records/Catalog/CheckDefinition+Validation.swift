@@ -23,7 +23,7 @@ extension CheckType {
       return "FailuresBeforeWarning exceeds FailuresBeforeCritical, so the check would never warn; lower the former "
         + "or raise the latter"
     }
-    return nil
+    return options.expectationProblem
   }
 
   /// Why the check's initial status is invalid. Separate from `problemText` because the API reports it separately.

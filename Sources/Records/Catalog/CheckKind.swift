@@ -40,6 +40,10 @@ public struct CheckOptions: Record {
   public var method = ""
   public var body = ""
   public var disableRedirects = false
+  /// The status codes with which an HTTP check passes; empty for 2xx, with a warning for 429.
+  public var expectedStatus: [Int] = []
+  /// What the body has to contain besides.
+  public var expectedText = ""
   public var tcp = ""
   public var tcpUseTLS = false
   public var udp = ""
@@ -85,5 +89,28 @@ public struct CheckOptions: Record {
     $0.field("AliasNode", \.aliasNode, .omitEmpty, aliases: ["alias_node"])
     $0.field("AliasService", \.aliasService, .omitEmpty, aliases: ["alias_service"])
     $0.field("TTL", \.ttl, [.omitEmpty, .durationText])
+    $0.field("ExpectedStatus", \.expectedStatus, [.omitEmpty, .omitEmptyOnWire], aliases: ["expected_status"])
+    $0.field("ExpectedText", \.expectedText, [.omitEmpty, .omitEmptyOnWire], aliases: ["expected_text"])
+  }
+}
+
+extension CheckOptions {
+  /// In bytes. It is searched for in a body of any length, piece by piece.
+  package static let expectedTextMax = 1024
+
+  package var hasExpectations: Bool { !expectedStatus.isEmpty || !expectedText.isEmpty }
+
+  /// Why the expected status or text cannot be checked; nil if they can.
+  package var expectationProblem: String? {
+    guard hasExpectations else { return nil }
+    if http.isEmpty { return "ExpectedStatus and ExpectedText are for HTTP checks only" }
+    if let code = expectedStatus.first(where: { !(200...599).contains($0) }) {
+      return "ExpectedStatus has \(code); use codes from 200 to 599"
+    }
+    if expectedText.utf8.count > Self.expectedTextMax {
+      return "ExpectedText is longer than \(Self.expectedTextMax) bytes"
+    }
+    return !expectedText.isEmpty && method.uppercased() == "HEAD"
+      ? "ExpectedText needs a body, which HEAD does not get" : nil
   }
 }

@@ -20,6 +20,11 @@ public enum CheckID {
   public static let serfHealth = "serfHealth"
   public static let nodeMaintenance = "_node_maintenance"
   public static let serviceMaintenancePrefix = "_service_maintenance:"
+
+  /// The check of central maintenance of an instance, or of the node for "". Clients recognise maintenance by its prefix.
+  public static func centralMaintenance(of serviceID: String) -> String {
+    serviceMaintenancePrefix + (serviceID.isEmpty ? "_central" : "_central:" + serviceID)
+  }
 }
 
 extension CheckStatus {
@@ -40,6 +45,11 @@ extension HealthCheck {
   package var isMaintenanceAtPeer: Bool {
     status == CheckStatus.maintenance.rawValue || (!peerName.isEmpty && output == Self.maintenanceAtPeer)
   }
+
+  /// Whether the servers maintain it, and not the node's agent.
+  package var belongsToServers: Bool { checkID == CheckID.serfHealth || isCentralMaintenance }
+
+  package var isCentralMaintenance: Bool { checkID.isSameName(as: CheckID.centralMaintenance(of: serviceID)) }
 
   fileprivate var isMaintenance: Bool {
     checkID == CheckID.nodeMaintenance || checkID.hasPrefix(CheckID.serviceMaintenancePrefix)

@@ -45,6 +45,7 @@ struct ClientCheckDefinition: Record {
     ]
     let unknown: Set = [
       "DisableRedirects", "H2PING", "ScriptArgs", "DockerContainerID", "Shell", "AliasNode", "AliasService", "TTL",
+      "ExpectedStatus", "ExpectedText",
     ]
     $0.embed(\.options, except: unknown)
     $0.adapt { field in

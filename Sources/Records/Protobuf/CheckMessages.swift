@@ -50,6 +50,9 @@ extension HealthCheckDefinition: ProtobufMessage {
     $0.field(24, \.options.osService)
     $0.field(25, \.options.tcpUseTLS)
     $0.field(26, \.sessionName)
+    // Proconsul's own, far from the numbers that Consul may use next.
+    $0.field(1001, \.options.expectedStatus)
+    $0.field(1002, \.options.expectedText)
   }
 }
 
@@ -89,5 +92,8 @@ extension CheckType: ProtobufMessage {
     $0.field(32, \.options.udp)
     $0.field(33, \.options.osService)
     $0.field(34, \.options.tcpUseTLS)
+    // Proconsul's own, far from the numbers that Consul may use next.
+    $0.field(1001, \.options.expectedStatus)
+    $0.field(1002, \.options.expectedText)
   }
 }

@@ -12,7 +12,8 @@ extension ServerNode {
   ) throws(RaftError) {
     let store = StateStore()
     let tasks = ServerTasks(
-      ServerTaskContext(store: store, settings: settings.subjects, attachment: settings.attachment))
+      ServerTaskContext(
+        store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile))
     defer { tasks.stop() }
     let machine = CommandApplier(store: store, tasks: tasks, logger: settings.logger, stop: settings.stop) { _ in }
     try ManualRecovery.perform(configuration, on: storage, machine: machine)

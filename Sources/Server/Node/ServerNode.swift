@@ -52,6 +52,8 @@ package final class ServerNode: Sendable {
     package var subjects = Components()
     /// The file beside the snapshots; nil without a data directory.
     package var attachment: AttachmentFile?
+    /// See `ServerTaskContext`.
+    package var localFile: @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil }
     package var comparison = ComparisonSettings()
     /// Ends the process after an unrecoverable error.
     package var stop: @Sendable (_ reason: String) -> Never = { fatalError($0) }
@@ -148,7 +150,8 @@ package final class ServerNode: Sendable {
     leaderLogger = LeaderChangeLogger(members: members, on: loop, logger: settings.logger)
     watchdog = StallWatchdog(logger: settings.logger)
     serverTasks = ServerTasks(
-      ServerTaskContext(store: store, settings: settings.subjects, attachment: settings.attachment))
+      ServerTaskContext(
+        store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile))
     raftID = raftOptions.id
     let stopLeading = { @Sendable in
       leadership.lost()

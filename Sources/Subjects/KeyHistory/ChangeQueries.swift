@@ -8,28 +8,19 @@ package import ProconsulStore
 package struct KVListChanges: KeyPageQuery {
   package static let method = "KVS.ListChanges"
 
-  /// A page ends after so many changes that the reader may not see, which bounds the work.
-  private static let hiddenMax = 1000
-
   package var prefix = ""
-  /// Nil for all that are kept.
-  package var after: UInt64?
-  package var count = KeyPage.defaultCount
-  /// The identity of the history that `after` refers to; "" if the reader does not say.
-  package var historyID = ""
-  private var isFromAnotherCluster = false
+  package var cursor = FeedCursor()
 
   package init() {}
 
-  package init(prefix: String, after: UInt64?, count: Int = KeyPage.defaultCount) {
+  package init(prefix: String, after: UInt64?, count: Int = PageRoom.defaultCount) {
     self.prefix = prefix
-    self.after = after
-    self.count = count
+    cursor = FeedCursor(after: after, count: count)
   }
 
   package var keys: KeySelection { KeySelection(prefix, isPrefix: true) }
 
-  package var claimedIndex: UInt64? { after }
+  package var claimedIndex: UInt64? { cursor.after }
 
   /// A reader that may see no key below the prefix is refused, since it would wait for ever.
   package func permission(_ reader: Reader) -> Permission? {
@@ -39,57 +30,22 @@ package struct KVListChanges: KeyPageQuery {
 
   package func with(_ server: ServerContext) -> Self {
     var query = self
-    query.isFromAnotherCluster = after.map(server.isBeyondLog) ?? false
+    query.cursor.compare(with: server)
     return query
   }
 
-  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage> {
+  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage<KeyPage>> {
     let keys = keys
-    let history = state.tables.keyHistory
-    let log = history.log(for: keys)
-    let after = after ?? log.oldestIndex
-    if after < log.oldestIndex { return .immediate(.ready(KeyPage(.tooOld(after, log)))) }
-    if isFromAnotherCluster, after > state.keysIndex {
-      let text = "index \(after) is not from this cluster, whose newest is \(state.keysIndex)"
-      return .immediate(.ready(KeyPage(HistoryRefusal(.gone, text, oldestIndex: log.oldestIndex))))
+    return cursor.page(of: keys, in: state, watch: [keys.watch]) { (kept: KeptChange, page: inout KeyPage) in
+      page.admits(kept.change, for: reader)
     }
-    var page = KeyPage(of: log, in: state)
-    // A server that is behind the reader may not have seen its history begin.
-    if after <= state.keysIndex, page.isOfAnotherHistory(than: historyID) {
-      return .immediate(.ready(KeyPage(.otherHistory(historyID, oldestIndex: log.oldestIndex))))
-    }
-    var room = PageRoom(count: count)
-    var hidden = 0
-    var last: UInt64 = 0
-    log.forEachChange(of: keys, after: after) { row in
-      let change = row.value.change
-      let isVisible = page.admits(change, for: reader)
-      let beginsTransaction = change.index != last
-      let isOverLimit = isVisible ? room.isFull : hidden >= Self.hiddenMax
-      page.hasMore = beginsTransaction && isOverLimit
-      if page.hasMore { return false }
-      last = change.index
-      guard isVisible else {
-        hidden += 1
-        return true
-      }
-      room.take(change.entry)
-      page.changes.append(change)
-      return true
-    }
-    // This server may be behind the one that the reader asked before.
-    page.index = page.hasMore ? last : max(state.keysIndex, after)
-    // A blocked reader must not be woken by changes that it may not see: that would reveal them.
-    let newestShown = page.hasMore ? last : page.changes.last?.index ?? 0
-    return QueryResult(
-      index: max(newestShown, history.bookmark), value: .ready(page), watch: [keys.watch, .keyBookmark])
   }
 
   package static let arguments = describe("KeyChangesRequest") {
     $0.field("Prefix", \.query.prefix)
-    $0.field("After", \.query.after)
-    $0.field("History", \.query.historyID)
-    $0.field("Count", \.query.count)
+    $0.field("After", \.query.cursor.after)
+    $0.field("History", \.query.cursor.historyID)
+    $0.field("Count", \.query.cursor.count)
   }
 }
 
@@ -101,11 +57,11 @@ package struct KVListVersions: KeyPageQuery {
   package var isPrefix = false
   /// Only those with a lower index.
   package var before = UInt64.max
-  package var count = KeyPage.defaultCount
+  package var count = PageRoom.defaultCount
 
   package init() {}
 
-  package init(_ keys: KeySelection, before: UInt64 = .max, count: Int = KeyPage.defaultCount) {
+  package init(_ keys: KeySelection, before: UInt64 = .max, count: Int = PageRoom.defaultCount) {
     key = keys.name
     isPrefix = keys.isPrefix
     self.before = before
@@ -115,7 +71,7 @@ package struct KVListVersions: KeyPageQuery {
   package var keys: KeySelection { KeySelection(key, isPrefix: isPrefix) }
   package var needsRefining: Bool { true }
 
-  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage> {
+  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage<KeyPage>> {
     let index = isPrefix ? state.kvEntries(prefix: key).index : state.kvEntry(key).index
     return QueryResult(index: index, value: .deferred { versions(in: state, for: reader, index) }, watch: [keys.watch])
   }

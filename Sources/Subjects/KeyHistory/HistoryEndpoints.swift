@@ -11,41 +11,41 @@ extension Endpoints {
     Endpoint(
       "/v1/kv-changes/", [],
       Route(
-        .get, .servers(History.listPermission), History.changes,
+        .get, .servers(KeyHistoryRoutes.listPermission), KeyHistoryRoutes.changes,
         doc: .init(
           "Lists the changes under a prefix after `index`, oldest first.", suffix: ":prefix", needs: "key:read",
           parameters: ["history", "limit"], isAddition: true))),
     Endpoint(
       "/v1/kv-history/", [],
       Route(
-        .get, .servers(History.readPermission), History.versions,
+        .get, .servers(KeyHistoryRoutes.readPermission), KeyHistoryRoutes.versions,
         doc: .init(
           "Lists the versions of a key, newest first, or reads the one `at` an index.", suffix: ":key",
           needs: "key:read",
           parameters: ["at", "raw", "recurse", "before", "after", "limit", "history", "skip-purged"], isAddition: true)),
       Route(
-        .delete, .servers(KV.deletePermission), History.purge,
+        .delete, .servers(KV.deletePermission), KeyHistoryRoutes.purge,
         doc: .init(
           "Removes the former values of a key from the history.", suffix: ":key", needs: "key:write",
           parameters: ["recurse"], isAddition: true))),
     Endpoint(
       "/v1/kv-rollback/", [],
       Route(
-        .put, .servers { _, request in .keyWrite(request.suffix) }, History.rollBack,
+        .put, .servers { _, request in .keyWrite(request.suffix) }, KeyHistoryRoutes.rollBack,
         doc: .init(
           "Gives a key, or all under a prefix, the values of an earlier index.", suffix: ":key", needs: "key:write",
           parameters: ["to", "recurse", "cas", "dry-run", "skip-purged"], isAddition: true))),
     Endpoint(
       "/v1/kv-list/", [],
       Route(
-        .get, .servers(History.listPermission), History.list,
+        .get, .servers(KeyHistoryRoutes.listPermission), KeyHistoryRoutes.list,
         doc: .init(
           "Lists one page of the keys under a prefix.", suffix: ":prefix", needs: "key:read",
           parameters: ["limit", "after", "at", "keys", "separator", "history", "skip-purged"], isAddition: true))),
   ]
 }
 
-private enum History {
+private enum KeyHistoryRoutes {
   static func listPermission(_ api: API, _ request: borrowing Request) -> Permission? {
     KeySelection(request.suffix, isPrefix: true).permission(listsByPolicy: api.settings.enableKeyListPolicy)
   }
@@ -55,10 +55,11 @@ private enum History {
   }
 
   static func changes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var query = KVListChanges(prefix: request.suffix, after: try request.index("index"), count: try request.pageCount())
-    query.historyID = request.historyID
+    var query = KVListChanges()
+    query.prefix = request.suffix
+    query.cursor = try request.feedCursor()
     // The server compares the history, since it knows whether it is behind the reader.
-    read(query, of: "", request.readOptions(exchange), exchange) { head, page in
+    exchange.readPage(query, of: "", request.readOptions(exchange)) { head, page in
       exchange.list(head, page.changes) { $1.encodeAnswer(&$0) }
     }
   }
@@ -69,7 +70,7 @@ private enum History {
       return keys.isPrefix ? try list(api, &request, exchange) : version(of: keys, at: index, request, exchange)
     }
     let query = KVListVersions(keys, before: try request.index("before") ?? .max, count: try request.pageCount())
-    read(query, of: request.historyID, request.readOptions(exchange), exchange) { head, page in
+    exchange.readPage(query, of: request.historyID, request.readOptions(exchange)) { head, page in
       exchange.list(head, page.changes) { $1.encodeAnswer(&$0) }
     }
   }
@@ -79,7 +80,7 @@ private enum History {
     of key: KeySelection, at index: UInt64, _ request: borrowing Request, _ exchange: Exchange
   ) {
     let isRaw = request.query.has("raw")
-    read(KVListPage(key, at: index), of: request.historyID, request.readOptions(exchange), exchange) { head, page in
+    exchange.readPage(KVListPage(key, at: index), of: request.historyID, request.readOptions(exchange)) { head, page in
       guard let entry = page.entries.first else {
         return exchange.empty(ResponseHead(.notFound, .none, meta: head.meta))
       }
@@ -96,7 +97,7 @@ private enum History {
     query.separator = request.query["separator"] ?? ""
     if !query.isNamesOnly, !query.separator.isEmpty { throw .badRequest("?separator shortens names; add ?keys") }
     if request.query.has("index") { throw .badRequest("Pages do not block; follow /v1/kv-changes/ from their index") }
-    read(query, of: request.historyID, request.readOptions(exchange), exchange) {
+    exchange.readPage(query, of: request.historyID, request.readOptions(exchange)) {
       [isNamesOnly = query.isNamesOnly] head, page in
       if isNamesOnly { return exchange.list(head, page.names) { $0.string($1) } }
       exchange.list(head, page.entries) { $1.encodeAnswer(&$0) }
@@ -116,62 +117,14 @@ private enum History {
     rollback.skipsPurged = request.query.has("skip-purged")
     rollback.isDryRun = request.query.has("dry-run")
     exchange.write(rollback, datacenter: request.datacenter) { outcome in
-      if let refusal = outcome.refusal { return refuse(refusal, exchange) }
+      if let refusal = outcome.refusal { return exchange.refuse(refusal) }
       exchange.json { outcome.encodeJSON(&$0) }
     }
   }
 
-  private static func read(
-    _ query: some KeyPageQuery, of historyID: String, _ options: QueryOptions, _ exchange: Exchange,
-    _ send: @escaping @Sendable (ResponseHead, KeyPage) -> Void
-  ) {
-    exchange.read(query, options) { answer in
-      let page = answer.value.page
-      if let refusal = page.refusal { return refuse(refusal, exchange) }
-      if page.isOfAnotherHistory(than: historyID) {
-        return refuse(.otherHistory(historyID, oldestIndex: page.oldestIndex), exchange)
-      }
-      var head = exchange.head(answer, options)
-      head.meta?.index = page.index
-      head.isFiltered = page.isFiltered
-      head.headers.append((oldestIndexHeader, String(page.oldestIndex)))
-      if !page.historyID.isEmpty { head.headers.append(("X-Consul-History", page.historyID)) }
-      if page.hasMore { head.headers.append(("X-Consul-More", "true")) }
-      send(head, page)
-    }
-  }
-
-  private static let oldestIndexHeader = "X-Consul-Oldest-Index"
-
-  private static func refuse(_ refusal: HistoryRefusal, _ exchange: Exchange) {
-    var head = ResponseHead(.conflict, .text)
-    switch refusal.kind {
-    case .gone:
-      head.status = .gone
-      head.headers.append((oldestIndexHeader, String(refusal.oldestIndex)))
-    case .tooLarge: head.status = .contentTooLarge
-    case .conflict: break
-    }
-    exchange.text(head, refusal.text)
-  }
 }
 
 extension Request {
-  /// - Throws: 400 for anything but a number, also for an empty parameter.
-  fileprivate func index(_ name: String) throws(HTTPError) -> UInt64? {
-    do throws(HTTPError) { return try unsignedParameter(name) } catch { throw .badRequest(error.text) }
-  }
-
-  fileprivate var historyID: String { query["history"] ?? "" }
-
-  fileprivate func pageCount() throws(HTTPError) -> Int {
-    guard let count = try index("limit") else { return KeyPage.defaultCount }
-    guard (1...UInt64(KeyPage.countMax)).contains(count) else {
-      throw .badRequest("?limit is out of range; use 1 to \(KeyPage.countMax)")
-    }
-    return Int(count)
-  }
-
   fileprivate func selectedKeys() throws(HTTPError) -> KeySelection {
     let isPrefix = query.has("recurse")
     if suffix.isEmpty, !isPrefix { throw .badRequest("The path names no key; append one, or add ?recurse for all") }

@@ -11,9 +11,8 @@ extension HistorySettings: SubjectSettings {
   /// Every write is compared with each of them.
   private static let prefixesMax = 64
   private static let prefixRetention = "720h"
-  /// In bytes, like the next.
+  /// In bytes.
   private static let defaultSizeMax = Int64(RetentionRule().sizeLimit)
-  private static let sizeLimitMin = 64 << 10
 
   static let title = "History of keys"
 
@@ -35,9 +34,7 @@ extension HistorySettings: SubjectSettings {
   ]
 
   init(_ reader: inout some OptionReader) {
-    let retention = reader.duration(reader.string("kv_history.retention"), named: "kv_history.retention")
-    rules = [RetentionRule(duration: retention, sizeLimit: reader.int("kv_history.max_bytes"))]
-    Self.check(rules[0], named: "kv_history", &reader)
+    rules = [RetentionRule(block: "kv_history", &reader)]
     let blocks = reader.blocks("kv_history.prefixes")
     for (position, block) in blocks.enumerated() {
       addPrefix(block, named: "kv_history.prefixes[\(position)]", &reader)
@@ -55,12 +52,8 @@ extension HistorySettings: SubjectSettings {
     if rules.dropFirst().contains(where: { $0.prefix == rule.prefix }) {
       reader.problem("\(path).prefix: \(rule.prefix.goQuoted) is listed twice")
     }
-    Self.check(rule, named: path, &reader)
+    rule.check(named: path, &reader)
     rules.append(rule)
   }
 
-  private static func check(_ rule: RetentionRule, named path: String, _ reader: inout some OptionReader) {
-    if rule.duration < .zero { reader.problem("\(path).retention: is negative; use 0s to keep nothing") }
-    if rule.sizeLimit < sizeLimitMin { reader.problem("\(path).max_bytes: choose \(sizeLimitMin) or more") }
-  }
 }

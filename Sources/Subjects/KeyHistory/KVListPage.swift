@@ -13,7 +13,7 @@ package struct KVListPage: KeyPageQuery {
   package var index: UInt64?
   /// The last key or name of the previous page.
   package var after: String?
-  package var count = KeyPage.defaultCount
+  package var count = PageRoom.defaultCount
   package var isNamesOnly = false
   /// Truncates names, as in `KVKeys`.
   package var separator = ""
@@ -30,7 +30,7 @@ package struct KVListPage: KeyPageQuery {
   package var keys: KeySelection { KeySelection(key, isPrefix: isPrefix) }
   package var needsRefining: Bool { true }
 
-  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage> {
+  package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<PendingPage<KeyPage>> {
     .immediate(
       .deferred {
         do throws(HistoryRefusal) { return try read(state, for: reader) } catch { return KeyPage(error) }

@@ -15,5 +15,7 @@ enum KeyHistorySubject: Subject {
     fileName: "kv-history", content: "the history of keys",
     failures: MetricsRegistry.shared.counter("kvs.history.failures"))
 
-  static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [HistoryKeeper(server)] }
+  static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] {
+    [HistoryKeeper<KeptChange>(server, file: server.attachment, thread: "key-history", sizeMetric: "kvs.history.size")]
+  }
 }

@@ -8,7 +8,7 @@ struct PastKeys {
   private(set) var rows: RadixTree<Row<KVEntry>>
   /// For each selected key that has changed since the index, its first change after it.
   private(set) var changed = RadixTree<Row<KeptChange>>()
-  let log: ChangeLog
+  let log: ChangeLog<KeptChange>
   private let index: UInt64
   private let isPrefix: Bool
 
@@ -46,18 +46,28 @@ struct PastKeys {
 extension StateSnapshot {
   /// Whether the value of one key is certain at an index that the history no longer reaches. It is if the oldest known version
   /// was written at that index or before it, unless a restore has brought that version back.
-  fileprivate func knowsVersion(of key: KeySelection, at index: UInt64, _ log: ChangeLog) -> Bool {
+  fileprivate func knowsVersion(of key: KeySelection, at index: UInt64, _ log: ChangeLog<KeptChange>) -> Bool {
     guard let writtenAt = version(of: key, at: index, log)?.index else { return false }
     return writtenAt == index || (writtenAt < index && hasNoRestore(since: index))
   }
 
   /// One key before the first of its kept changes after an index; nil if it did not exist.
-  func version(of key: KeySelection, at index: UInt64, _ log: ChangeLog) -> KeyChange? {
+  func version(of key: KeySelection, at index: UInt64, _ log: ChangeLog<KeptChange>) -> KeyChange? {
     var version = tables.kv[key.bytes].map { KeyChange(version: $0, isPurged: false) }
     log.forEachChange(of: key, after: index) { row in
       version = row.value.previous.map { KeyChange(version: $0, isPurged: row.value.isPreviousPurged) }
       return false
     }
     return version
+  }
+}
+
+extension HistoryRefusal {
+  fileprivate static func purged(_ key: String, at index: UInt64, _ log: ChangeLog<KeptChange>, isOneOfMany: Bool)
+    -> Self
+  {
+    let text = "the value that \(key.goQuoted) had at index \(index) was purged"
+    return Self(
+      .gone, text + (isOneOfMany ? "; add skip-purged to leave such keys out" : ""), oldestIndex: log.oldestIndex)
   }
 }

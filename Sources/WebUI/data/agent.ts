@@ -31,6 +31,8 @@ export const datacenter = new Store(agent.datacenter);
 export const outage = new Store<Outage | undefined>(undefined);
 /** Since when the datacenter is known to have no leader. */
 export const leaderlessSince = new Store<Date | undefined>(undefined);
+/** When a server last confirmed the oldest answer that the agent has given in place of the servers. */
+export const lastGoodSince = new Store<Date | undefined>(undefined);
 /** Counts the changes made from this page, so that what cannot wait for changes is read again. */
 export const writes = new Store(0);
 
@@ -118,7 +120,19 @@ export async function begin(call: Call, signal?: AbortSignal, secret = token.val
   const failure = foreignAnswer(response, call.path);
   if (failure) throw failure;
   outage.set(undefined);
+  noteLastGood(response.headers);
   return response;
+}
+
+function noteLastGood(headers: Headers): void {
+  const age = headers.get("X-Consul-Last-Good-Age");
+  if (age === null) {
+    if (headers.get("X-Consul-Knownleader") === "true") lastGoodSince.set(undefined);
+    return;
+  }
+  const time = Date.now() - Number(age) * 1000;
+  // Ages are whole seconds, so the same answer gives times that differ by less than two.
+  if (time < (lastGoodSince.value?.getTime() ?? Infinity) - 2000) lastGoodSince.set(new Date(time));
 }
 
 function unreachable(signal?: AbortSignal): Failure {

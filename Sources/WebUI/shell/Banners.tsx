@@ -1,8 +1,8 @@
 import { useEffect } from "react";
-import { agent, datacenter, leaderlessSince, outage } from "../data/agent";
+import { agent, datacenter, lastGoodSince, leaderlessSince, outage } from "../data/agent";
 import { useLive } from "../data/live";
 import { useStore } from "../data/store";
-import { since } from "../data/text";
+import { clock, since } from "../data/text";
 import { page } from "./route";
 
 function OutageBanner(): JSX.Element | null {
@@ -48,12 +48,24 @@ function LeaderBanner(): JSX.Element | null {
   );
 }
 
+function LastGoodBanner(): JSX.Element | null {
+  const confirmed = useStore(lastGoodSince);
+  if (!confirmed) return null;
+  return (
+    <p className="banner warning" role="status">
+      These are the last good answers of {agent.node}, the oldest from {clock(confirmed)}. Its own checks and the
+      liveness of nodes are current.
+    </p>
+  );
+}
+
 /** What makes every page less than the truth. */
 export function Banners(): JSX.Element {
   return (
     <>
       <OutageBanner />
       <LeaderBanner key={useStore(datacenter)} />
+      <LastGoodBanner />
     </>
   );
 }

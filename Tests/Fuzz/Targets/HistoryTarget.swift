@@ -33,7 +33,7 @@ struct HistoryTarget: FuzzTarget {
 
   var corpus: [[UInt8]] {
     let store = StateStore()
-    store.write { $0.tables.keepKeyHistory(Self.rules) }
+    store.write { $0.tables.keepHistory(of: KeptChange.self, Self.rules) }
     for index in 1...Self.index {
       var entry = KVEntry()
       entry.key = "k/\(index % 2)"
@@ -66,8 +66,9 @@ struct HistoryTarget: FuzzTarget {
 
   private static func history(in bytes: [UInt8]) throws -> KeyHistory {
     var tables = StateSnapshot().tables
-    tables.keyHistory = KeyHistory(try HistoryFrame.read(BytesFile(bytes), upTo: index), snapshotIndex: index)
-    tables.keepKeyHistory(rules)
+    tables.keyHistory = KeyHistory(
+      try HistoryFrame<KeptChange>.read(BytesFile(bytes), upTo: index), snapshotIndex: index)
+    tables.keepHistory(of: KeptChange.self, rules)
     return tables.keyHistory
   }
 

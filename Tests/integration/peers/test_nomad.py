@@ -18,8 +18,8 @@ PATIENCE = 180
 
 
 @pytest.fixture
-def agent(own_network, binary, tmp_path):
-    """A client agent whose own token has only the permissions of its node."""
+def cluster(own_network, binary, tmp_path):
+    """Its client agent's own token has only the permissions of its node."""
     subprocess.run(["sh", "-ec", NETWORK], check=True)
     write_guide_files(tmp_path)
     cluster = https_cluster(binary, tmp_path, "127.1")
@@ -30,12 +30,13 @@ def agent(own_network, binary, tmp_path):
         token = client.put("/v1/acl/token", {"NodeIdentities": [{"NodeName": client.name, "Datacenter": "dc1"}]})
         client.put("/v1/agent/token/agent", {"Token": token["SecretID"]})
         client.config["acl"] = client.config["acl"] | {"tokens": {"agent": token["SecretID"]}}
-        yield client
+        yield cluster
 
 
 # One test, because Nomad takes longer to start than all the steps take.
 @pytest.mark.duration(60)
-def test_a_job_runs_as_the_guide_describes(agent, tmp_path):
+def test_a_job_runs_as_the_guide_describes(cluster, tmp_path):
+    [agent] = cluster.clients
     create_tokens, *let_workloads_log_in = blocks(GUIDE, "sh")
     with Nomad(agent, tmp_path) as nomad:
         nomad.shell(create_tokens)
@@ -50,6 +51,7 @@ def test_a_job_runs_as_the_guide_describes(agent, tmp_path):
         each_workload_has_its_own_token(agent)
         intentions_decide_who_connects(agent)
         the_job_outlives_a_crash_of_the_agent(agent)
+        the_template_outlasts_the_servers(cluster, nomad)
         the_template_and_the_script_check_follow_a_key(agent, nomad)
         stopping_removes_services_and_tokens(agent, nomad)
 
@@ -113,6 +115,27 @@ def the_job_outlives_a_crash_of_the_agent(agent):
     wait_until("the agent has found its server", lambda: agent.ask("/v1/catalog/nodes"))
     agent.cli("intention", "delete", "web", "api")
     wait_until("the sidecars follow the agent again", lambda: (answer(9001), answer(8080)) == ("", "api"), PATIENCE)
+
+
+def the_template_outlasts_the_servers(cluster, nomad):
+    [server], [agent] = cluster.servers, cluster.clients
+    settings = nomad.task_file("web", "worker/local/settings")
+
+    def keeps_its_content_until(what, condition):
+        def holds():
+            assert settings.read_text().split() == ["state=open", "api=8000", "shop"]
+            return condition()
+
+        wait_until(what, holds, PATIENCE)
+
+    wait_until("the template lists api", lambda: "api=8000" in settings.read_text(), PATIENCE)
+    server.kill()
+    keeps_its_content_until("the agent has noticed", lambda: "no server answers" in agent.log.read_text())
+    agent.restart()
+    keeps_its_content_until("the agent serves the template", lambda: any(
+        counter["Name"] == "consul.last_good.served" for counter in (agent.ask("/v1/agent/metrics") or {}).get("Counters", [])))
+    server.start()
+    keeps_its_content_until("the server is back", lambda: agent.ask("/v1/catalog/nodes"))
 
 
 def the_template_and_the_script_check_follow_a_key(agent, nomad):

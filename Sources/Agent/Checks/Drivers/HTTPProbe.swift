@@ -18,10 +18,11 @@ struct HTTPProbe: Probe {
   let timeout: GoDuration
   let outputLimit: Int
   let dialer: Dialer
+  var expected = ExpectedResponse()
 
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
-    let exchange = HTTPExchange(dialer: dialer, attempt: attempt, outputLimit: outputLimit)
+    let exchange = HTTPExchange(dialer: dialer, attempt: attempt, outputLimit: outputLimit, expectedText: expected.text)
     attempt.limit {
       if let reply = exchange.progress.current { return evaluate(reply) }
       return failure("context deadline exceeded (Client.Timeout exceeded while awaiting headers)", url)
@@ -70,9 +71,10 @@ struct HTTPProbe: Probe {
   }
 
   private func evaluate(_ reply: HTTPReply) -> ProbeResult {
-    ProbeResult(
-      status: CheckStatus(httpStatus: reply.status),
-      output: "HTTP \(method) \(Redaction.hidden(inURLs: url)): \(reply.statusText) Output: \(reply.body.text)")
+    let (status, reason) = expected.judge(code: reply.status, hasText: reply.search.isFound)
+    let head = reply.statusText + (reason.map { " (\($0))" } ?? "")
+    return ProbeResult(
+      status: status, output: "HTTP \(method) \(Redaction.hidden(inURLs: url)): \(head) Output: \(reply.body.text)")
   }
 
   private func failure(_ reason: String, _ url: String) -> ProbeResult {

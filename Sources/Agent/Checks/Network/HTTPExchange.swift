@@ -21,6 +21,7 @@ struct HTTPReply: Sendable {
   var body: TailBuffer
   /// Set if the body is a multiplexed stream whose contents are wanted.
   var frames: DockerStream?
+  var search = TextSearch()
 }
 
 /// One request and its response over a new connection, which also checks that the server accepts connections.
@@ -34,6 +35,8 @@ struct HTTPExchange: Sendable {
   let outputLimit: Int
   /// Whether the body of a successful response is a multiplexed Docker stream.
   var isDockerStream = false
+  /// What the whole body is searched for.
+  var expectedText = ""
   let progress = HTTPProgress()
 
   /// Calls `done` once, unless the run ends first. The connection is closed by then.
@@ -80,6 +83,7 @@ final class HTTPProgress: Sendable {
   func append(_ bytes: ByteBufferView) -> Int {
     reply.withLock {
       if let data = $0?.frames?.feed(bytes) { $0?.body.append(data) } else { $0?.body.append(bytes) }
+      $0?.search.feed(bytes)
       return $0?.body.total ?? 0
     }
   }
@@ -109,7 +113,8 @@ private final class HTTPReplyReader: ChannelInboundHandler, ExchangeHandler {
         HTTPReply(
           status: Int(status.code), statusText: "\(status.code) \(status.reasonPhrase)", headers: head.headers,
           body: TailBuffer(limit: exchange.outputLimit),
-          frames: exchange.isDockerStream && isSuccess ? DockerStream() : nil))
+          frames: exchange.isDockerStream && isSuccess ? DockerStream() : nil, search: TextSearch(exchange.expectedText)
+        ))
     case .body(let buffer):
       if exchange.progress.append(buffer.readableBytesView) > HTTPExchange.bodyMax { end(.endOfStream) }
     case .end: end(.endOfStream)

@@ -181,6 +181,30 @@ extension RuntimeConfiguration {
     }
   }
 
+  /// What a client agent keeps for the time when no server answers.
+  package struct LastGoodAnswers: Sendable, Equatable {
+    package var enabled: Bool
+    package var ageMax: GoDuration
+    /// In bytes.
+    package var sizeMax: Int
+    package var persists: Bool
+    package var services: [String]
+
+    init(_ reader: inout SettingReader) {
+      enabled = reader.bool("last_good_answers.enabled")
+      ageMax = reader.duration("last_good_answers.max_age")
+      sizeMax = reader.int("last_good_answers.max_bytes")
+      persists = reader.bool("last_good_answers.persist")
+      services = Set(reader.strings("last_good_answers.services").map(\.folded)).sorted()
+      if ageMax < .seconds(1) { reader.problem("last_good_answers.max_age: choose 1s or more, or set enabled = false") }
+      if !(64 << 10...1 << 30).contains(sizeMax) {
+        reader.problem("last_good_answers.max_bytes: choose 65536 to 1073741824")
+      }
+      if services.count > 1024 { reader.problem("last_good_answers.services: list at most 1024") }
+      if services.contains("") { reader.problem("last_good_answers.services: a name is empty") }
+    }
+  }
+
   /// A hosted control plane. Not implemented; the values are kept for tools that read them.
   package struct Cloud: Sendable, Equatable {
     package var resourceID: String

@@ -27,6 +27,8 @@ extension RuntimeConfiguration {
     package var serviceTTL: [String: GoDuration]
     package var enableTruncate: Bool
     package var onlyPassing: Bool
+    package var ordersByWeight: Bool
+    package var prefersLocalZone: Bool
     package var disableCompression: Bool
     package var udpAnswerLimit: Int
     package var aRecordLimit: Int
@@ -47,6 +49,8 @@ extension RuntimeConfiguration {
       serviceTTL = reader.durationMap("dns_config.service_ttl")
       enableTruncate = reader.bool("dns_config.enable_truncate")
       onlyPassing = reader.bool("dns_config.only_passing")
+      ordersByWeight = reader.bool("dns_config.order_by_weight")
+      prefersLocalZone = reader.bool("dns_config.prefer_local_zone")
       disableCompression = reader.bool("dns_config.disable_compression")
       udpAnswerLimit = reader.int("dns_config.udp_answer_limit")
       aRecordLimit = reader.int("dns_config.a_record_limit")

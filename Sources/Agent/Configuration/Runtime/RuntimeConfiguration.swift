@@ -84,6 +84,7 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var tracing: Tracing
   package var audit: Audit
   package var cache: Cache
+  package var lastGoodAnswers: LastGoodAnswers
   package var cloud: Cloud
 
   // MARK: Definitions

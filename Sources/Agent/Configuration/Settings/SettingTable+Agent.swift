@@ -92,6 +92,21 @@ extension SettingTable {
     Setting(
       "cache.entry_fetch_max_burst", .int, default: 2, reload: .cache, debug: "Cache.EntryFetchMaxBurst",
       "Maximum burst of refreshes of one cache entry."),
+    Setting(
+      "last_good_answers.enabled", .bool, default: true,
+      "While no server answers, a client agent answers discovery reads that may be stale from what it last knew."),
+    Setting(
+      "last_good_answers.max_age", .duration, default: "72h",
+      "Answers that no server has confirmed for this long are dropped."),
+    Setting(
+      "last_good_answers.max_bytes", .int, default: 33_554_432,
+      "Size of the kept answers, in memory and on disk; beyond it the oldest are dropped."),
+    Setting(
+      "last_good_answers.persist", .bool, default: true, "Keeps the answers in the data directory, for a restart."),
+    Setting(
+      "last_good_answers.services", .strings,
+      "Services that are kept for the DNS token and the default token, whether anybody asks for them or not; up to 1024."
+    ),
   ]
 
   static let addresses: [Setting] = [

@@ -144,6 +144,12 @@ extension SettingTable {
       "dns_config.only_passing", .bool, default: false, reload: .dns, debug: "DNSOnlyPassing",
       "Omits instances with checks in warning state."),
     Setting(
+      "dns_config.order_by_weight", .bool, default: false, reload: .dns,
+      "Puts an instance first in proportion to its weight, instead of equally often."),
+    Setting(
+      "dns_config.prefer_local_zone", .bool, default: false, reload: .dns,
+      "Puts the instances in the asker's zone first, then those in its region (`locality`)."),
+    Setting(
       "dns_config.recursor_strategy", .string, default: "sequential", reload: .dns,
       debug: "DNSRecursorStrategy", "Order of the recursors: sequential or random."),
     Setting(

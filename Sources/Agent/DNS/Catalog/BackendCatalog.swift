@@ -198,7 +198,7 @@ package struct BackendCatalog: DNSCatalog {
     _ result: Result<Answer<Reply>, ServerError>, _ datacenter: String, _ transform: (Reply) -> CatalogAnswer
   ) -> CatalogAnswer {
     switch result {
-    case .success(let answer): transform(answer.value)
+    case .success(let answer): answer.lastGoodAge == nil ? transform(answer.value) : .lastGood(transform(answer.value))
     case .failure(.noPathToDatacenter) where !isKnown(datacenter): .notFound
     case .failure(.permissionDenied), .failure(.denied): .notFound
     case .failure(let error): .failed(error.description)

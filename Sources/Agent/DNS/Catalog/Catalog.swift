@@ -106,6 +106,8 @@ package enum CatalogAnswer: Sendable {
   case notFound
   /// No server was reachable, or the token is invalid.
   case failed(String)
+  /// No server answers, and this is what one last said.
+  indirect case lastGood(CatalogAnswer)
 }
 
 /// The result of a prepared query, already filtered.

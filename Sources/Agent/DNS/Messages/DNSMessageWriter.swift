@@ -107,13 +107,17 @@ package struct DNSMessageWriter: ~Copyable {
 
   /// Writes the OPT record of a response: the payload size, version 0, and the client's subnet if it sent one.
   /// - Parameter subnetScope: the length of the subnet prefix for which the response is valid.
+  /// - Parameter isStale: adds the Extended DNS Error 3, "Stale Answer" (RFC 8914, sections 2 and 4.4).
   package mutating func writeExtension(
-    _ request: DNSExtension, payloadSize: UInt16, responseCode: DNSResponseCode, subnetScope: UInt8 = 0
+    _ request: DNSExtension, payloadSize: UInt16, responseCode: DNSResponseCode, subnetScope: UInt8 = 0,
+    isStale: Bool = false
   ) -> Bool {
     let ttl = UInt32(responseCode.rawValue >> 4) << 24 | (request.wantsSecurity ? 0x8000 : 0)
     return writeRecord(.additional, type: .opt, class: DNSClass(rawValue: payloadSize), ttl: ttl) { writer in
       writer.write(.root)
     } data: { writer in
+      // The code and length of the option, and the code of the error.
+      guard !isStale || writer.write([0, 15, 0, 2, 0, 3] as [UInt8]) else { return false }
       guard let subnet = request.clientSubnet else { return true }
       let option = subnet.option(scope: subnetScope)
       return writer.write(DNSClientSubnet.optionCode) && writer.write(UInt16(option.count)) && writer.write(option)

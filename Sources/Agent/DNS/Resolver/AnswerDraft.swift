@@ -47,6 +47,8 @@ struct AnswerDraft {
   private(set) var answers: [AnswerRecord] = []
   private(set) var authorities: [AnswerRecord] = []
   private(set) var extras: [Extra] = []
+  /// Whether it comes from a last good answer.
+  var isStale = false
   private var seenAnswers = SeenRecords()
   private var seenExtras = SeenRecords()
 
@@ -54,6 +56,7 @@ struct AnswerDraft {
     answers.removeAll(keepingCapacity: true)
     authorities.removeAll(keepingCapacity: true)
     extras.removeAll(keepingCapacity: true)
+    isStale = false
     seenAnswers.removeAll()
     seenExtras.removeAll()
   }

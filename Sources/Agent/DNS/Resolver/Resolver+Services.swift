@@ -57,9 +57,12 @@ extension Resolver {
     let limit = isService || aRecordLimit <= 0 ? answerLimit : min(answerLimit, aRecordLimit)
     pick(instances, onlyPassing: answer.onlyPassing)
     guard !order.isEmpty else { return .nameError }
+    let settings = configuration.settings
+    let isRanked = !answer.isOrdered && (settings.ordersByWeight || settings.prefersLocalZone)
+    if isRanked { rank(instances, near: settings.prefersLocalZone ? askersLocality() : nil) }
     // Instances may share an address, so more instances than records may be needed.
     for position in order.indices {
-      if !answer.isOrdered { shuffle(position) }
+      if !answer.isOrdered, !isRanked { shuffle(position) }
       let instance = instances[order[position]]
       if isService {
         appendService(instance, answer)
@@ -88,7 +91,7 @@ extension Resolver {
   }
 
   /// The weight of an instance for its worst check status; 1 for unknown statuses.
-  private static func weight(of instance: ServiceInstance) -> UInt16 {
+  static func weight(of instance: ServiceInstance) -> UInt16 {
     let weights = instance.service.value.weights ?? Weights()
     // A registration without weights may have zeros.
     guard weights.passing != 0 || weights.warning != 0 else { return 1 }

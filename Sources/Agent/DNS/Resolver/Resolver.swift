@@ -250,6 +250,10 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
       note(.catalog(lookup))
       return nil
     }
+    if case .lastGood(let kept) = answer {
+      draft.isStale = true
+      return kept
+    }
     if case .failed(let reason) = answer {
       failure = failure ?? reason
       return nil

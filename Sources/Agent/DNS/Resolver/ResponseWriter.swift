@@ -124,7 +124,8 @@ struct ResponseWriter {
     private func writeExtension(to writer: inout DNSMessageWriter) -> Bool {
       guard let request = `extension` else { return true }
       let size = max(UInt16(ResponseWriter.plainDatagramMax), request.payloadSize)
-      return writer.writeExtension(request, payloadSize: size, responseCode: code, subnetScope: extensionScope)
+      return writer.writeExtension(
+        request, payloadSize: size, responseCode: code, subnetScope: extensionScope, isStale: draft.isStale)
     }
 
     private func write(_ record: AnswerRecord, _ section: DNSMessageWriter.Section, to writer: inout DNSMessageWriter)

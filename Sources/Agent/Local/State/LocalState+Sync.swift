@@ -73,7 +73,7 @@ extension LocalState {
     for (id, entry) in checks where !known.contains(id) {
       if entry.sync.isDeleted { forgetCheck(id) } else { withCheck(id) { $0.sync.isInSync = false } }
     }
-    for row in rows where row.checkID != CheckID.serfHealth || checks[row.checkID] != nil {
+    for row in rows where !row.belongsToServers || checks[row.checkID] != nil {
       guard let entry = checks[row.checkID] else {
         markForRemoval(row)
         continue
@@ -298,6 +298,7 @@ extension NodeService {
 }
 
 extension HealthCheck {
+
   /// Whether the catalog's entry matches the check.
   ///
   /// - Parameters:

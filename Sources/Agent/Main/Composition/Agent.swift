@@ -12,6 +12,7 @@ import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulHTTPServer
 import ProconsulKernel
+import ProconsulLastGood
 import ProconsulLocalAgent
 import ProconsulRPC
 import ProconsulRoutes
@@ -51,6 +52,8 @@ package final class Agent: Sendable {
   enum ExitMode: Sendable, Equatable {
     /// Leave the cluster first.
     case leave
+    /// A signal asked it to leave, but no server answers. They would learn of it later, and remove the node that is back by then.
+    case stay
     /// Stop at once; the others will see it as failed.
     case shutdown
     /// Like `shutdown`, but a signal asked for it.
@@ -71,7 +74,9 @@ package final class Agent: Sendable {
   let audit: AuditLog?
   let cluster: ClusterConnections
   let server: ServerNode?
+  /// The servers, with the last good answers where the agent keeps them. The agent's own syncing uses `cluster.backend`.
   let backend: any Backend
+  let lastGood: AnswerKeeper?
   /// The members of both gossip pools.
   let members: MemberTable
   let pools: GossipPools
@@ -139,21 +144,23 @@ package final class Agent: Sendable {
       keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit, loops: loops
     )
     server = cluster.backend.server
-    backend = cluster.backend
-    cache = AgentCache(backend: backend, views: cluster.views)
+    lastGood = .make(configuration, dataDirectory: dataDirectory, servers: cluster.backend, on: loop)
+    backend = lastGood?.backend ?? cluster.backend
+    cache = AgentCache(backend: lastGood?.recordingBackend ?? backend, views: cluster.views, lastGood: lastGood)
     cache.setFetchRate(configuration.cache.entryFetchRate, burst: configuration.cache.entryFetchMaxBurst)
-    leaves = LeafCertificates(backend: backend, on: loop, logger: LogOutput.logger("agent.leaf-certs"))
+    leaves = LeafCertificates(
+      backend: backend, on: loop, logger: LogOutput.logger("agent.leaf-certs"), lastGood: lastGood)
     if let server {
       access = server.tokens
     } else {
-      let servers = cluster.backend
+      let servers = backend
       access = RemoteTokenResolver.Settings(configuration).map { RemoteTokenResolver($0, backend: servers, on: loop) }
     }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
     var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
     localSettings.clusterSize = { [members] in members.count }
     local = LocalAgent(
-      localSettings, backend: backend, on: loop, logger: LogOutput.logger("agent"),
+      localSettings, backend: cluster.backend, on: loop, logger: LogOutput.logger("agent"),
       checks: { [group, security] aliases in
         CheckEnvironment(configuration, security: security, aliases: aliases, group: group)
       })
@@ -184,6 +191,7 @@ package final class Agent: Sendable {
     cluster.balance(on: group.next())
     server?.observeLeadership { [pools] in pools.announceLeader() }
     if let sender = coordinateSender(configuration) { state.withLock { $0.coordinates = sender } }
+    startKeepingAnswers()
     try await startDNS()
     let resolver = requestAuthorizer(configuration)
     let api = API(
@@ -246,7 +254,7 @@ package final class Agent: Sendable {
       agents: { [members] in
         members.members().filter { $0.status == .alive && $0.tags[ClusterMember.externalChecksTag] != nil }.map(\.name)
       })
-    let checks = ExternalChecks(settings, backend: backend, environment: environment)
+    let checks = ExternalChecks(settings, backend: cluster.backend, environment: environment)
     state.withLock { $0.externalChecks = checks }
     checks.start()
   }
@@ -275,7 +283,8 @@ package final class Agent: Sendable {
     await cluster.stop()
     let local = local
     let server = server
-    await Self.offLoops { [audit] in
+    await Self.offLoops { [audit, lastGood] in
+      lastGood?.stop()
       local.stop()
       server?.shutdown()
       audit?.flush()

@@ -36,6 +36,7 @@ enum ServerSetup {
     settings.requestLimits = RequestLimits(configuration.limits)
     settings.subjects = configuration.subjectSettings
     settings.attachment = attachment
+    settings.localFile = { file(of: $0, in: dataDirectory) }
     settings.comparison.interval = configuration.raft.comparisonInterval
     settings.comparison.build = "\(Release.productVersion) \(Commit.revision)"
     settings.comparison.file = dataDirectory.map { SuspensionFile(dataDirectory: $0) }
@@ -114,7 +115,11 @@ enum ServerSetup {
   }
 
   static func attachmentFile(in dataDirectory: String?) -> AttachmentFile? {
-    guard let dataDirectory, let attachment = Subjects.snapshotAttachment else { return nil }
+    Subjects.snapshotAttachment.flatMap { file(of: $0, in: dataDirectory) }
+  }
+
+  static func file(of attachment: SnapshotAttachment, in dataDirectory: String?) -> AttachmentFile? {
+    guard let dataDirectory else { return nil }
     return AttachmentFile(attachment, dataDirectory: dataDirectory, logger: LogOutput.logger("agent.server"))
   }
 

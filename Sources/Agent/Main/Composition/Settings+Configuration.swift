@@ -177,6 +177,9 @@ extension DNSSettings {
     authority.expire = UInt32(clamping: dns.soa.expire)
     authority.minimumTTL = UInt32(clamping: dns.soa.minTTL)
     onlyPassing = dns.onlyPassing
+    ordersByWeight = dns.ordersByWeight
+    prefersLocalZone = dns.prefersLocalZone
+    locality = configuration.locality
     enableTruncate = dns.enableTruncate
     udpAnswerLimit = dns.udpAnswerLimit
     aRecordLimit = dns.aRecordLimit

@@ -5,6 +5,7 @@ import ProconsulAgentConfiguration
 import ProconsulCA
 import ProconsulDNS
 package import ProconsulHTTPAPI
+import ProconsulLastGood
 import ProconsulOperator
 import ProconsulServer
 import ProconsulStore
@@ -73,6 +74,10 @@ extension Agent {
       registry.gauge("agent.tls.cert.expiry").set(Double(expiry - Int(WallClock.seconds)))
     }
     registry.gauge("leaf-certs.entries_count").set(Double(leaves.count))
+    if let status = lastGood?.status {
+      registry.gauge("last_good.size").set(Double(status.size))
+      registry.gauge("last_good.outage").set(status.outage?.inSeconds ?? 0)
+    }
     guard let server else { return }
     server.collectMetrics(into: registry)
     if server.isLeader {

@@ -5,6 +5,7 @@ import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulCA
 import ProconsulKernel
+import ProconsulLastGood
 package import ProconsulOperator
 import ProconsulPeering
 import ProconsulRPC
@@ -38,7 +39,7 @@ extension Agent {
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
         peerings: await peerings,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
-        gatewayProblems: cluster.gateways?.dialer.problems ?? [:]
+        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status
       ).diagnosis
     }
   }

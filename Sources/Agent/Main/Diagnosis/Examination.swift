@@ -1,4 +1,5 @@
 import Model
+import ProconsulLastGood
 import ProconsulOperator
 import ProconsulPeering
 import ProconsulProxySpec
@@ -34,10 +35,13 @@ struct Examination {
   var remoteServers: [ClusterMember] = []
   /// By datacenter: why the last connection through mesh gateways failed.
   var gatewayProblems: [String: String] = [:]
+  /// Nil if the examining agent keeps no answers.
+  var lastGood: AnswerKeeper.Status?
 
   var diagnosis: Diagnosis {
     Diagnosis(
-      consensus + discovery + deadMembers + versions + disks + clocks + certificates + descriptors + load
+      consensus + lastGoodFindings + discovery + deadMembers + versions + disks + clocks + certificates + descriptors
+        + load
         + proxyFindings + peeringFindings + federationFindings)
   }
 
@@ -60,6 +64,20 @@ struct Examination {
         remedy:
           "Start them again, or remove them with `consul force-leave -prune NAME`. If they are running, open their "
           + "gossip port (ports.serf_lan) for TCP and UDP.")
+    ]
+  }
+
+  private var lastGoodFindings: [Finding] {
+    guard let lastGood else { return [] }
+    let kept = "\(lastGood.answers) answers of \((lastGood.size + 1023) / 1024) KiB"
+    guard let outage = lastGood.outage else {
+      return [Finding("last-good", .passing, "This agent keeps \(kept) for an outage of the servers.")]
+    }
+    return [
+      Finding(
+        "last-good", .warning,
+        "No server has answered for \(GoDuration.seconds(Int(outage.inSeconds))), so this agent serves its last good \(kept).",
+        remedy: "Bring the servers back. Each answer is dropped \(lastGood.ageMax) after a server last confirmed it.")
     ]
   }
 

@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import ProconsulAgentConfiguration
 import ProconsulHTTPServer
+import ProconsulLastGood
 import ProconsulLocalAgent
 import ProconsulRaft
 import ProconsulServer
@@ -18,6 +19,7 @@ extension Agent {
   func leaveCluster() async {
     // The leader deregisters this node. Anti-entropy must not register it again meanwhile.
     local.pauseSync()
+    lastGood?.forgetServers()
     logger.info("Gracefully shutting down agent...")
     let isAlone = !members.members().contains { $0.status == .alive && $0.name != configuration.nodeName }
     let servers = server?.raft.configuration.servers.servers.count ?? 0

@@ -89,12 +89,13 @@ extension Agent {
       mode = first
       break
     }
+    if mode == .stay { logger.info("stopping without leaving the cluster, since no server answers") }
     if mode == .leave { await leaveCluster() } else { await transferLeadership() }
     await answerLeaveRequests()
     await stop()
     logger.info("exiting")
     return switch mode {
-    case .leave: 0
+    case .leave, .stay: 0
     // Consul exits with 1, but systemd would mark the unit as failed after every `systemctl stop`.
     case .terminate: ServiceManager.isPresent ? 0 : 1
     case .shutdown: 1
@@ -125,13 +126,14 @@ extension Agent {
     for await signal in signals {
       logger.info("Caught", metadata: ["signal": "\(signal)"])
       let configuration = configuration
+      let leave: ExitMode = isCutOff ? .stay : .leave
       switch signal {
       case .sigusr1: printMetrics()
       case .sighup:
         reloadCount += 1
         await reloadAndReport(number: reloadCount)
-      case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? .leave : .terminate)
-      default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .terminate : .leave)
+      case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? leave : .terminate)
+      default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .terminate : leave)
       }
     }
   }

@@ -17,6 +17,12 @@ enum CatalogCommands {
     entries: [
       .command("datacenters", "Lists all known datacenters") { datacenters },
       .command("doctor", "Finds and removes what should not be in the catalog") { DoctorCommand.command },
+      .command("history", "Lists what has happened to a service or a node") {
+        CatalogHistoryCommand.command.offering(.services)
+      },
+      .command("maint", "Takes a node or an instance out of discovery, without its agent") {
+        CatalogMaintCommand.command
+      },
       .command("nodes", "Lists the nodes of a datacenter") { nodes },
       .command("service", "Lists the instances of a service with their health") {
         ServiceInstancesCommand.command.offering(.services)

@@ -123,7 +123,8 @@ public struct APIResponse: Sendable {
       index: header("X-Consul-Index").flatMap { UInt64($0) } ?? 0,
       lastContact: .milliseconds(header("X-Consul-LastContact").flatMap { Int64($0) } ?? 0),
       knownLeader: header("X-Consul-KnownLeader") == "true",
-      cacheHit: header("X-Cache") == "HIT", contentHash: header("X-Consul-ContentHash"))
+      cacheHit: header("X-Cache") == "HIT", contentHash: header("X-Consul-ContentHash"),
+      lastGoodAge: header("X-Consul-Last-Good-Age").flatMap { Int64($0) }.map { .seconds($0) })
   }
 }
 
@@ -137,6 +138,8 @@ public struct QueryMetadata: Sendable, Equatable {
   public var cacheHit: Bool
   /// Pass it as `waitHash` of the next query; nil if the endpoint has none.
   public var contentHash: String?
+  /// Set if no server answers, and the agent has given its last good answer: the time since a server confirmed that.
+  public var lastGoodAge: Duration?
 }
 
 /// A value with its query metadata.

@@ -34,23 +34,6 @@ public struct KVChange: Sendable, Equatable {
   }
 }
 
-/// The servers no longer have the changes after an index, or a value was purged. Read the keys again, and go on from there.
-public struct HistoryGone: Error, Equatable, CustomStringConvertible {
-  /// The oldest index that a request can name.
-  public var oldestIndex: UInt64
-  public var description: String
-}
-
-/// One page of a longer list.
-public struct KVPage<Element: Sendable>: Sendable {
-  public var elements: [Element]
-  /// The index up to which the changes are complete, or at which the keys were read.
-  public var index: UInt64
-  public var hasMore: Bool
-  /// The identity of the history that `index` belongs to. It changes with a restore. Nil from servers before 0.4.
-  public var history: String?
-}
-
 /// The keys that a rollback has changed.
 public struct KVRollbackResult: Sendable, Equatable {
   public var restored: [String]
@@ -69,12 +52,11 @@ extension KeyValueStore {
     prefix: String, after index: UInt64, history: String? = nil, limit: Int? = nil,
     _ options: QueryOptions = QueryOptions()
   ) async throws -> KVPage<KVChange> {
-    var options = options
-    options.waitIndex = index
-    var request = request("GET", prefix, options, route: "kv-changes")
-    if index == 0 { request.add("index", "0") }
-    if let history { request.add("history", history) }
-    return try await page(request, limit: limit) { try KVChange($0) }
+    try await client.changes(
+      at: request("GET", prefix, options.waiting(after: index), route: "kv-changes"), index, history, limit
+    ) {
+      try KVChange($0)
+    }
   }
 
   /// The versions of a key, or with `recurse` the changes under a prefix, newest first.
@@ -87,14 +69,14 @@ extension KeyValueStore {
     var request = request("GET", key, options, route: "kv-history")
     if recurse { request.add("recurse") }
     if let index { request.add("before", String(index)) }
-    return try await page(request, limit: limit) { try KVChange($0) }
+    return try await client.page(request, limit: limit) { try KVChange($0) }
   }
 
   /// A key as it was at an index; nil if it did not exist.
   public func get(_ key: String, at index: UInt64, _ options: QueryOptions = QueryOptions()) async throws -> KVPair? {
     var request = request("GET", key, options, route: "kv-history")
     request.add("at", String(index))
-    let response = try await performUnlessGone(request, orStatus: 404)
+    let response = try await client.performUnlessGone(request, orStatus: 404)
     // An agent without this route answers 404, too, but without an index.
     if response.status == 404, response.metadata.index == 0 {
       throw ClientError.unexpectedStatus(code: 404, body: response.text)
@@ -112,7 +94,7 @@ extension KeyValueStore {
     var request = request("GET", prefix, options, route: "kv-list")
     if let index { request.add("at", String(index)) }
     if let key { request.add("after", key) }
-    return try await page(request, limit: limit) { try KVPair($0) }
+    return try await client.page(request, limit: limit) { try KVPair($0) }
   }
 
   /// All keys under a prefix at one index, read page by page. `changes(prefix:after:)` goes on from that index.
@@ -149,7 +131,7 @@ extension KeyValueStore {
     if recurse { request.add("recurse") }
     if skippingPurged { request.add("skip-purged") }
     if dryRun { request.add("dry-run") }
-    let json = try await performUnlessGone(request).json()
+    let json = try await client.performUnlessGone(request).json()
     return KVRollbackResult(
       restored: try json.texts("Restored"), deleted: try json.texts("Deleted"), skipped: try json.texts("Skipped"))
   }
@@ -166,21 +148,4 @@ extension KeyValueStore {
     return try await client.perform(request).json().bool != false
   }
 
-  private func page<Element>(
-    _ request: APIRequest, limit: Int?, _ element: (Dynamic) throws -> Element
-  ) async throws -> KVPage<Element> {
-    var request = request
-    if let limit { request.add("limit", String(limit)) }
-    let response = try await performUnlessGone(request)
-    return KVPage(
-      elements: try response.list().map(element), index: response.metadata.index,
-      hasMore: response.header("X-Consul-More") == "true", history: response.header("X-Consul-History"))
-  }
-
-  private func performUnlessGone(_ request: APIRequest, orStatus other: Int = 200) async throws -> APIResponse {
-    let response = try await client.perform(request, orStatus: 410, other)
-    guard response.status == 410 else { return response }
-    let oldest = response.header("X-Consul-Oldest-Index").flatMap { UInt64($0) }
-    throw HistoryGone(oldestIndex: oldest ?? 0, description: response.text.trimmed)
-  }
 }

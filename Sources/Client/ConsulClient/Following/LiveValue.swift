@@ -5,12 +5,12 @@ import Synchronization
 public final class LiveValue<Value: Sendable & Equatable>: Sendable {
   private struct State {
     var value: Value
-    var observers: [Int: AsyncStream<Value>.Continuation] = [:]
-    var lastObserver = 0
+
     var task: Task<Void, any Error>?
   }
 
   private let state: Mutex<State>
+  private let observers = Observers<Value>()
 
   /// Reads the first value; an error then is thrown. All later ones are retried.
   public init(_ updates: Updates<Value>) async throws {
@@ -23,32 +23,17 @@ public final class LiveValue<Value: Sendable & Equatable>: Sendable {
     state.withLock { $0.task = task }
   }
 
-  deinit {
-    let last = state.withLock { $0 }
-    last.task?.cancel()
-    for observer in last.observers.values { observer.finish() }
-  }
+  deinit { state.withLock { $0.task }?.cancel() }
 
   public var value: Value { state.withLock { $0.value } }
 
   /// The current value and each later one; a slow reader gets the newest.
-  public var values: AsyncStream<Value> {
-    let (stream, observer) = AsyncStream.makeStream(of: Value.self, bufferingPolicy: .bufferingNewest(1))
-    let number = state.withLock { state in
-      state.lastObserver += 1
-      state.observers[state.lastObserver] = observer
-      observer.yield(state.value)
-      return state.lastObserver
-    }
-    observer.onTermination = { [weak self] _ in _ = self?.state.withLock { $0.observers.removeValue(forKey: number) } }
-    return stream
-  }
+  public var values: AsyncStream<Value> { state.withLock { observers.add(beginningWith: $0.value) } }
 
   private func set(_ value: Value) {
-    let observers = state.withLock { state in
-      defer { state.value = value }
-      return state.value == value ? [] : Array(state.observers.values)
+    state.withLock { state in
+      if state.value != value { observers.send(value) }
+      state.value = value
     }
-    for observer in observers { observer.yield(value) }
   }
 }

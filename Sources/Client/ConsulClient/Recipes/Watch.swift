@@ -1,6 +1,6 @@
 import Model
 
-/// Watches a view of the cluster's state (key, keyprefix, services, nodes, service, checks, event) or of the agent's local
+/// Watches a view of the cluster's state (key, keyprefix, services, nodes, service, health, checks, event) or of the agent's local
 /// state (agent_service, connect_roots, connect_leaf).
 ///
 /// Used by agents for configured watches, and by `consul watch`.
@@ -12,6 +12,8 @@ public struct Watch: Sendable {
     case services
     case nodes
     case service(String, tags: [String], passingOnly: Bool)
+    /// The instances of these services, or of all if there is no name.
+    case health(services: [String], passingOnly: Bool)
     /// The checks of a service, or the checks in a state (`any` for all).
     case checks(service: String?, state: String)
     /// Events with this name; nil for all.
@@ -133,6 +135,10 @@ public struct Watch: Sendable {
       sent = request("/v1/health/service/" + name)
       for tag in tags { sent.add("tag", tag) }
       if passingOnly { sent.add("passing", "1") }
+    case .health(let names, let passingOnly):
+      sent = request("/v1/health/services")
+      for name in names { sent.add("service", name) }
+      if passingOnly { sent.add("passing", "1") }
     case .checks(let service?, _): sent = request("/v1/health/checks/" + service)
     case .checks(nil, let state): sent = request("/v1/health/state/" + state)
     case .event(let name):
@@ -161,7 +167,7 @@ public struct Watch: Sendable {
     case .keyPrefix: ResponseView.keyValue.write(list: json, to: &writer)
     case .services, .agentService, .connectRoots, .connectLeaf: json.encodeJSON(&writer, [])
     case .nodes: ResponseView.node.write(list: json, to: &writer)
-    case .service: ResponseView.serviceEntry.write(list: json, to: &writer)
+    case .service, .health: ResponseView.serviceEntry.write(list: json, to: &writer)
     case .checks: ResponseView.check.write(list: json, to: &writer)
     case .event: ResponseView.event.write(list: .array(Self.events(json.array ?? [], after: index)), to: &writer)
     }

@@ -26,7 +26,7 @@ public enum WatchError: Error, Equatable, CustomStringConvertible {
 
 extension Watch {
   /// The types that the command line offers.
-  package static let typeNames = ["key", "keyprefix", "services", "nodes", "service", "checks", "event"]
+  package static let typeNames = ["key", "keyprefix", "services", "nodes", "service", "health", "checks", "event"]
 
   /// Creates a watch from the parameters common to configuration files and the command line.
   ///
@@ -54,6 +54,9 @@ extension Watch {
       options.filter = try reader.string("filter")
       view = .service(
         try reader.required("service"), tags: try reader.strings("tag"), passingOnly: try reader.flag("passingonly"))
+    case "health":
+      options.filter = try reader.string("filter")
+      view = .health(services: try reader.strings("service"), passingOnly: try reader.flag("passingonly"))
     case "checks":
       options.filter = try reader.string("filter")
       let service = try reader.string("service")

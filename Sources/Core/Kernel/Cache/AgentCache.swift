@@ -17,6 +17,7 @@ package final class AgentCache: Sendable {
   private let backend: any Backend
   /// Event streams; nil if streaming is disabled.
   package let views: (any EventStreams)?
+  private let lastGood: (any LastGoodAnswers)?
   package let settings: CacheSettings
   private let entries = SweptTable<CacheKey>(AgentCache.retention) { count, evicted in
     CacheMetrics.count.set(count)
@@ -27,11 +28,12 @@ package final class AgentCache: Sendable {
   ///   - views: event streams for service health.
   ///   - now: monotonic nanoseconds.
   package init(
-    backend: any Backend, views: (any EventStreams)? = nil,
+    backend: any Backend, views: (any EventStreams)? = nil, lastGood: (any LastGoodAnswers)? = nil,
     now: @escaping @Sendable () -> UInt64 = { NIODeadline.now().uptimeNanoseconds }
   ) {
     self.backend = backend
     self.views = views
+    self.lastGood = lastGood
     settings = CacheSettings(now: now)
   }
 
@@ -43,6 +45,15 @@ package final class AgentCache: Sendable {
   package func query<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    guard let lastGood else { return readFromCache(query, options, on: loop, completion) }
+    var stale = options
+    if stale.consistency == .leaseBased { stale.consistency = .stale }
+    return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
+  }
+
+  private func readFromCache<Query: CacheableQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>
   ) -> PendingQuery? {
     withinMaxStale(query, options, on: loop, completion) { [self] completion in
       let cached: @Sendable () -> (any PendingQuery)? = { [self] in readCached(query, options, on: loop, completion) }
@@ -120,6 +131,13 @@ package final class AgentCache: Sendable {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
+    guard let lastGood else { return readFromServers(query, options, on: loop, completion) }
+    return lastGood.read(query, options, on: loop, completion) { [self] in readFromServers(query, $0, on: loop, $1) }
+  }
+
+  private func readFromServers<Query: CacheableQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>
+  ) -> PendingQuery? {
     withinMaxStale(query, options, on: loop, completion) { [self] completion in
       let ask: @Sendable () -> (any PendingQuery)? = { [backend] in
         query.fetch(from: backend, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
@@ -166,6 +184,12 @@ package final class AgentCache: Sendable {
   // MARK: entries
 
   package var count: Int { entries.count }
+
+  /// Ends the back-off of all entries and streams, because the servers answer again.
+  package func resume() {
+    for entry in entries.entries { (entry as? any Resumable)?.resume() }
+    views?.resume()
+  }
 
   /// Removes all entries and stops their refreshes.
   package func shutdown() {

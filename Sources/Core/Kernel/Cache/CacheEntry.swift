@@ -10,8 +10,12 @@ typealias CacheFetch<Reply: Sendable> =
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)?
 
+protocol Resumable {
+  func resume()
+}
+
 /// One cached response: fetches it, keeps it current and notifies waiting requests.
-final class CacheEntry<Reply: Sendable>: SweptEntry {
+final class CacheEntry<Reply: Sendable>: SweptEntry, Resumable {
   private struct State {
     var core = CacheEntryState<Reply>()
     var allowance: FetchAllowance
@@ -104,7 +108,7 @@ final class CacheEntry<Reply: Sendable>: SweptEntry {
       let waiters = state.withLock { state in
         state.core.isFetching = false
         state.pending = nil
-        if keeps(answer.value) { state.core.succeeded(answer, now: now) }
+        if keeps(answer.value), answer.lastGoodAge == nil { state.core.succeeded(answer, now: now) }
         // After a restore the index may be lower. Then all requests are answered.
         let hasGoneBack = answer.index < minIndex
         return remove(&state) { mode == .fetched || hasGoneBack || $0.accepts(answer.index) }
@@ -159,6 +163,11 @@ final class CacheEntry<Reply: Sendable>: SweptEntry {
       return state.isOver
     }
     if isOver { task.cancel() }
+  }
+
+  func resume() {
+    let isBackingOff = state.withLock { $0.core.failures > 0 && $0.core.answer != nil }
+    if mode == .followed, isBackingOff { scheduleRefresh(after: 0) }
   }
 
   func end() {

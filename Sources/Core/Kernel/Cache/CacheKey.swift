@@ -10,7 +10,7 @@ package enum CacheMode: Sendable {
 }
 
 /// A query whose response can be cached. Equal queries have equal responses.
-package protocol CacheableQuery: ReadQuery, Hashable {
+package protocol CacheableQuery: KeptQuery, Hashable {
   static var cacheMode: CacheMode { get }
   /// Asks the servers, which for some queries takes more than one call.
   func fetch(
@@ -44,6 +44,8 @@ extension CacheableQuery {
 
 /// Views that the servers keep current by streaming events, on client agents.
 package protocol EventStreams: Sendable {
+  /// Opens the streams that wait to be opened again.
+  func resume()
   func shutdown()
 }
 

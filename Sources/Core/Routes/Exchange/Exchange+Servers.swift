@@ -128,6 +128,7 @@ extension Exchange {
     meta.lastContact = answer.lastContactMilliseconds
     meta.knownLeader = answer.knownLeader && !isStreamed
     meta.isStreamed = isStreamed
+    meta.lastGoodAge = answer.lastGoodAge
     if showsConsistency { meta.consistency = QueryMeta.Consistency(options.consistency) }
     return meta
   }

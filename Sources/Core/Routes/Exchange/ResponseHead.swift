@@ -13,6 +13,8 @@ package struct QueryMeta: Equatable {
   package var consistency: Consistency?
   /// Whether the result came from the streaming backend.
   package var isStreamed = false
+  /// See `Answer`.
+  package var lastGoodAge: UInt64?
 
   package init() {}
 }
@@ -75,6 +77,7 @@ package struct ResponseHead {
     out.write(decimal: meta.lastContact)
     out.write("\r\nX-Consul-Query-Backend: ")
     out.write(meta.isStreamed ? "streaming\r\n" : "blocking-query\r\n")
+    if let age = meta.lastGoodAge { out.write("X-Consul-Last-Good-Age", String(age)) }
     switch meta.consistency {
     case nil: break
     case .leader: out.write("X-Consul-Effective-Consistency: leader\r\n")

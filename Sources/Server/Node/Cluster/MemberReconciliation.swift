@@ -77,6 +77,7 @@ struct MemberReconciliation: Sendable {
     if isHealthy, isComplete, corrections.isEmpty { return [] }
     var request = RegisterRequest()
     request.datacenter = datacenter
+    request.token = CommandAuthor(.gossip).logged
     request.id = member.nodeID
     request.node = member.name
     request.address = member.address
@@ -128,6 +129,7 @@ struct MemberReconciliation: Sendable {
   private func transaction(_ ops: [TxnOp]) -> Command {
     var request = TxnRequest()
     request.datacenter = datacenter
+    request.token = CommandAuthor(.gossip).logged
     request.ops = ops
     return Command(request)
   }

@@ -5,7 +5,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One token, by its accessor or by its secret.
-package struct TokenRead: ReadQuery {
+package struct TokenRead: KeptQuery {
   package static let method = "ACL.TokenRead"
 
   package enum Name: Sendable {

@@ -11,9 +11,11 @@ package enum CatalogSubject: Subject {
     CatalogNodes.self, CatalogServices.self, CatalogServiceList.self, CatalogServiceNodes.self,
     CatalogNodeServices.self, CatalogNodeServiceList.self, CatalogByAddress.self, HealthServiceNodes.self,
     HealthServiceChecks.self, HealthNodeChecks.self, HealthChecksInState.self, NodeDetailsList.self,
-    NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self, HealthProblems.self,
+    NodeDetailsQuery.self, ServiceDump.self, UsageQuery.self, HealthProblems.self, HealthOfServices.self,
   ]
-  package static let writes: [any WriteRequest.Type] = [Fenced<CatalogRegister>.self, Fenced<CatalogDeregister>.self]
+  package static let writes: [any WriteRequest.Type] = [
+    Fenced<CatalogRegister>.self, Fenced<CatalogDeregister>.self, CatalogMaintenance.self,
+  ]
   package static let endpoints = Endpoints.catalog + Endpoints.health
 
   package static let snapshotSections = [
@@ -26,9 +28,10 @@ package enum CatalogSubject: Subject {
       try transaction.restore(request)
     }
     .withFeatures { (request: RegisterRequest) in
-      request.service?.features ?? []
+      (request.service?.features ?? []) + (request.check?.storedFeatures ?? [])
     } inState: { tables in
       Set(tables.services.rows.values.lazy.flatMap(\.service.value.features))
+        .union(tables.checks.rows.values.lazy.flatMap(\.value.storedFeatures))
     }
   ]
 }

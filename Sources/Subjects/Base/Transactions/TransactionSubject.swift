@@ -30,12 +30,12 @@ extension TxnRequest: RecordCommand {
     var features = ops.compactMap { $0.kv.flatMap { KVVerb(rawValue: $0.verb) }.flatMap(LogFeature.verb) }
     features += ops.flatMap { $0.kv?.dirEnt.features ?? [] }
     if ops.first?.kv.flatMap(UnchangedKeys.keys) != nil { features.append(.unchangedKeys) }
-    if ops.contains(where: { $0.check?.value.check.followsSession == true }) { features.append(.sessionCheck) }
+    features += ops.flatMap { $0.check?.value.check.features ?? [] }
     return features + ops.flatMap { $0.service?.value.service.features ?? [] }
   }
 
   package static var contentFeatures: [LogFeature] {
-    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expiringKeys, .unchangedKeys]
+    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expectedResponse, .expiringKeys, .unchangedKeys]
       + NodeService.allFeatures
   }
 

@@ -67,6 +67,7 @@ struct TxnRules {
       op.service = Boxed(service)
     } else if var check = op.check?.value, check.verb != CatalogVerb.get.rawValue {
       if check.check.checkID.isEmpty { check.check.checkID = check.check.name }
+      if let problem = check.check.definition.value.options.expectationProblem { throw .invalid(problem) }
       op.check = Boxed(check)
     }
   }

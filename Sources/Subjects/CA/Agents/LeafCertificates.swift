@@ -36,6 +36,9 @@ package final class LeafCertificates: Sendable {
     var service: String
     var hosts: [String]
     var token: String
+
+    /// Under which its certificate is kept among the last good answers.
+    var name: String { (["certificate", service] + hosts).map(\.goQuoted).joined() }
   }
 
   private struct State {
@@ -47,6 +50,7 @@ package final class LeafCertificates: Sendable {
   }
 
   private let backend: any Backend
+  private let lastGood: (any LastGoodAnswers)?
   private let settings: Settings
   private let loop: any EventLoop
   private let logger: Logger
@@ -55,8 +59,9 @@ package final class LeafCertificates: Sendable {
 
   package init(
     backend: any Backend, on loop: any EventLoop, logger: Logger = Logger(label: "agent.leaf-certs"),
-    settings: Settings = Settings()
+    settings: Settings = Settings(), lastGood: (any LastGoodAnswers)? = nil
   ) {
+    self.lastGood = lastGood
     self.backend = backend
     self.loop = loop
     self.logger = logger
@@ -130,6 +135,16 @@ package final class LeafCertificates: Sendable {
   }
 
   fileprivate func forget(_ entry: LeafEntry) { table.remove(entry, for: entry.key) }
+
+  fileprivate func keep(_ certificate: IssuedCertificate?, for key: Key) {
+    lastGood?.keep(certificate?.messagePack, named: key.name, token: key.token)
+  }
+
+  /// The last one that the servers issued, perhaps to an earlier process, if it is still valid.
+  fileprivate func keptCertificate(for key: Key) -> IssuedCertificate? {
+    let kept = lastGood?.kept(named: key.name, token: key.token).flatMap { try? IssuedCertificate(messagePack: $0) }
+    return kept.flatMap { $0.validBefore > WallClock.now() ? $0 : nil }
+  }
 
   fileprivate func warn(ofPremature certificate: IssuedCertificate) {
     logger.warning(
@@ -231,6 +246,8 @@ private final class LeafEntry: SweptEntry, Sendable {
     var issued: IssuedCertificate?
     var rootID = ""
     var isIssuing = false
+    /// Whether `issued` is from the last good answers, so that its root is unknown and a new one is being asked for.
+    var isKept = false
     var renewal: Scheduled<Void>?
   }
 
@@ -251,7 +268,7 @@ private final class LeafEntry: SweptEntry, Sendable {
 
   private var isValid: Bool { confined.issued.map { $0.validBefore > WallClock.now() } ?? false }
   /// Whether the root that signed the certificate has been rotated out.
-  private var isOutdated: Bool { confined.issued != nil && owner?.activeRootID != confined.rootID }
+  private var isOutdated: Bool { confined.issued != nil && !confined.isKept && owner?.activeRootID != confined.rootID }
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
     guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
@@ -278,7 +295,18 @@ private final class LeafEntry: SweptEntry, Sendable {
   private func issue() {
     guard let owner, !confined.isIssuing else { return }
     confined.isIssuing = true
+    if confined.issued == nil {
+      confined.renewal = owner.timers.scheduleTask(in: LastGood.patience) { [weak self] in self?.takeKeptCertificate() }
+    }
     owner.issue(key) { [weak self] result in self?.issueEnded(result) }
+  }
+
+  private func takeKeptCertificate() {
+    guard confined.issued == nil, let kept = owner?.keptCertificate(for: key) else { return }
+    confined.issued = kept
+    confined.isKept = true
+    condition.withLock { $0 = LeafCertificates.Condition(expiry: kept.validBefore.unixSeconds) }
+    for waiter in takeWaiters() { waiter.finish(kept) }
   }
 
   private func issueEnded(_ result: Result<(IssuedCertificate, rootID: String), ServerError>) {
@@ -291,11 +319,14 @@ private final class LeafEntry: SweptEntry, Sendable {
       if certificate.isPremature() { owner.warn(ofPremature: certificate) }
       confined.issued = certificate
       confined.rootID = root
+      confined.isKept = false
+      owner.keep(certificate, for: key)
       // The root may have changed in the meantime.
       schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal())
       for waiter in takeWaiters() { waiter.finish(certificate) }
     case .failure(let error):
       if confined.issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
+      if error.isRefusal { owner.keep(nil, for: key) } else { takeKeptCertificate() }
       condition.withLock { $0?.renewalFails = true }
       // If the token has lost its permission, the existing certificate is dropped, too.
       if let issued = confined.issued, isValid, !error.isRefusal {

@@ -49,6 +49,16 @@ extension String: ProtobufElement {
   public init(element reader: inout ProtobufReader) throws(ProtobufError) { self = try reader.string() }
 }
 
+/// One field for each element, which every decoder accepts beside the packed form.
+extension Int: ProtobufElement {
+  public func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter) {
+    writer.varint(number, UInt64(bitPattern: Int64(Int32(truncatingIfNeeded: self))))
+  }
+  public init(element reader: inout ProtobufReader) throws(ProtobufError) {
+    self = Int(Int32(truncatingIfNeeded: try reader.varint()))
+  }
+}
+
 extension Bool: ProtobufElement {
   public func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter) { writer.varint(number, self ? 1 : 0) }
   public init(element reader: inout ProtobufReader) throws(ProtobufError) { self = try reader.varint() != 0 }

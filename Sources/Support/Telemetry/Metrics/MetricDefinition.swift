@@ -91,6 +91,11 @@ struct MetricDefinition: Sendable {
     .counter(
       "catalog.connect.not-found", "Reads of the mesh instances of a service that found none.", labels: ["service"]),
     .sample("kvs.apply", "Milliseconds to commit a KV write."),
+    .gauge(
+      "catalog.history.size", "Bytes that the feed and the timeline of the catalog count against their limits.",
+      unit: .bytes),
+    .gauge("last_good.size", "Bytes of the last good answers that a client agent keeps.", unit: .bytes),
+    .gauge("last_good.outage", "Seconds since a server last answered this client agent; 0 while they answer."),
     .gauge("kvs.history.size", "Bytes that the history of keys counts against its limits.", unit: .bytes),
     .sample("session.apply", "Milliseconds to create or destroy a session."),
     .sample("session.renew", "Milliseconds to renew a session."),
@@ -318,6 +323,11 @@ struct MetricDefinition: Sendable {
       "state.differing_tables",
       "Tables in which this server differs from the majority; on the leader also those about which no majority agrees."),
     .counter("kvs.expired", "Keys deleted at the end of their TTL."),
+    .counter(
+      "catalog.history.failures", "Times that the file with the history of the catalog could not be written or read."),
+    .counter("last_good.served", "Reads that got the last good answer, because no server answered."),
+    .counter("last_good.missed", "Reads for which a client agent had no last good answer while no server answered."),
+    .counter("last_good.failures", "Times that the file with the last good answers could not be written or read."),
     .counter("kvs.history.failures", "Times that the file with the history of keys could not be written or read."),
     .gauge(
       "catalog.service.count", "Instances of a service that are not critical. Reported by the leader.",

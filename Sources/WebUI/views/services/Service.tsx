@@ -12,6 +12,7 @@ import { Canary } from "../mesh/Canary";
 import { Routing } from "../mesh/Routing";
 import { Topology } from "../mesh/Topology";
 import { Instances } from "./Instances";
+import { Timeline } from "./Timeline";
 import { LinkedServices, Upstreams } from "./Upstreams";
 
 /** Each instance with the checks of its sidecar, without which it cannot be reached. */
@@ -74,6 +75,7 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
     topology:
       (proxies.length > 0 || ["ingress-gateway", "api-gateway"].includes(kind) || tab === "topology") && "Topology",
     instances: "Instances",
+    history: "History",
     services: ["ingress-gateway", "terminating-gateway"].includes(kind) && "Linked services",
     upstreams: proxies.length > 0 && "Upstreams",
     routing: !kind && "Routing",
@@ -95,6 +97,8 @@ export function Service({ name, path: [wanted, node, id] }: { name: string; path
         return <Routing name={name} />;
       case "intentions":
         return <IntentionList service={name} actions={<NewIntention destination={name} />} />;
+      case "history":
+        return <Timeline name={name} instances={live.value ?? []} />;
       case "tags":
         return <Tags instances={instances} />;
       default:

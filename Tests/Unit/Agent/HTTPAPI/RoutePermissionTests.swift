@@ -48,7 +48,8 @@ import Testing
     "PUT /v1/kv-ttl/", "PUT /v1/kv-rollback/", "DELETE /v1/kv-history/",
     "PUT /v1/kv/", "DELETE /v1/kv/", "PUT /v1/session/create", "PUT /v1/session/destroy/", "PUT /v1/session/renew/",
     "POST /v1/query", "POST /v1/query/", "DELETE /v1/query/", "PUT /v1/event/fire/", "PUT /v1/snapshot",
-    "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config", "DELETE /v1/config/",
+    "PUT /v1/catalog/maintenance/", "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config",
+    "DELETE /v1/config/",
     "POST /v1/connect/intentions", "PUT /v1/connect/intentions/exact", "DELETE /v1/connect/intentions/exact",
     "PUT /v1/connect/intentions/", "DELETE /v1/connect/intentions/", "POST /v1/agent/connect/authorize",
     "POST /v1/discovery-chain/", "PUT /v1/coordinate/update", "PUT /v1/agent/join/", "PUT /v1/agent/leave",
@@ -188,6 +189,11 @@ import Testing
       Case(body: #"{"Node":"secret"}"#, needs: [.nodeWrite("secret")])
     ],
     "GET /v1/catalog/datacenters": open,
+    "PUT /v1/catalog/maintenance/": [Case(path: "secret?enable=true", needs: [.nodeWrite("secret")])],
+    "GET /v1/catalog/contents": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
+    "GET /v1/catalog/changes": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
+    "GET /v1/catalog/history": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
+    "GET /v1/health/services": [Case(needs: instance, refusal: .hidden)],
     "GET /v1/connect/ca/roots": open,
     "GET /v1/agent/connect/ca/roots": open,
     // The cluster of this suite has no authority.

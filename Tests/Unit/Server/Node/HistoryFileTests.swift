@@ -24,7 +24,8 @@ import Testing
     try FileManager.default.createDirectory(atPath: folder + "/raft", withIntermediateDirectories: true)
     var settings = Components()
     HistorySettings(rules: rules).add(to: &settings)
-    let keeper = HistoryKeeper(ServerTaskContext(store: store, settings: settings, attachment: file))
+    let keeper = try #require(
+      KeyHistorySubject.serverTasks(ServerTaskContext(store: store, settings: settings, attachment: file)).first)
     for index in UInt64(1)...2000 {
       var entry = KVEntry()
       entry.key = "k/\(index % 10)"
@@ -48,7 +49,7 @@ import Testing
   @Test func aFileThatEndsBeforeTheSnapshotWouldLeaveAGapAndIsNotUsed() {
     var tables = StateSnapshot().tables
     tables.keyHistory = KeyHistory(file.load(upTo: 2001), snapshotIndex: 2001)
-    tables.keepKeyHistory(rules)
+    tables.keepHistory(of: KeptChange.self, rules)
     let history = tables.keyHistory
     #expect(history.logs.map(\.oldestIndex) == [2001, 2001] && history.size == 0)
   }
@@ -83,5 +84,7 @@ import Testing
 }
 
 extension AttachmentFile {
-  fileprivate func load(upTo index: UInt64) -> [ChangeLog] { read { try HistoryFrame.read($0, upTo: index) } ?? [] }
+  fileprivate func load(upTo index: UInt64) -> [ChangeLog<KeptChange>] {
+    read { try HistoryFrame<KeptChange>.read($0, upTo: index) } ?? []
+  }
 }

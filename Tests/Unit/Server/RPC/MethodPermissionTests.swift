@@ -49,7 +49,8 @@ import Testing
 
   /// Methods whose changes are about what the request names, and about nothing else.
   private static let changesOnlyWhatItNames: Set = [
-    "Catalog.Deregister", "Coordinate.Update", "KVS.Apply", "KVS.SetExpiring", "KVS.Rollback", "KVS.PurgeHistory",
+    "Catalog.Deregister", "Catalog.Maintenance", "Coordinate.Update", "KVS.Apply", "KVS.SetExpiring", "KVS.Rollback",
+    "KVS.PurgeHistory",
     "Session.Apply", "Session.Renew", "ACL.TokenSet",
     "ACL.TokenClone", "ACL.TokenDelete", "ACL.PolicySet", "ACL.PolicyDelete", "ACL.RoleSet", "ACL.RoleDelete",
     "ACL.AuthMethodSet", "ACL.AuthMethodDelete", "ACL.BindingRuleSet", "ACL.BindingRuleDelete",
@@ -161,6 +162,15 @@ import Testing
     read(instance) { _ in NodeDetailsList() },
     read(instance) { _ in NodeDetailsQuery(node: "secret") },
     read(instance) { _ in ServiceDump() },
+    read(instance) { _ in HealthOfServices() },
+    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogListContents() },
+    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogListChanges() },
+    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogTimeline() },
+    write([.nodeWrite("secret")]) { _ in
+      var change = CatalogMaintenance()
+      change.node = "secret"
+      return change
+    },
     read([.keyRead("secret")], .denied) { _ in KVGet(key: "secret") },
     read([.keyRead("secret")]) { _ in KVList(prefix: "") },
     read([.keyRead("secret")]) { _ in KVKeys(prefix: "", separator: "") },

@@ -11,7 +11,7 @@ import Testing
 @testable import ProconsulSubjects
 
 extension Catalog {
-  func keep(_ rules: RetentionRule...) { store.write { $0.tables.keepKeyHistory(rules) } }
+  func keep(_ rules: RetentionRule...) { store.write { $0.tables.keepHistory(of: KeptChange.self, rules) } }
 
   func changes(_ prefix: String = "", after: UInt64?, count: Int = 1000) -> KeyPage {
     KVListChanges(prefix: prefix, after: after, count: count).evaluate(state).value.page
@@ -158,7 +158,7 @@ extension Row<KVEntry> {
   @Test func oldChangesGoOnlyAfterBlockedReadersWereAnswered() {
     catalog.kv(.set, "a", "1")
     func expire(afterMinutes minutes: Int) {
-      catalog.store.write { $0.expireKeyHistory(now: Timestamp().adding(.minutes(minutes))) }
+      catalog.store.write { $0.expireHistory(of: KeptChange.self, now: Timestamp().adding(.minutes(minutes))) }
     }
     expire(afterMinutes: 7)
     #expect(KVListChanges(prefix: "b", after: 0).evaluate(catalog.state).index == 0)
@@ -204,7 +204,7 @@ extension Row<KVEntry> {
     catalog.kv(.set, "a")
     func refusal(_ id: String, after index: UInt64) -> HistoryRefusal.Kind? {
       var query = KVListChanges(prefix: "", after: index)
-      query.historyID = id
+      query.cursor.historyID = id
       return query.evaluate(catalog.state).value.page.refusal?.kind
     }
     let own = catalog.changes(after: 0).historyID

@@ -117,8 +117,15 @@ class Access(Workload):
                             denied = denied or attempt
                     elif since > revocation.returned and not is_disturbed(since, attempt.returned):
                         yield Finding(GUARANTEE, f"the token still works after {REVOCATION_TIME:g} s of calm", [revocation, attempt])
-                    elif denied and attempt.invoked > denied.returned and not is_damaged(attempt.invoked, attempt.returned):
+                    elif denied and attempt.invoked > denied.returned and not is_damaged(attempt.invoked, attempt.returned) \
+                            and not may_be_from_disk(attempt, denied, history):
                         yield Finding("revoked access never returns", "the token works again", [revocation, denied, attempt])
+
+
+def may_be_from_disk(attempt: Operation, denied: Operation, history: History) -> bool:
+    """An agent that was killed and finds no server has the last good answers of a moment before its end."""
+    has_restarted = any(it.agent == attempt.agent and denied.invoked < it.invoked < attempt.returned for it in history.of(RIG, "start"))
+    return has_restarted and "cached" in attempt["path"] and any_overlaps(history.disturbances, attempt.invoked, attempt.returned)
 
 
 def is_undone(revocation: Operation, history: History) -> bool:

@@ -213,8 +213,13 @@ class Model:
                 yield Finding("discovery never goes back", f"{address} is as it was before", [*self.changes[address], earlier, view])
             elif stages[-1] < due:
                 yield Finding("discovery converges", f"{address} is out of date", [*self.changes[address], view])
-            elif (stage := min(it for it in stages if it >= lowest)) > lowest:
+            elif (stage := min(it for it in stages if it >= lowest)) > lowest and not self.may_be_first_hand(view, address):
                 reached[address] = (stage, view)
+
+    def may_be_first_hand(self, view: Operation, address: str) -> bool:
+        """While no server answers, an agent corrects its answers by its own instances, of which the servers learn later."""
+        is_own = view.agent == self.changes[address][0].agent
+        return is_own and view["way"] != "consistent" and any_overlaps(self.history.disturbances, view.returned, view.returned)
 
     def stages_that_fit(self, view: Operation, address: str) -> list[int]:
         possible = range(bisect.bisect(self.asked[address], view.returned) + 1)
@@ -238,9 +243,9 @@ class Model:
         return {address: (stages[0], known) for address, stages in fitting.items() if stages}
 
     def may_go_back(self, view: Operation) -> list[Period]:
-        """A restore takes the catalog back until the agents have mended it, and an agent that starts has no memory of its views."""
+        """A restore takes the catalog back until the agents have mended it, and an agent that starts has at most an earlier view."""
         periods = [*self.restores, Period(-math.inf, self.history.mixed_until)]
-        if view["way"] in ("consistent", "dns"):
+        if view["way"] == "consistent":
             return periods
         seconds = ENVOY_BACKOFF if view["way"] == "xds" else PROMPTLY
         return periods + [Period(start, self.history.settles_after(start) + seconds) for start, _ in self.restarts[view.agent]]

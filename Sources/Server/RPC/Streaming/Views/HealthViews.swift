@@ -38,7 +38,11 @@ package final class HealthViews: HealthStreams {
     /// Until then streaming is not tried, because the servers do not support it.
     var refusedUntil: NIODeadline?
     var isOver = false
+    var observer: Observer?
   }
+
+  /// Receives the instances of a service as the answer to a query for all of them.
+  package typealias Observer = @Sendable (HealthServiceNodes, QueryOptions, Answer<[ServiceInstance]>) -> Void
 
   let settings: Settings
   let servers: ServerList
@@ -101,6 +105,32 @@ package final class HealthViews: HealthStreams {
     return waiter
   }
 
+  /// Tells `observer` of each change of a view.
+  package func observe(_ observer: @escaping Observer) { state.withLock { $0.observer = observer } }
+
+  /// Tells the observer of each view whose stream is open, changed or not.
+  package func reportCurrentViews() {
+    for subscription in subscriptions {
+      if let view = subscription.connectedView { report(view, of: subscription.key) }
+    }
+  }
+
+  func report(_ view: ViewResult, of key: Key) {
+    guard let observer = state.withLock({ $0.observer }) else { return }
+    var query = HealthServiceNodes(service: key.service, connect: key.connect)
+    query.peer = key.peer
+    var options = QueryOptions()
+    options.datacenter = key.datacenter
+    options.token = key.token
+    observer(query, options, query.answer(view).answer)
+  }
+
+  private var subscriptions: [ServiceSubscription] { services.entries.compactMap { $0 as? ServiceSubscription } }
+
+  package func resume() {
+    for subscription in subscriptions { subscription.endPause() }
+  }
+
   /// Removes a subscription that has ended.
   func forget(_ service: ServiceSubscription) { services.remove(service, for: service.key) }
 
@@ -121,24 +151,8 @@ package final class HealthViews: HealthStreams {
 }
 
 extension HealthServiceNodes {
-  /// Applies the query's filters to the instances of a view.
-  fileprivate func select(_ instances: [ServiceInstance]) -> [ServiceInstance] {
-    var result = instances
-    // A server that knows nothing of peers streams its local instances.
-    if !peer.isEmpty { result.removeAll { $0.node.value.peerName.isEmpty } }
-    if !connect, !tags.isEmpty {
-      result = result.filter { instance in
-        tags.allSatisfy { tag in instance.service.value.tags.contains { $0.isSameName(as: tag) } }
-      }
-    }
-    if !selection.nodeMeta.isEmpty {
-      result = result.filter { $0.node.value.meta.contains(all: selection.nodeMeta) }
-    }
-    return health.apply(to: result)
-  }
-
   func answer(_ result: ViewResult) -> CachedAnswer<[ServiceInstance]> {
-    var answer = Answer(value: select(result.instances), at: result.position)
+    var answer = Answer(value: select(from: result.instances), at: result.position)
     answer.isStreamed = true
     answer.isFiltered = result.isFiltered
     return CachedAnswer(answer: answer, age: result.age)

@@ -74,6 +74,11 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     }
   }
 
+  /// Nil while the stream is lost.
+  var connectedView: ViewResult? {
+    state.withLock { $0.view.isComplete && $0.disconnectedAt == nil ? ViewResult($0.view) : nil }
+  }
+
   /// Registers a waiting query and subscribes if necessary.
   func wait(_ waiter: ViewWaiter) {
     enum Step { case wait, subscribe, answer(ViewResult), useFallback }
@@ -232,6 +237,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       return (waiters, ViewResult(state.view))
     }
     if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }
+    if result.position != .start { views.report(result, of: key) }
   }
 
   private func ended(_ status: GRPCStatus, attempt: Int) {
@@ -268,9 +274,12 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     Self.notify(waiters) { error == .noLeader ? $0.useFallback() : $0.finish(.failure(error)) }
   }
 
+  func endPause() { loop.execute { self.resume() } }
+
   private func resume() {
     let isDue = state.withLock { state in
-      guard case .pausing = state.phase else { return false }
+      guard case .pausing(let pause) = state.phase else { return false }
+      pause.cancel()
       state.phase = .resting
       return true
     }

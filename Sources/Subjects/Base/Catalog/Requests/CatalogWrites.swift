@@ -14,7 +14,7 @@ package struct CatalogRegister: WriteRequest {
   package init(request: RegisterRequest) { self.request = request }
   package typealias Response = RPCEmpty
 
-  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+  package func prepare(_ context: WriteContext, cause: ChangeCause) throws(ServerError) -> PreparedWrite<Bool> {
     // Only the stream of a peering writes such rows.
     let peers = [request.peerName, request.service?.peerName, request.check?.peerName] + request.checks.map(\.peerName)
     if let peer = peers.compactMap(\.self).first(where: { !$0.isEmpty }) {
@@ -22,6 +22,7 @@ package struct CatalogRegister: WriteRequest {
     }
     var request = request
     request.datacenter = context.datacenter
+    request.token = try context.author(cause).logged
     try Self.checkNode(request)
     if var service = request.service {
       try CatalogRules.complete(&service)
@@ -56,6 +57,7 @@ package struct CatalogRegister: WriteRequest {
         throw .invalid(
           "check '\(check.checkID)' names node '\(check.node)': omit its Node, or use '\(request.node)'")
       }
+      if let problem = check.definition.value.options.expectationProblem { throw .invalid(problem) }
       request.checks[index] = check
     }
   }
@@ -71,7 +73,7 @@ package struct CatalogDeregister: WriteRequest {
   package init(request: DeregisterRequest) { self.request = request }
   package typealias Response = RPCEmpty
 
-  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+  package func prepare(_ context: WriteContext, cause: ChangeCause) throws(ServerError) -> PreparedWrite<Bool> {
     if request.node.isEmpty { throw .invalid(MatchedPhrase.Recorded.nodeRequired) }
     if !request.peerName.isEmpty {
       // Objects imported from peers cannot be deregistered here.
@@ -80,6 +82,13 @@ package struct CatalogDeregister: WriteRequest {
     }
     var request = request
     request.datacenter = context.datacenter
+    request.token = try context.author(cause).logged
+    if request.serviceID.isEmpty,
+      context.state.check(request.checkID, node: request.node)?.value.isCentralMaintenance == true
+    {
+      // Agents remove the checks that they do not know. A denial is the one answer that does not fail their whole sync.
+      throw .permissionDenied("this check is central maintenance: end it with consul catalog maint -disable")
+    }
     if let unknown = unknown(in: context.state), try context.reader()?.allows(.nodeWrite(request.node)) == false {
       throw .invalid(unknown)
     }

@@ -15,6 +15,18 @@ extension [ServiceInstance] {
     let isDegraded = serving.count > healthy.count && (healthy.isEmpty || healthy.count * 100 < percent * serving.count)
     return (isDegraded ? serving : healthy, isDegraded)
   }
+
+  /// What discovery names of each service, in a list that is ordered by service.
+  var passingOfEachService: [ServiceInstance] {
+    var result: [ServiceInstance] = []
+    var rest = self[...]
+    while let name = rest.first?.service.value.service {
+      let instances = Array(rest.prefix { $0.service.value.service.isSameName(as: name) })
+      result += instances.discoverable(onlyPassing: true).positions.map { instances[$0] }
+      rest = rest.dropFirst(instances.count)
+    }
+    return result
+  }
 }
 
 extension ServiceInstance {

@@ -6,7 +6,14 @@ package import ProconsulTelemetry
 package protocol NodeWrite: WriteRequest where Reply == Bool {
   var node: String { get }
   init(_ request: Request)
+  func prepare(_ context: WriteContext, cause: ChangeCause) throws(ServerError) -> PreparedWrite<Bool>
   static var fencedSchema: Schema<Fenced<Self>> { get }
+}
+
+extension NodeWrite {
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try prepare(context, cause: .write)
+  }
 }
 
 extension CatalogRegister: NodeWrite {
@@ -52,7 +59,8 @@ package struct Fenced<Write: NodeWrite>: WriteRequest, RPCWriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<SyncReceipt> {
-    guard case .command(let command, let reply) = try Write(arguments).prepare(context) else {
+    let cause: ChangeCause = epoch == nil ? .write : .agent
+    guard case .command(let command, let reply) = try Write(arguments).prepare(context, cause: cause) else {
       return .immediate(SyncReceipt())
     }
     return .command(command) { (result) throws(ServerError) in

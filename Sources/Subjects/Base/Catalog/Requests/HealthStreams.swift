@@ -1,3 +1,4 @@
+import Model
 package import NIOCore
 package import ProconsulKernel
 
@@ -21,5 +22,23 @@ extension HealthServiceNodes {
   ) -> StreamedRead? {
     guard let views = views as? any HealthStreams, views.answers(self) else { return nil }
     return StreamedRead(pending: views.read(self, options, on: loop, fallback: fallback, completion))
+  }
+}
+
+extension HealthServiceNodes {
+  /// Applies the query's filters to all instances of its service.
+  package func select(from instances: [ServiceInstance]) -> [ServiceInstance] {
+    var result = instances
+    // A server that knows nothing of peers streams its local instances.
+    if !peer.isEmpty { result.removeAll { $0.node.value.peerName.isEmpty } }
+    if !connect, !tags.isEmpty {
+      result = result.filter { instance in
+        tags.allSatisfy { tag in instance.service.value.tags.contains { $0.isSameName(as: tag) } }
+      }
+    }
+    if !selection.nodeMeta.isEmpty {
+      result = result.filter { $0.node.value.meta.contains(all: selection.nodeMeta) }
+    }
+    return health.apply(to: result)
   }
 }

@@ -27,6 +27,13 @@ extension Endpoints {
         .put, .servers, Catalog.deregister,
         doc: .init("Removes a node, service or check from the catalog.", needs: "node:write or service:write"))),
     Endpoint(
+      "/v1/catalog/maintenance/", [],
+      Route(
+        .put, .servers, Catalog.maintenance,
+        doc: .init(
+          "Begins or ends the maintenance of a node or an instance, without its agent.", suffix: ":node",
+          needs: "node:write or service:write", parameters: ["enable", "service-id", "reason"], isAddition: true))),
+    Endpoint(
       "/v1/catalog/datacenters", [], countedAs: "catalog_datacenters",
       Route(.get, .open, Catalog.datacenters, doc: .init("Lists the known datacenters.", parameters: ["cached"]))),
     Endpoint(
@@ -95,6 +102,22 @@ enum Catalog {
     exchange.write(CatalogDeregister(removal), datacenter: request.datacenter(unless: removal.datacenter)) { _ in
       exchange.bool(true)
     }
+  }
+
+  static func maintenance(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
+    guard let enable = request.query["enable"].flatMap({ GoBool($0) }) else {
+      throw .badRequest("?enable is missing or not a boolean; use true or false")
+    }
+    if request.query["service-id"] == "" { throw .badRequest("?service-id is empty; omit it for the whole node") }
+    var change = CatalogMaintenance()
+    change.node = request.suffix
+    change.serviceID = request.query["service-id"] ?? ""
+    change.isEnabled = enable.isTrue
+    change.reason = request.query["reason"] ?? ""
+    let instance = change.serviceID.isEmpty ? "" : "instance \(change.serviceID.goQuoted) on the "
+    let unknown = HTTPError.notFound("The catalog has no \(instance)node \(change.node.goQuoted)")
+    exchange.write(change, datacenter: request.datacenter) { $0 ? exchange.bool(true) : exchange.fail(unknown) }
   }
 
   // MARK: lists

@@ -40,6 +40,13 @@ extension Endpoints {
           needs: "service:read and node:read",
           parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
     Endpoint(
+      "/v1/health/services", .consistency,
+      Route(
+        .get, .servers, Health.services,
+        doc: .init(
+          "Lists the instances of all services, or of some, with their nodes and checks.",
+          needs: "service:read and node:read", parameters: ["service", "passing", "peer", "filter"], isAddition: true))),
+    Endpoint(
       "/v1/health/connect/", .consistency,
       Route(
         .get, .servers, Health.connect,
@@ -134,6 +141,26 @@ package enum Health {
           if isDegraded { head.headers.append(("X-Consul-Discovery-Degraded", "true")) }
         }
         exchange.list(head, .health, found) { $1.encodeHealth(&$0) }
+      }
+    }
+  }
+
+  static func services(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let onlyPassing = try passingOnly(request)
+    let filter = try FilterParameter<HealthEntry>(request)
+    var query = HealthOfServices()
+    query.names = request.query.all("service")
+    query.peer = request.peer
+    query.filter = request.query["filter"] ?? ""
+    if query.names.contains("") { throw .badRequest("?service is empty; name a service, or omit it for all") }
+    if query.names.count > HealthOfServices.namesMax {
+      throw .badRequest("?service is given more than \(HealthOfServices.namesMax) times; use ?filter instead")
+    }
+    exchange.read(query, options) { answer in
+      filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
+        let shown = onlyPassing && !found.arePassing ? found.passingOfEachService : found
+        exchange.list(exchange.head(answer, options), .health, shown) { $1.encodeHealth(&$0) }
       }
     }
   }

@@ -7,6 +7,7 @@ extension RegisterRequest: RecordCommand {
   package static let commandType = CommandType(0, feature: nil)
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    transaction.attribute(to: token)
     try transaction.register(self)
     return .done
   }
@@ -17,10 +18,10 @@ extension RegisterRequest: RecordCommand {
   }
 
   package var requiredFeatures: [LogFeature] {
-    (checks.contains(where: \.followsSession) ? [.sessionCheck] : []) + (service?.features ?? [])
+    checks.flatMap(\.features) + (service?.features ?? [])
   }
 
-  package static var contentFeatures: [LogFeature] { [.sessionCheck] + NodeService.allFeatures }
+  package static var contentFeatures: [LogFeature] { [.sessionCheck, .expectedResponse] + NodeService.allFeatures }
   package var exceededLimit: String? { PartLimits.problem(self) }
 
   package var applyMetric: MetricSample? { Self.metric }
@@ -33,6 +34,7 @@ extension DeregisterRequest: RecordCommand {
   package static let commandType = CommandType(1, feature: nil)
 
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    transaction.attribute(to: token)
     transaction.deregister(self)
     return .done
   }
@@ -48,4 +50,14 @@ extension DeregisterRequest: RecordCommand {
 extension LogFeature {
   /// Servers without support refuse the session of such a check, and so lack its locks.
   static let sessionCheck = LogFeature(name: "a check of type session", consul: ReleaseNumber(1, 21))
+  static let expectedResponse = LogFeature(
+    name: "a check that expects a status or a text", consul: nil, own: ReleaseNumber(0, 4))
+}
+
+extension HealthCheck {
+  /// What a server must support to apply a command with this check.
+  var features: [LogFeature] { (followsSession ? [.sessionCheck] : []) + storedFeatures }
+
+  /// The same for a snapshot.
+  var storedFeatures: [LogFeature] { definition.value.options.hasExpectations ? [.expectedResponse] : [] }
 }

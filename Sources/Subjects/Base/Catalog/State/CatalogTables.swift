@@ -1,4 +1,4 @@
-import Model
+package import Model
 package import ProconsulStore
 
 extension Tables {
@@ -12,7 +12,7 @@ extension Tables {
     _modify { yield &self[Schemas.services] }
   }
 
-  var checks: Table<Row<HealthCheck>> {
+  package var checks: Table<Row<HealthCheck>> {
     _read { yield self[Schemas.checks] }
     _modify { yield &self[Schemas.checks] }
   }

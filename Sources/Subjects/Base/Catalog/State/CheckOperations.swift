@@ -38,6 +38,7 @@ extension StateTransaction {
   mutating func store(_ check: HealthCheck) {
     let row = Row(check)
     let old = tables.checks.put(row, owner: owner)
+    report(.check(old: old, new: row))
     if let old, !old.value.serviceID.isSameName(as: check.serviceID) {
       detach(old.value)
       checkChanged(old.value)
@@ -50,7 +51,9 @@ extension StateTransaction {
   }
 
   mutating func removeCheck(_ id: String, node: NodeKey) {
-    guard let removed = tables.checks.remove(node.bytes(of: id), owner: owner)?.value else { return }
+    guard let row = tables.checks.remove(node.bytes(of: id), owner: owner) else { return }
+    report(.check(old: row, new: nil))
+    let removed = row.value
     detach(removed)
     forgetFailureTime(of: removed)
     checkChanged(removed)

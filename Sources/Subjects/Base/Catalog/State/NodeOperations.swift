@@ -46,7 +46,9 @@ extension StateTransaction {
   mutating func store(_ node: Node) {
     let key = node.key
     let old = nodeEntry(key)
-    tables.nodes.put(NodeEntry(name: key.name, node: Row(node), checks: old?.checks ?? []), owner: owner)
+    let row = Row(node)
+    tables.nodes.put(NodeEntry(name: key.name, node: row, checks: old?.checks ?? []), owner: owner)
+    report(.node(old: old?.node, new: row))
     nodeChanged(key)
     notifyWatchers(of: .nodes(peer: key.peer))
     servicesChanged(of: key)
@@ -62,7 +64,8 @@ extension StateTransaction {
     removeCoordinates(of: node)
     destroySessions(ofNode: node)
     assert(!tables.services.rows.values(prefix: node.prefix).contains { _ in true }, "no instance outlives its node")
-    tables.nodes.remove(node.bytes, owner: owner)
+    let removed = tables.nodes.remove(node.bytes, owner: owner)
+    report(.node(old: removed?.node, new: nil))
     notifyWatchers(of: .nodes(peer: node.peer))
     bumpIndex(IndexName.nodes, of: node.peer)
     removeIndex(IndexName.node(node))

@@ -27,6 +27,7 @@ extension StateTransaction {
     let old = serviceEntry(service.id, node: node)
     let entry = ServiceEntry(nodeName: node.name, service: Row(service), checks: old?.checks ?? [])
     tables.services.put(entry, owner: owner)
+    report(.instance(of: node, old: old?.service, new: entry.service))
     if let old {
       updateNames(old, replacedBy: entry)
       gatewaysChanged(old)
@@ -40,6 +41,7 @@ extension StateTransaction {
     guard let entry = serviceEntry(id, node: node) else { return }
     for check in entry.checks { removeCheck(check.value.checkID, node: node) }
     tables.services.remove(node.bytes(of: id), owner: owner)
+    report(.instance(of: node, old: entry.service, new: nil))
     bumpIndex(IndexName.checks, of: node.peer)
     serviceChanged(entry)
     nodeChanged(node)

@@ -35,6 +35,7 @@ package struct IntentionApply: WriteRequest {
     request.datacenter = context.datacenter
     request.op = op.rawValue
     request.mutation = change.mutation
+    request.token = try context.author().logged
     let id = change.id
     return .command(Command(request)) { (result) throws(ServerError) in
       _ = try result.success(prefix: "")

@@ -1,12 +1,12 @@
 package import Model
-import ProconsulAuthorization
+package import ProconsulAuthorization
 package import ProconsulKernel
 
 // Who may read and write config entries, by their kind (Consul documentation, "Configuration entries", ACLs).
 
 extension ConfigEntryKind {
   /// Nil for what everyone may read.
-  func readPermission(_ name: String) -> Permission? {
+  package func readPermission(_ name: String) -> Permission? {
     switch traits.read {
     case .unrestricted: nil
     case .service: .serviceRead(name)

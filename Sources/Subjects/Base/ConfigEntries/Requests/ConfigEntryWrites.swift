@@ -21,6 +21,7 @@ package struct ConfigEntryApply: WriteRequest {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     var request = ConfigEntryApply(try entry.checked(), expectedIndex: expectedIndex).request
     request.datacenter = context.datacenter
+    request.token = try context.author().logged
     return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
   }
 
@@ -87,6 +88,7 @@ package struct ConfigEntryDelete: WriteRequest {
     }
     var request = self.request
     request.datacenter = context.datacenter
+    request.token = try context.author().logged
     return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
   }
 

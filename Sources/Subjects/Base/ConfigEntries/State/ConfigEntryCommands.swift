@@ -8,7 +8,8 @@ extension ConfigEntryRequest: RecordCommand {
   package static let commandType = CommandType(22, feature: .configEntries)
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
-    try transaction.apply(self)
+    transaction.attribute(to: token)
+    return try transaction.apply(self)
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
@@ -38,6 +39,7 @@ extension IntentionRequest: RecordCommand {
   package static let commandType = CommandType(12, feature: .intentions)
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    transaction.attribute(to: token)
     try transaction.apply(self)
     return .done
   }

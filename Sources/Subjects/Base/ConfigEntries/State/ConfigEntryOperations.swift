@@ -66,6 +66,7 @@ extension StateTransaction {
     try check(.delete(kind, name: row.entry.name), datacenter)
     let links = linkedServices(before: kind, name)
     tables.configEntries.remove(key, owner: owner)
+    report(.configEntry(kind, name: row.entry.name, existed: true, exists: false))
     updateMentions(from: row.entry, to: nil)
     configEntryChanged(kind, name)
     if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
@@ -93,6 +94,7 @@ extension StateTransaction {
 
   private mutating func put(_ entry: ConfigEntry) {
     let old = tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
+    report(.configEntry(entry.kind, name: entry.name, existed: old != nil, exists: true))
     updateMentions(from: old?.entry, to: entry)
   }
 

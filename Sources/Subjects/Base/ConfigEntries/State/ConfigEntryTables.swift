@@ -13,7 +13,7 @@ extension Schemas {
 }
 
 extension IndexName {
-  static let configEntries = "config-entries"
+  package static let configEntries = "config-entries"
   /// The services behind gateways.
   static let gatewayServices = "gateway-services"
   /// Only in snapshots of Consul.

@@ -34,7 +34,12 @@ final class MemoryBackend: Backend, Sendable {
   /// Resolves tokens for writes; nil allows all.
   let resolver = Mutex<(any AuthorizerResolver)?>(nil)
 
-  init() { store.write { $0.tables.keepKeyHistory([RetentionRule()]) } }
+  init() {
+    store.write { transaction in
+      transaction.tables.keepHistory(of: KeptChange.self, [RetentionRule()])
+      transaction.tables.keepHistory(of: CatalogChange.self, CatalogChange.rules(in: Components()))
+    }
+  }
 
   /// Makes every call fail.
   func fail(with error: ServerError?) { contents.withLock { $0.failure = error } }

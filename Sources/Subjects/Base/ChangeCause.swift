@@ -3,13 +3,19 @@ import ProconsulACL
 package import ProconsulKernel
 package import ProconsulStore
 
-/// Why a key changes.
+/// Why a key or the catalog changes.
 package enum ChangeCause: String, Sendable, CaseIterable {
   case write, rollback
   /// The end of the key's TTL.
   case ttl
   /// The end of the session that held the key.
   case session
+  /// An agent syncs its node: a registration with it, or the result of a check.
+  case agent
+  /// The leader follows what gossip says of a node.
+  case gossip
+  /// An operator begins or ends maintenance centrally.
+  case maintenance
 }
 
 extension CommandAuthor {

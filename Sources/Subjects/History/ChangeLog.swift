@@ -1,32 +1,17 @@
 package import Model
 import ProconsulBaseSubjects
 
-/// How long the changes below a prefix are kept.
-package struct RetentionRule: Sendable, Equatable {
-  package var prefix: String
-  /// Zero keeps nothing.
-  package var duration: GoDuration
-  /// In bytes. Beyond it, the oldest changes are dropped early.
-  package var sizeLimit: Int
-
-  package init(prefix: String = "", duration: GoDuration = .minutes(15), sizeLimit: Int = 64 << 20) {
-    self.prefix = prefix
-    self.duration = duration
-    self.sizeLimit = sizeLimit
-  }
-}
-
 /// The recent changes below one prefix, without gaps. A value: every version of the state has its own.
-package struct ChangeLog: Sendable {
+package struct ChangeLog<Change: LoggedChange>: Sendable {
   package private(set) var rule: RetentionRule
   let keys: KeySelection
   /// Every change after this index is kept. Those up to it are never shown, although the first chunk may still hold some.
   package private(set) var oldestIndex: UInt64
   /// In bytes.
   private(set) var size = 0
-  private var chunks: [ChangeChunk] = []
+  private var chunks: [ChangeChunk<Change>] = []
   /// The changes after the last chunk.
-  private var tail: [Row<KeptChange>] = []
+  private var tail: [Row<Change>] = []
   private var tailSize = 0
 
   package init(_ rule: RetentionRule, oldestIndex: UInt64) {
@@ -45,15 +30,15 @@ package struct ChangeLog: Sendable {
     return false
   }
 
-  package mutating func append(_ row: Row<KeptChange>) {
-    guard row.value.change.index > oldestIndex else { return }
-    assert(row.value.change.index >= tail.last?.value.change.index ?? 0, "changes are in the order of the log")
+  package mutating func append(_ row: Row<Change>) {
+    guard row.value.index > oldestIndex else { return }
+    assert(row.value.index >= tail.last?.value.index ?? 0, "changes are in the order of the log")
     let added = row.value.size
     tail.append(row)
     tailSize += added
     size += added
     // A chunk is dropped whole, so it holds a small part of the limit.
-    if tail.count == ChangeChunk.capacity || tailSize > rule.sizeLimit / 16 {
+    if tail.count == ChangeChunk<Change>.capacity || tailSize > rule.sizeLimit / 16 {
       chunks.append(ChangeChunk(tail))
       tail = []
       tailSize = 0
@@ -62,7 +47,7 @@ package struct ChangeLog: Sendable {
   }
 
   private mutating func enforceSizeLimit() {
-    while size > rule.sizeLimit, let index = chunks.first?.lastIndex ?? tail.last?.value.change.index {
+    while size > rule.sizeLimit, let index = chunks.first?.lastIndex ?? tail.last?.value.index {
       drop(through: index)
     }
   }
@@ -73,7 +58,7 @@ package struct ChangeLog: Sendable {
     size -= dropped.reduce(0) { $0 + $1.size }
     chunks.removeFirst(dropped.count)
     guard chunks.isEmpty else { return }
-    let old = tail.prefix { $0.value.change.index <= index }
+    let old = tail.prefix { $0.value.index <= index }
     let freed = old.reduce(0) { $0 + $1.value.size }
     tail.removeFirst(old.count)
     tailSize -= freed
@@ -98,9 +83,9 @@ package struct ChangeLog: Sendable {
   }
 
   /// Replaces the changes of some keys by others with the same keys and indexes.
-  mutating func replace(_ keys: KeySelection, by replacement: (KeptChange) -> KeptChange) {
-    func replaced(_ rows: [Row<KeptChange>]) -> [Row<KeptChange>] {
-      rows.map { keys.contains($0.value.change.key) ? Row(replacement($0.value)) : $0 }
+  mutating func replace(_ keys: KeySelection, by replacement: (Change) -> Change) {
+    func replaced(_ rows: [Row<Change>]) -> [Row<Change>] {
+      rows.map { keys.contains($0.value.key) ? Row(replacement($0.value)) : $0 }
     }
     chunks = chunks.map { $0.changes(of: keys).isEmpty ? $0 : ChangeChunk(replaced($0.changes)) }
     tail = replaced(tail)
@@ -112,39 +97,39 @@ package struct ChangeLog: Sendable {
 
   /// The index of the last change before the first one that is younger than `age`; `oldestIndex` if there is none.
   func lastIndex(olderThan age: GoDuration, now: Timestamp) -> UInt64 {
-    func isOld(_ row: Row<KeptChange>) -> Bool { now.since(row.value.change.time) >= age }
+    func isOld(_ row: Row<Change>) -> Bool { now.since(row.value.time) >= age }
     let old = chunks.prefix { $0.changes.last.map(isOld) ?? true }
     let rest = old.count < chunks.count ? chunks[old.count].changes : tail
-    return max(oldestIndex, rest.prefix(while: isOld).last?.value.change.index ?? old.last?.lastIndex ?? 0)
+    return max(oldestIndex, rest.prefix(while: isOld).last?.value.index ?? old.last?.lastIndex ?? 0)
   }
 
   /// All changes, oldest first.
-  package var changes: [Row<KeptChange>] {
-    (chunks.flatMap(\.changes) + tail).filter { $0.value.change.index > oldestIndex }
+  package var changes: [Row<Change>] {
+    (chunks.flatMap(\.changes) + tail).filter { $0.value.index > oldestIndex }
   }
 
   /// Passes the changes after an index to `body`, oldest first, until it returns false.
-  func forEachChange(of keys: KeySelection, after index: UInt64, _ body: (Row<KeptChange>) -> Bool) {
+  func forEachChange(of keys: KeySelection, after index: UInt64, _ body: (Row<Change>) -> Bool) {
     let index = max(index, oldestIndex)
     for chunk in chunks[chunks.partitionPoint { $0.lastIndex > index }...] {
-      for row in chunk.changes(of: keys) where row.value.change.index > index {
+      for row in chunk.changes(of: keys) where row.value.index > index {
         guard body(row) else { return }
       }
     }
-    for row in tail[tail.partitionPoint { $0.value.change.index > index }...] {
-      if keys.contains(row.value.change.key), !body(row) { return }
+    for row in tail[tail.partitionPoint { $0.value.index > index }...] {
+      if keys.contains(row.value.key), !body(row) { return }
     }
   }
 
   /// Passes the changes before an index to `body`, newest first, until it returns false.
-  func forEachChange(of keys: KeySelection, before index: UInt64, _ body: (Row<KeptChange>) -> Bool) {
-    func visit(_ rows: [Row<KeptChange>]) -> Bool {
-      for row in rows.reversed() where row.value.change.index < index {
-        guard row.value.change.index > oldestIndex, body(row) else { return false }
+  func forEachChange(of keys: KeySelection, before index: UInt64, _ body: (Row<Change>) -> Bool) {
+    func visit(_ rows: [Row<Change>]) -> Bool {
+      for row in rows.reversed() where row.value.index < index {
+        guard row.value.index > oldestIndex, body(row) else { return false }
       }
       return true
     }
-    guard visit(tail.filter { keys.contains($0.value.change.key) }) else { return }
+    guard visit(tail.filter { keys.contains($0.value.key) }) else { return }
     let end = min(chunks.partitionPoint { $0.lastIndex >= index } + 1, chunks.count)
     for chunk in chunks[..<end].reversed() {
       guard visit(chunk.changes(of: keys)) else { return }

@@ -2,33 +2,33 @@ import Model
 import ProconsulBaseSubjects
 
 /// Consecutive changes that no longer grow, with an index by key: a reader of few keys does not look at the others.
-final class ChangeChunk: Sendable {
+final class ChangeChunk<Change: LoggedChange>: Sendable {
   /// Every version of the state copies the changes that are not in a chunk yet, so there are few of them.
-  static let capacity = 256
+  static var capacity: Int { 256 }
 
   /// In the order of the log; not empty.
-  let changes: [Row<KeptChange>]
+  let changes: [Row<Change>]
   /// In bytes.
   let size: Int
   let lastIndex: UInt64
   /// Positions in `changes`, in the byte order of their keys.
   private let byKey: [UInt8]
 
-  init(_ changes: [Row<KeptChange>]) {
+  init(_ changes: [Row<Change>]) {
     precondition((1...Self.capacity).contains(changes.count), "a position fits into one byte")
     self.changes = changes
     size = changes.reduce(0) { $0 + $1.value.size }
-    lastIndex = changes.last?.value.change.index ?? 0
+    lastIndex = changes.last?.value.index ?? 0
     byKey = Self.order(of: changes)
   }
 
   /// Sorts on one copy of all keys, so that a comparison counts no references.
-  private static func order(of changes: [Row<KeptChange>]) -> [UInt8] {
+  private static func order(of changes: [Row<Change>]) -> [UInt8] {
     var keys: [UInt8] = []
     var starts = [0]
     starts.reserveCapacity(changes.count + 1)
     for row in changes {
-      row.value.change.key.withWireBytes { keys.append(contentsOf: $0) }
+      row.value.key.withWireBytes { keys.append(contentsOf: $0) }
       starts.append(keys.count)
     }
     return keys.withUnsafeBufferPointer { keys in
@@ -39,9 +39,9 @@ final class ChangeChunk: Sendable {
   }
 
   /// The changes of the selected keys, in the order of the log.
-  func changes(of keys: KeySelection) -> [Row<KeptChange>] {
+  func changes(of keys: KeySelection) -> [Row<Change>] {
     if keys.isPrefix, keys.bytes.isEmpty { return changes }
-    func key(_ position: UInt8) -> String { changes[Int(position)].value.change.key }
+    func key(_ position: UInt8) -> String { changes[Int(position)].value.key }
     let first = byKey.partitionPoint { key($0).withWireBytes { !$0.lexicographicallyPrecedes(keys.bytes) } }
     return byKey[first...].prefix { keys.contains(key($0)) }.sorted().map { changes[Int($0)] }
   }

@@ -1,6 +1,9 @@
 import Basics
 
-/// Every change under a prefix, in order and without gaps: `/v1/kv-changes` as a sequence.
+/// Every change under a prefix of keys.
+public typealias KVChanges = ChangeFeed<KVChange>
+
+/// Every change of some keys or of the catalog, in order and without gaps.
 ///
 ///     let (pairs, index) = try await client.kv.snapshot(prefix: "app/")
 ///     for try await page in client.kv.changes(prefix: "app/", after: index) { … }
@@ -8,9 +11,8 @@ import Basics
 /// An element is one or more whole transactions; a program that stores its `index` and `history` can resume there. The sequence outlasts
 /// restarts and elections. It throws `HistoryGone` if the loop was too slow or a snapshot was restored, and what a retry cannot
 /// mend, such as a denial. It ends when its task is cancelled.
-public struct KVChanges: AsyncSequence, Sendable {
-  let store: KeyValueStore
-  let prefix: String
+public struct ChangeFeed<Change: Sendable>: AsyncSequence, Sendable {
+  let read: @Sendable (_ index: UInt64, _ history: String?, QueryOptions) async throws -> KVPage<Change>
   let start: UInt64
   let history: String?
   let options: QueryOptions
@@ -20,19 +22,18 @@ public struct KVChanges: AsyncSequence, Sendable {
   public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(changes: self, index: start, history: history) }
 
   public struct AsyncIterator: AsyncIteratorProtocol, Sendable {
-    fileprivate let changes: KVChanges
+    fileprivate let changes: ChangeFeed
     /// All changes up to here were returned.
     public fileprivate(set) var index: UInt64
     fileprivate var history: String?
 
-    public mutating func next() async throws -> KVPage<KVChange>? {
+    public mutating func next() async throws -> KVPage<Change>? {
       var options = changes.options
       options.waitTime = options.waitTime ?? Watch.queryWait
       var failures = 0
       while !Task.isCancelled {
         do {
-          let page = try await changes.store.nextChanges(
-            prefix: changes.prefix, after: index, history: history, options)
+          let page = try await changes.read(index, history, options)
           index = page.index
           history = page.history ?? history
           failures = 0
@@ -56,6 +57,20 @@ extension KeyValueStore {
     prefix: String, after index: UInt64, history: String? = nil, _ options: QueryOptions = QueryOptions(),
     onFailure: @escaping @Sendable (any Error) -> Void = { _ in }
   ) -> KVChanges {
-    KVChanges(store: self, prefix: prefix, start: index, history: history, options: options, onFailure: onFailure)
+    KVChanges(
+      read: { try await nextChanges(prefix: prefix, after: $0, history: $1, $2) }, start: index, history: history,
+      options: options, onFailure: onFailure)
+  }
+}
+
+extension Catalog {
+  /// Follows the changes of nodes, instances and checks. `onFailure` learns of the errors that are retried.
+  public func changes(
+    after index: UInt64, history: String? = nil, _ options: QueryOptions = QueryOptions(),
+    onFailure: @escaping @Sendable (any Error) -> Void = { _ in }
+  ) -> ChangeFeed<CatalogChange> {
+    ChangeFeed(
+      read: { try await nextChanges(after: $0, history: $1, $2) }, start: index, history: history, options: options,
+      onFailure: onFailure)
   }
 }

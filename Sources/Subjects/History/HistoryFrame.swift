@@ -1,13 +1,13 @@
-import Model
+package import Model
 import ProconsulRaft
 
 /// One piece of the history file: its length and CRC-32C in four bytes each, big-endian, and this record in MessagePack.
-struct HistoryFrame: Record {
-  private static let currentVersion = 1
-  private static let headerSize = 8
+package struct HistoryFrame<Change: LoggedChange>: Record {
+  private static var currentVersion: Int { 1 }
+  private static var headerSize: Int { 8 }
   /// A frame ends once its values have this many bytes, or it has `changesMax` changes.
-  private static let valueBytes = 1 << 20
-  private static let changesMax = 1024
+  private static var valueBytes: Int { 1 << 20 }
+  private static var changesMax: Int { 1024 }
 
   var version = 0
   /// The file has every change up to this index of the Raft log.
@@ -16,23 +16,33 @@ struct HistoryFrame: Record {
   var log = 0
   var prefix = ""
   var oldestIndex: UInt64 = 0
-  var changes: [Row<KeptChange>] = []
+  var changes: [Row<Change>] = []
   var isLast = false
 
-  static let schema = Schema<HistoryFrame>("HistoryFrame") {
-    $0.field("Version", \.version)
-    $0.field("Through", \.through)
-    $0.field("Log", \.log)
-    $0.field("Prefix", \.prefix)
-    $0.field("OldestIndex", \.oldestIndex)
-    $0.field("Changes", \.changes)
-    $0.field("Last", \.isLast)
+  package init() {}
+
+  package static var schema: Schema<Self> { Change.frameSchema }
+
+  static func describe() -> Schema<Self> {
+    Schema("HistoryFrame") {
+      $0.field("Version", \.version)
+      $0.field("Through", \.through)
+      $0.field("Log", \.log)
+      $0.field("Prefix", \.prefix)
+      $0.field("OldestIndex", \.oldestIndex)
+      $0.field("Changes", \.changes)
+      $0.field("Last", \.isLast)
+    }
   }
 
-  static func write(_ history: KeyHistory, through index: UInt64, to append: ([UInt8]) throws -> Void) throws {
+  static func write(_ history: History<Change>, through index: UInt64, to append: ([UInt8]) throws -> Void) throws {
     for (position, log) in history.logs.enumerated() {
-      var frame = HistoryFrame(
-        version: currentVersion, through: index, log: position, prefix: log.rule.prefix, oldestIndex: log.oldestIndex)
+      var frame = HistoryFrame()
+      frame.version = currentVersion
+      frame.through = index
+      frame.log = position
+      frame.prefix = log.rule.prefix
+      frame.oldestIndex = log.oldestIndex
       var bytes = 0
       for row in log.changes {
         frame.changes.append(row)
@@ -54,10 +64,10 @@ struct HistoryFrame: Record {
   }
 
   /// The changes up to an index; none if the file ends before it.
-  static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [ChangeLog] {
+  static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [ChangeLog<Change>] {
     let size = try file.size()
     var offset: UInt64 = 0
-    var logs: [ChangeLog] = []
+    var logs: [ChangeLog<Change>] = []
     var newest = (log: 0, index: UInt64(0))
     while true {
       let frame = try HistoryFrame(file, at: &offset, size: size)
@@ -70,11 +80,11 @@ struct HistoryFrame: Record {
         throw StateMachineError("a frame is missing before byte \(offset)")
       }
       if frame.log != newest.log { newest = (frame.log, 0) }
-      for row in frame.changes where row.value.change.index <= index {
-        guard row.value.change.index >= newest.index else {
+      for row in frame.changes where row.value.index <= index {
+        guard row.value.index >= newest.index else {
           throw StateMachineError("changes are out of order before byte \(offset)")
         }
-        newest.index = row.value.change.index
+        newest.index = row.value.index
         logs[frame.log].append(row)
       }
       if frame.isLast { return logs }

@@ -1,0 +1,88 @@
+import Crypto
+import Model
+
+/// The file `last-good-answers`: this record in MessagePack, and its SHA-256.
+struct AnswerFile: Record {
+  struct Unreadable: Error, CustomStringConvertible {
+    let description: String
+  }
+
+  private static let currentVersion = 1
+
+  private var version = currentVersion
+  /// See `LastGoodSettings`.
+  var scope = ""
+  var salt = Bytes()
+  /// The gossip addresses of the servers. Gossip forgets those that have failed when the agent restarts.
+  var servers: [String] = []
+  var tokens: [KeptToken] = []
+  var answers: [SealedAnswer] = []
+
+  init() {}
+
+  init(bytes: [UInt8]) throws {
+    let content = bytes.dropLast(SHA256.byteCount)
+    guard SHA256.hash(data: content).elementsEqual(bytes.suffix(SHA256.byteCount)) else {
+      throw Unreadable(description: "its checksum is wrong")
+    }
+    self = try AnswerFile(messagePack: content)
+    guard version == Self.currentVersion else { throw Unreadable(description: "it has the unknown version \(version)") }
+  }
+
+  var bytes: [UInt8] {
+    let content = messagePack
+    return content + Array(SHA256.hash(data: content))
+  }
+
+  static let schema = Schema<AnswerFile>("LastGoodAnswers") {
+    $0.field("Version", \.version)
+    $0.field("Scope", \.scope)
+    $0.field("Salt", \.salt)
+    $0.field("Servers", \.servers)
+    $0.field("Tokens", \.tokens)
+    $0.field("Answers", \.answers)
+  }
+}
+
+/// A token that the servers have confirmed.
+struct KeptToken: Record {
+  /// `AnswerSeal.tokenName`.
+  var name = Bytes()
+  var expiration: Timestamp?
+  /// Since the last confirmation. Only minutes in which the servers answered count.
+  var unconfirmedMinutes = 0
+
+  init() {}
+
+  static let schema = Schema<KeptToken>("KeptToken") {
+    $0.field("Name", \.name)
+    $0.field("Expiration", \.expiration)
+    $0.field("UnconfirmedMinutes", \.unconfirmedMinutes)
+  }
+}
+
+struct SealedAnswer: Record {
+  /// From the lowest to the highest, which is the order in which answers give way to others.
+  enum Rank: Int { case empty, ordinary, alwaysKept }
+
+  /// See `AnswerSeal`, like the next two.
+  var name = Bytes()
+  var tokenName = Bytes()
+  var content = Bytes()
+  /// When a server last had it, in seconds since 1970.
+  var confirmedAt = 0
+  var rank = Rank.ordinary.rawValue
+
+  init() {}
+
+  /// In bytes, with its names and its share of the table.
+  var size: Int { content.count + 256 }
+
+  static let schema = Schema<SealedAnswer>("SealedAnswer") {
+    $0.field("Name", \.name)
+    $0.field("Token", \.tokenName)
+    $0.field("Content", \.content)
+    $0.field("ConfirmedAt", \.confirmedAt)
+    $0.field("Rank", \.rank)
+  }
+}

@@ -1,0 +1,85 @@
+import Model
+
+/// The sealed answers and their tokens, within the limits. A value: times are passed in, as seconds since 1970.
+struct AnswerTable: Sendable {
+  static let countMax = 16_384
+  /// A token is confirmed again after so many minutes. After twice as many it reads nothing, since it may have been deleted.
+  static let confirmationMinutes = 5
+
+  private let ageMax: Int
+  private let sizeMax: Int
+  private(set) var answers: [Bytes: SealedAnswer] = [:]
+  private(set) var tokens: [Bytes: KeptToken] = [:]
+  /// In bytes.
+  private(set) var size = 0
+
+  init(_ settings: LastGoodSettings, _ file: AnswerFile = AnswerFile()) {
+    ageMax = Int(settings.ageMax.nanoseconds / 1_000_000_000)
+    sizeMax = settings.sizeMax
+    for token in file.tokens { tokens[token.name] = token }
+    for answer in file.answers { put(answer) }
+  }
+
+  // MARK: Answers
+
+  /// An answer that would displace half of the others is refused, and takes its predecessor with it.
+  ///
+  /// - Returns: whether it is kept.
+  @discardableResult
+  mutating func put(_ answer: SealedAnswer) -> Bool {
+    remove(answer.name)
+    guard answer.size <= sizeMax / 2 else { return false }
+    answers[answer.name] = answer
+    size += answer.size
+    if size > sizeMax || answers.count > Self.countMax { makeRoom() }
+    return answers[answer.name] != nil
+  }
+
+  mutating func remove(_ name: Bytes) { size -= answers.removeValue(forKey: name)?.size ?? 0 }
+
+  /// Frees a tenth, so that the sorting is rare.
+  private mutating func makeRoom() {
+    for answer in answers.values.sorted(by: { ($0.rank, $0.confirmedAt) < ($1.rank, $1.confirmedAt) }) {
+      if size <= sizeMax / 10 * 9, answers.count <= Self.countMax / 10 * 9 { return }
+      remove(answer.name)
+    }
+  }
+
+  func isTooOld(confirmedAt: Int, now: Int) -> Bool { confirmedAt < now - ageMax }
+
+  /// Drops the answers that are too old, and the tokens without an answer.
+  mutating func expire(now: Int) {
+    for answer in answers.values where isTooOld(confirmedAt: answer.confirmedAt, now: now) { remove(answer.name) }
+    let used = Set(answers.values.lazy.map(\.tokenName))
+    tokens = tokens.filter { used.contains($0.key) }
+  }
+
+  // MARK: Tokens
+
+  mutating func confirm(_ name: Bytes, expiration: Timestamp?) {
+    var token = KeptToken()
+    token.name = name
+    token.expiration = expiration
+    tokens[name] = token
+  }
+
+  /// The servers do not know the token.
+  mutating func forget(token name: Bytes) {
+    tokens[name] = nil
+    for answer in answers.values where answer.tokenName == name { remove(answer.name) }
+  }
+
+  /// A minute has passed in which the servers answered.
+  mutating func ageTokens() {
+    for (name, token) in tokens where token.unconfirmedMinutes <= 2 * Self.confirmationMinutes {
+      tokens[name]?.unconfirmedMinutes += 1
+    }
+  }
+
+  func needsConfirmation(_ name: Bytes) -> Bool { tokens[name]?.unconfirmedMinutes ?? .max >= Self.confirmationMinutes }
+
+  func mayRead(_ name: Bytes, now: Int) -> Bool {
+    guard let token = tokens[name], token.unconfirmedMinutes <= 2 * Self.confirmationMinutes else { return false }
+    return token.expiration.map { $0.unixSeconds > now } ?? true
+  }
+}

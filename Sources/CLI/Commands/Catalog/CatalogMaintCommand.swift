@@ -1,0 +1,66 @@
+import ConsulClient
+import Model
+
+/// `consul catalog maint`: maintenance that the servers keep, and no agent undoes.
+enum CatalogMaintCommand {
+  private static let enable = Flag.bool("enable", "Begin maintenance.")
+  private static let disable = Flag.bool("disable", "End maintenance.")
+  private static let node = Flag.string("node", "Name of the node.")
+  private static let reason = Flag.string("reason", "Reason shown to other operators; requires -enable.")
+  private static let service = Flag.string("service", "Id of an instance on that node, instead of the whole node.")
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul catalog maint [options]",
+      about: """
+        Takes a node, or one instance on it, out of DNS and the list of healthy instances. Unlike consul maint, it works
+        through any agent, also if that of the node is dead.
+
+            $ consul catalog maint -enable -node=worker-3 -reason="bad disk"
+            $ consul catalog maint -disable -node=worker-3
+
+        Without -enable and -disable it lists what is in central maintenance.
+        """,
+      clientFlags: ClientFlags.query,
+      flags: [disable.any, enable.any, node.any, reason.any, service.any],
+      run: run)
+  }
+
+  @Sendable
+  private static func run(_ invocation: Invocation) async throws -> Int32 {
+    try invocation.requireArguments(atMost: 0)
+    let enables = invocation[enable]
+    guard !(enables && invocation[disable]) else {
+      throw CommandFailure("-enable and -disable conflict: pass only one")
+    }
+    guard enables || invocation[reason].isEmpty else {
+      throw CommandFailure("-reason explains why maintenance begins: use it with -enable")
+    }
+    guard enables || invocation[disable] else { return try await list(invocation) }
+    guard !invocation[node].isEmpty else { throw CommandFailure("-node is missing: name the node") }
+    let id = invocation[service].isEmpty ? nil : invocation[service]
+    let catalog = try invocation.client().catalog
+    try await explaining("Error changing the maintenance") {
+      try await catalog.setMaintenance(
+        enables, node: invocation[node], serviceID: id, reason: invocation[reason], invocation.queryOptions)
+    }
+    let subject = (id.map { "instance \($0) on " } ?? "") + "node \(invocation[node])"
+    invocation.console.out("Central maintenance of \(subject) is now \(enables ? "enabled" : "disabled")")
+    return 0
+  }
+
+  private static func list(_ invocation: Invocation) async throws -> Int32 {
+    guard invocation[node].isEmpty, invocation[service].isEmpty else {
+      throw CommandFailure("-node and -service need an action: add -enable or -disable")
+    }
+    let health = try invocation.client().health
+    let checks = try await explaining("Error getting checks") {
+      try await health.checks(in: .critical, invocation.queryOptions)
+    }
+    let rows = checks.value.filter(\.isCentralMaintenance).map {
+      [$0.node, $0.serviceID.isEmpty ? "-" : $0.serviceID, $0.notes]
+    }
+    if !rows.isEmpty { invocation.console.out(Columns.render([["Node", "Instance", "Reason"]] + rows)) }
+    return 0
+  }
+}

@@ -1,0 +1,65 @@
+import Model
+
+/// The nodes, instances and checks of a datacenter at one index.
+public struct CatalogCopy: Sendable, Equatable {
+  private struct Place: Hashable, Comparable {
+    /// Both are folded.
+    let node: String
+    let id: String
+
+    static func < (a: Place, b: Place) -> Bool { (a.node, a.id) < (b.node, b.id) }
+  }
+
+  public private(set) var index: UInt64 = 0
+  /// The identity of the history that `index` belongs to.
+  public private(set) var history: String?
+  /// Names and ids ignore case, so all keys are folded.
+  private var nodes: [String: Consul.Node] = [:]
+  private var services: [String: [Place: Consul.Service]] = [:]
+  /// By node, and then by their id.
+  private var checks: [String: [String: Consul.HealthCheck]] = [:]
+
+  /// - Parameter contents: from `Catalog.contents`.
+  public init(_ contents: KVPage<CatalogChange>) { apply(contents) }
+
+  /// Applies the next page of the feed.
+  public mutating func apply(_ page: KVPage<CatalogChange>) {
+    for change in page.elements { apply(change) }
+    index = page.index
+    history = page.history ?? history
+  }
+
+  private mutating func apply(_ change: CatalogChange) {
+    let node = change.nodeName.folded
+    let exists = change.operation != .deregister
+    switch change.subject {
+    case .node(let row): nodes[node] = exists ? row : nil
+    case .instance(let row):
+      let name = row.service.folded
+      services[name, default: [:]][Place(node: node, id: row.id.folded)] = exists ? row : nil
+      if services[name]?.isEmpty == true { services[name] = nil }
+    case .check(let row):
+      checks[node, default: [:]][row.checkID.folded] = exists ? row : nil
+      if checks[node]?.isEmpty == true { checks[node] = nil }
+    case .configEntry: break
+    }
+  }
+
+  /// Sorted.
+  public var serviceNames: [String] {
+    services.values.compactMap { $0.min { $0.key < $1.key }?.value.service }.sorted()
+  }
+
+  /// Like `HealthEndpoint.instances(of:)`, but a service's `DiscoveryThreshold` is left to the caller.
+  public func instances(of service: String, onlyPassing: Bool = true) -> [Consul.Instance] {
+    (services[service.folded] ?? [:]).sorted { $0.key < $1.key }.compactMap { place, service in
+      guard let node = nodes[place.node] else { return nil }
+      let own = (checks[place.node] ?? [:]).filter { $1.serviceID.isEmpty || $1.serviceID.folded == place.id }
+      var instance = Consul.Instance()
+      instance.node = node
+      instance.service = service
+      instance.checks = own.sorted { ($0.value.serviceID, $0.key) < ($1.value.serviceID, $1.key) }.map(\.value)
+      return onlyPassing && instance.status != .passing ? nil : instance
+    }
+  }
+}

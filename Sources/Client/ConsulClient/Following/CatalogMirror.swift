@@ -1,0 +1,71 @@
+import Basics
+import Synchronization
+
+/// The whole catalog in memory, kept current over one connection for as long as this object lives.
+///
+///     let mirror = try await CatalogMirror(client.catalog)
+///     let instances = mirror.instances(of: "web")
+///
+/// A change costs bytes in proportion to itself. While the agent does not answer, the last state stays. After a gap, such as a
+/// restore, the mirror reads the catalog again.
+public final class CatalogMirror: Sendable {
+  private struct State {
+    var copy: CatalogCopy
+    var task: Task<Void, Never>?
+  }
+
+  private let state: Mutex<State>
+  private let updates = Observers<UInt64>()
+
+  /// Reads the catalog; an error then is thrown. All later ones are retried, and `onFailure` learns of them.
+  public init(
+    _ catalog: Catalog, _ options: QueryOptions = QueryOptions(),
+    onFailure: @escaping @Sendable (any Error) -> Void = { _ in }
+  ) async throws {
+    let first = try await catalog.contents(options)
+    state = Mutex(State(copy: CatalogCopy(first)))
+    let task = Task { [weak self, start = (index: first.index, history: first.history)] in
+      var position: (index: UInt64, history: String?)? = start
+      var failures = 0
+      while !Task.isCancelled {
+        do {
+          guard let (index, history) = position.take() else {
+            let contents = try await catalog.contents(options)
+            self?.change { $0 = CatalogCopy(contents) }
+            position = (contents.index, contents.history)
+            continue
+          }
+          for try await page in catalog.changes(after: index, history: history, options, onFailure: onFailure) {
+            self?.change { $0.apply(page) }
+            failures = 0
+          }
+        } catch {
+          if Task.isCancelled { return }
+          onFailure(error)
+          failures += 1
+          try? await Task.sleep(for: retryBackoff.delay(after: failures, jitter: 1...2))
+        }
+      }
+    }
+    state.withLock { $0.task = task }
+  }
+
+  deinit { state.withLock { $0.task }?.cancel() }
+
+  /// The catalog as it is now. While a program holds this value, the next change copies parts of it.
+  public var copy: CatalogCopy { state.withLock { $0.copy } }
+
+  public func instances(of service: String, onlyPassing: Bool = true) -> [Consul.Instance] {
+    state.withLock { $0.copy.instances(of: service, onlyPassing: onlyPassing) }
+  }
+
+  /// The current index and that of each later state; a slow reader gets the newest.
+  public var indexes: AsyncStream<UInt64> { state.withLock { updates.add(beginningWith: $0.copy.index) } }
+
+  private func change(_ body: (inout CatalogCopy) -> Void) {
+    state.withLock { state in
+      body(&state.copy)
+      updates.send(state.copy.index)
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import Model
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+extension Endpoints {
+  static let catalogHistory: [Endpoint] = [
+    Endpoint(
+      "/v1/catalog/contents", [],
+      Route(
+        .get, .servers, CatalogHistoryRoutes.contents,
+        doc: .init(
+          "Lists all nodes, instances and checks at one index, for the feed to go on from.",
+          needs: "node:read, service:read", isAddition: true))),
+    Endpoint(
+      "/v1/catalog/changes", [],
+      Route(
+        .get, .servers, CatalogHistoryRoutes.changes,
+        doc: .init(
+          "Lists the changes of nodes, instances and checks after `index`, oldest first.",
+          needs: "node:read, service:read", parameters: ["history", "limit"], isAddition: true))),
+    Endpoint(
+      "/v1/catalog/history", [],
+      Route(
+        .get, .servers, CatalogHistoryRoutes.timeline,
+        doc: .init(
+          "Lists registrations, deregistrations and changes of status, newest first.", needs: "node:read, service:read",
+          parameters: ["service", "node", "config-entries", "before", "limit"], isAddition: true))),
+  ]
+}
+
+private enum CatalogHistoryRoutes {
+  static func contents(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    if request.query.has("index") {
+      throw .badRequest("The contents do not block; follow /v1/catalog/changes from their index")
+    }
+    send(CatalogListContents(), request, exchange)
+  }
+
+  static func changes(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    send(CatalogListChanges(try request.feedCursor()), request, exchange)
+  }
+
+  static func timeline(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    for name in ["service", "node"] where request.query[name] == "" {
+      throw .badRequest("?\(name) is empty; name one, or omit it for all")
+    }
+    var query = CatalogTimeline()
+    query.service = request.query["service"] ?? ""
+    query.node = request.query["node"] ?? ""
+    query.includesConfigEntries = request.query.has("config-entries")
+    query.before = try request.index("before") ?? .max
+    query.count = try request.pageCount()
+    send(query, request, exchange)
+  }
+
+  private static func send(_ query: some CatalogPageQuery, _ request: borrowing Request, _ exchange: Exchange) {
+    exchange.readPage(query, of: "", request.readOptions(exchange)) { head, page in
+      exchange.list(head, page.changes) { $1.encodeJSON(&$0) }
+    }
+  }
+}

@@ -1,0 +1,206 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import NIOEmbedded
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulTestSeed
+import Synchronization
+import Testing
+
+@testable import ProconsulLastGood
+
+/// Servers with one service, whose index is also the id of its instance.
+private final class Servers: Backend {
+  enum Condition: CaseIterable { case well, gone, frozen }
+
+  private final class Call: PendingQuery {
+    let minIndex: UInt64
+    let completion: Mutex<(@Sendable (Result<UInt64, ServerError>) -> Void)?>
+
+    init(minIndex: UInt64, _ completion: @escaping @Sendable (Result<UInt64, ServerError>) -> Void) {
+      self.minIndex = minIndex
+      self.completion = Mutex(completion)
+    }
+
+    func cancel() { completion.withLock { $0 = nil } }
+  }
+
+  private let state = Mutex<(condition: Condition, index: UInt64, calls: [Call])>((.well, 2, []))
+  private let rest = NoServers(datacenter: "dc1")
+  let datacenter = "dc1"
+  let datacenters = ["dc1"]
+  let leaderAddress = ""
+  let peerAddresses: [String] = []
+
+  var index: UInt64 { state.withLock { $0.index } }
+  var leaderSilence: GoDuration? { state.withLock { $0.condition } == .well ? nil : .seconds(2) }
+
+  func become(_ condition: Condition, changing: Bool = false) {
+    state.withLock { state in
+      state.condition = condition
+      if changing { state.index += 1 }
+    }
+    answerCalls()
+  }
+
+  private func answerCalls() {
+    let (condition, index, calls) = state.withLock { $0 }
+    for call in calls where condition == .gone || (condition == .well && index > call.minIndex) {
+      call.completion.withLock { $0.take() }?(condition == .gone ? .failure(.noServers) : .success(index))
+    }
+    state.withLock { $0.calls.removeAll { $0.completion.withLock { $0 == nil } } }
+  }
+
+  func query<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    let call = Call(minIndex: options.minIndex) { result in
+      completion(
+        result.flatMap { index in
+          let reply = [instance(String(index), on: "far")] as? Query.Reply
+          return reply.map { .success(Answer(value: $0, index: index)) } ?? .failure(.invalid("another query"))
+        })
+    }
+    state.withLock { $0.calls.append(call) }
+    loop.execute { self.answerCalls() }
+    return call
+  }
+
+  func write<Request: WriteRequest>(
+    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) { rest.write(request, datacenter: datacenter, token: token, on: loop, completion) }
+
+  func saveSnapshot(
+    _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) { rest.saveSnapshot(options, on: loop, completion) }
+
+  func restoreSnapshot(
+    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) { rest.restoreSnapshot(archive, datacenter: datacenter, token: token, on: loop, completion) }
+}
+
+/// The results of one read; there must never be two.
+private final class Results: Sendable {
+  let all = Mutex<[Result<Answer<[ServiceInstance]>, ServerError>]>([])
+
+  var count: Int { all.withLock { $0.count } }
+  var answer: Answer<[ServiceInstance]>? { try? all.withLock { $0.first }?.get() }
+}
+
+private final class ClientAgent {
+  let loop = EmbeddedEventLoop()
+  let servers = Servers()
+  let keeper: AnswerKeeper
+
+  init() {
+    keeper = AnswerKeeper(LastGoodSettings(), servers: servers, on: loop, logger: Logger(label: "test")) { [loop] in
+      Int(loop.now.uptimeNanoseconds / 1_000_000_000)
+    }
+    keeper.start(KeeperEnvironment())
+    _ = read()
+    loop.run()
+  }
+
+  deinit { keeper.stop() }
+
+  func read(after index: UInt64 = 0, _ configure: (inout QueryOptions) -> Void = { _ in }) -> Results {
+    var options = QueryOptions()
+    options.consistency = .stale
+    options.minIndex = index
+    configure(&options)
+    let results = Results()
+    keeper.backend.query(HealthServiceNodes(service: "web"), options, on: loop) { result in
+      results.all.withLock { $0.append(result) }
+    }
+    loop.run()
+    return results
+  }
+}
+
+@Suite struct OutageTests {
+  @Test func onlyReadsThatAllowItsAgeGetTheLastGoodAnswer() {
+    let agent = ClientAgent()
+    agent.servers.become(.gone)
+    agent.loop.advanceTime(by: .seconds(30))
+    #expect(agent.read().answer?.lastGoodAge == 30)
+    #expect(agent.read { $0.maxStale = .seconds(30) }.answer != nil)
+    let refused = [
+      agent.read { $0.consistency = .consistent }, agent.read { $0.consistency = .leaseBased },
+      agent.read { $0.maxStale = .seconds(29) }, agent.read { $0.datacenter = "dc2" },
+    ]
+    #expect(refused.allSatisfy { $0.count == 1 && $0.answer == nil })
+  }
+
+  @Test func aBlockingReadWaitsThroughAnOutageAndEndsWithItsWait() {
+    let agent = ClientAgent()
+    let blocked = agent.read(after: 2) { $0.maxTime = .seconds(60) }
+    agent.servers.become(.frozen)
+    agent.loop.advanceTime(by: .seconds(59))
+    #expect(blocked.count == 0)
+    agent.loop.advanceTime(by: .seconds(5))
+    #expect(blocked.answer?.index == 2 && blocked.answer?.lastGoodAge != nil)
+  }
+
+  @Test(arguments: Seeds.range(defaultCount: 200))
+  func readersNeverFailNorGoBackAndAreFreshTwoSecondsAfterAnOutage(seed: UInt64) throws {
+    var random = SeededRandom(seed: seed)
+    let agent = ClientAgent()
+    var watched: UInt64 = 2
+    var watch = agent.read(after: watched)
+    var seen: UInt64 = 2
+    var condition = Servers.Condition.well
+    var calmSince = agent.loop.now
+    for _ in 0..<100 {
+      if Int.random(in: 0..<4, using: &random) == 0 {
+        condition = Servers.Condition.allCases.randomElement(using: &random) ?? .well
+        agent.servers.become(condition, changing: true)
+        calmSince = agent.loop.now
+      }
+      agent.loop.advanceTime(by: .milliseconds(.random(in: 0...1500, using: &random)))
+      let isFresh = condition == .well && agent.loop.now - calmSince >= .seconds(2)
+      if watch.count > 0 {
+        let index = try #require(watch.answer?.index)
+        #expect(index >= watched && watch.count == 1)
+        watched = index
+        watch = agent.read(after: watched)
+      } else if isFresh {
+        #expect(watched == agent.servers.index)
+      }
+      let read = agent.read()
+      if read.count == 0 { agent.loop.advanceTime(by: LastGood.patience) }
+      let answer = try #require(read.answer)
+      #expect(answer.index >= seen && read.count == 1)
+      #expect(answer.lastGoodAge != nil || answer.index == agent.servers.index)
+      #expect(!isFresh || answer.lastGoodAge == nil)
+      seen = answer.index
+    }
+  }
+
+  @Test(arguments: [5, 20, 100]) func fiveThousandAgentsReturnSpreadOverFifteenSeconds(outage: Int64) {
+    var random = SeededRandom(seed: TestSeed.value)
+    var returns: [Int64: Int] = [:]
+    for _ in 0..<5000 {
+      var agent = Reachability()
+      var now = NIODeadline.uptimeNanoseconds(0)
+      agent.suspect()
+      while true {
+        let isBack = now >= .uptimeNanoseconds(0) + .seconds(outage)
+        if agent.beginProbe(now: now) != nil,
+          agent.probeEnded(wasAnswered: isBack, nodes: 5000, now: now, using: &random) == .regained
+        {
+          break
+        }
+        now = now + .seconds(1)
+      }
+      returns[Int64(now.uptimeNanoseconds / 1_000_000_000) - outage, default: 0] += 1
+    }
+    #expect(returns.keys.allSatisfy { $0 <= 15 })
+    #expect(returns.values.allSatisfy { $0 < 500 })
+  }
+}
