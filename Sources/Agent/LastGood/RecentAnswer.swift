@@ -44,8 +44,8 @@ final class TypedAnswer<Query: ReadQuery>: RecentAnswer {
   var rank: SealedAnswer.Rank {
     if isAlwaysKept { return .alwaysKept }
     guard case .answer(let answer) = outcome else { return .empty }
-    let mirror = Mirror(reflecting: answer.value)
-    return [.collection, .optional].contains(mirror.displayStyle) && mirror.children.isEmpty ? .empty : .ordinary
+    if case Optional<Any>.none = answer.value as Any { return .empty }
+    return (answer.value as? any Collection)?.isEmpty == true ? .empty : .ordinary
   }
 }
 

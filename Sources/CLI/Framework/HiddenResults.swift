@@ -2,7 +2,7 @@ import ConsulClient
 import Model
 import Synchronization
 
-/// Tells the user, once, that ACLs have kept results from a command.
+/// Tells the user, once, that ACLs have kept results from a command, or that its results may be old.
 ///
 /// The agent reports that in a header, except to the anonymous token. For that one, its permissions are looked up.
 final class HiddenResults: Sendable {
@@ -18,7 +18,7 @@ final class HiddenResults: Sendable {
 
   func examine(_ response: APIResponse, to request: APIRequest, by client: ConsulClient) async {
     if let age = response.metadata.lastGoodAge, !wasAgeTold.withLock({ exchange(&$0, with: true) }) {
-      console.err("[WARN] No server answers. This is the agent's last good answer, from \(GoDuration(age)) ago.")
+      console.warn("No server answers. This is the agent's last good answer, from \(GoDuration(age)) ago.")
     }
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
       return tell("ACLs have hidden some results, because the token may not read them.")

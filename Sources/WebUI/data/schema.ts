@@ -125,6 +125,21 @@ export interface AgentMember {
   DelegateCur: number;
 }
 
+export interface CatalogChange {
+  Index: number;
+  Time?: string;
+  Operation: string;
+  NodeName?: string;
+  Node?: CatalogNode;
+  Service?: NodeService;
+  Check?: HealthCheck;
+  PreviousStatus?: string;
+  EntryKind?: string;
+  EntryName?: string;
+  AccessorID?: string;
+  Cause?: string;
+}
+
 export interface CatalogNode {
   ID: string;
   Node: string;
@@ -174,6 +189,8 @@ export interface CheckType {
   ProxyGRPC?: string;
   DeregisterCriticalServiceAfter?: string;
   OutputMaxSize?: number;
+  ExpectedStatus?: number[];
+  ExpectedText?: string;
 }
 
 export interface CompiledDiscoveryChain {
@@ -396,6 +413,8 @@ export interface HealthCheckDefinition {
   AliasNode?: string;
   AliasService?: string;
   TTL?: string;
+  ExpectedStatus?: number[];
+  ExpectedText?: string;
   SessionName?: string;
 }
 

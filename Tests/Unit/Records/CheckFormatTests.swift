@@ -170,6 +170,7 @@ import Testing
   func everyOptionHasANumber() throws {
     let sample = CheckOptions.schema.fields.map { field -> (key: String, value: Dynamic) in
       if field.options.contains(.durationText) { return (field.name, "1s") }
+      if field.name == "ExpectedStatus" { return (field.name, [200, 401]) }
       return switch field.shape {
       case .string: (field.name, "x")
       case .strings: (field.name, ["x"])

@@ -163,9 +163,9 @@ import Testing
     read(instance) { _ in NodeDetailsQuery(node: "secret") },
     read(instance) { _ in ServiceDump() },
     read(instance) { _ in HealthOfServices() },
-    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogListContents() },
-    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogListChanges() },
-    read([.nodeRead("secret")], .silentUnlessAnonymous) { _ in CatalogTimeline() },
+    read([.nodeRead("secret")], .silent) { _ in CatalogListContents() },
+    read([.nodeRead("secret")], .silent) { _ in CatalogListChanges() },
+    read([.nodeRead("secret")], .silent) { _ in CatalogTimeline() },
     write([.nodeWrite("secret")]) { _ in
       var change = CatalogMaintenance()
       change.node = "secret"

@@ -152,7 +152,8 @@ extension RunningAgent {
     case .requestLimits: "\(agent.server?.limiter.limits as Any)"
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"
     case .snapshots: "\(agent.server?.raft.currentStatus.snapshots as Any)"
-    case .subjects: "\(agent.server?.store.current.tables.keyHistory.rules as Any)"
+    case .subjects:
+      "\(agent.server.map(\.store.current.tables).map { $0.keyHistory.rules + $0[CatalogChange.history].rules } ?? [])"
     case .configEntries: "\(agent.server?.leaderTasks.components[BootstrapEntries.self]?.entries.count ?? 0)"
     case .definitions: "\(agent.local.services().map(\.id)) \(agent.local.checks().map(\.checkID))"
     case .watches: "\(agent.watches.running)"

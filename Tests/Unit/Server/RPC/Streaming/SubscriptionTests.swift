@@ -122,6 +122,8 @@ extension TestServer {
 
   /// What is written straight into the state, as if it had been logged.
   func apply(_ command: Command) {
+    // These indexes get ahead of the log's, which the history of the catalog does not allow.
+    node.store.write { $0.tables.catalogObserver = nil }
     node.store.apply(index: node.store.current.appliedIndex + 1, command)
   }
 }
