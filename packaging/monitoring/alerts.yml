@@ -13,6 +13,11 @@ groups:
     for: 1m
     labels: {severity: critical}
     annotations: {summary: "No server of {{ $labels.job }} leads, so nothing can be written"}
+  - alert: ConsulAgentWithoutServers
+    expr: consul_last_good_outage > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: "No server answers {{ $labels.instance }}, which serves its last good answers"}
   - alert: ConsulServerUnhealthy
     expr: consul_autopilot_healthy == 0 and on (instance) consul_raft_leader == 1
     for: 2m

@@ -26,6 +26,10 @@ def identifiers(response):
     return [entry["Service"]["ID"] for entry in response.json()]
 
 
+def gauge(agent, name):
+    return sum(it["Value"] for it in agent.get("/v1/agent/metrics")["Gauges"] if it["Name"].endswith(name))
+
+
 def register(agent, service, number):
     agent.put("/v1/catalog/register", {"Node": f"far-{number}", "Address": f"192.0.2.{number}",
                                        "Service": {"Service": service, "ID": f"{service}-{number}", "Tags": [f"t{number}"]}})
@@ -52,6 +56,7 @@ def wait_until_confirmed(client, token):
 @pytest.mark.parametrize("fault", ["killed", "frozen"])
 def test_discovery_goes_on_through_a_restart_of_the_agent_and_is_fresh_afterwards(cluster, fault):
     [server], [client] = cluster.servers, cluster.clients
+    wait_until("the agent follows db with both of its tokens", lambda: gauge(server, "rpc.queries_blocking") >= 2)
     client.call("POST", "/v1/query",  {"Name": "nearest", "Service": {"Service": "web"}})
     paths = [WEB, "/v1/catalog/service/web?stale", "/v1/catalog/nodes?stale", "/v1/health/services?stale",
              "/v1/health/service/web?cached", "/v1/query/nearest/execute?stale"]
@@ -76,8 +81,7 @@ def test_discovery_goes_on_through_a_restart_of_the_agent_and_is_fresh_afterward
         assert client.request("GET", "/v1/health/service/web?consistent").status == 500
         assert client.request("PUT", "/v1/kv/key", b"value").status == 500
         wait_until("diagnose tells", lambda: "serves its last good" in client.cli("operator", "diagnose", check=False).stdout)
-    wait_until("a metric tells", lambda: any(
-        gauge["Name"].endswith("last_good.outage") and gauge["Value"] > 0 for gauge in client.get("/v1/agent/metrics")["Gauges"]))
+    wait_until("a metric tells", lambda: gauge(client, "last_good.outage") > 0)
 
     server.start() if fault == "killed" else server.resume()
     wait_until("the server is back", lambda: server.ask("/v1/catalog/nodes"))

@@ -10,8 +10,11 @@ from harness.secured import ROOT_TOKEN, https_cluster
 from .calls import Traffic, ask, who
 from .mesh import Mesh
 
+OUTAGE_SECONDS = float(os.environ.get("OUTAGE_SECONDS", "0"))
+
 
 @pytest.mark.duration(40)
+@pytest.mark.timeout(600 + OUTAGE_SECONDS)
 @pytest.mark.parametrize("fault", ["killed", "frozen", "no-quorum"])
 def test_calls_go_on_while_the_agent_and_a_sidecar_restart(binary, tmp_path, kind, fault):
     cluster = https_cluster(binary, tmp_path, "127.77", servers=3 if fault == "no-quorum" else 1)
@@ -30,7 +33,7 @@ def test_calls_go_on_while_the_agent_and_a_sidecar_restart(binary, tmp_path, kin
 
         with Traffic(mesh.at(9191)) as traffic:
             away = cluster.servers[:2]
-            end = time.monotonic() + float(os.environ.get("OUTAGE_SECONDS", "0"))
+            end = time.monotonic() + OUTAGE_SECONDS
             for server in away:
                 server.pause() if fault == "frozen" else server.kill()
             if fault == "no-quorum":
