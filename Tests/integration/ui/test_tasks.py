@@ -14,12 +14,13 @@ def test_one_search_finds_everything_and_leads_to_a_key(browser, dc):
     browser.open("overview", "Needs attention")
     browser.page.keyboard.press("Control+k")
     for text, row in {
-        "192.0.2.3:8080 pay": "payments-3", "accounts-2": "on app-2", "version=v1 redis": "redis-1", "app-3": "192.0.2.3", "splitter": "config entry",
+        "192.0.2.3:8080 pay": "payments-3", "accounts-2-sidecar": "on app-2", "version=v1 redis": "redis-1", "app-3": "192.0.2.3", "splitter": "config entry",
         dc.reader["AccessorID"][:8]: "Wall dashboard", "storefront": "web → api", "theme": "config/web/theme",
     }.items():
         browser.fill("Search everything", text)
-        browser.sees("1 match")
+        # The row comes first: until it is there, the count may be that of the search before.
         browser.sees(row, ".row")
+        browser.sees("1 match")
     browser.page.keyboard.press("Enter")
     browser.page.keyboard.press("Enter")
     browser.press("Edit")
