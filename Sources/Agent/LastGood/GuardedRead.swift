@@ -24,6 +24,19 @@ extension CachedAnswer: ReadResult {
   init(lastGood answer: Answer<Reply>) { self.init(answer: answer, age: answer.lastGoodAge) }
 }
 
+/// Not nested in the generic class, where each use would cost a lookup of its type.
+private struct ReadState {
+  var isOver = false
+  var pending: (any PendingQuery)?
+  var timer: NIOScheduledCallback?
+  /// Counts the calls of `ask`, and when one is given up. Only the last one completes the read.
+  var attempt = 0
+  /// Whether it waits for the servers to return, and not for a call.
+  var isParked = false
+  /// Whether the answer that the caller holds differs from that of the servers.
+  var wasCorrected = false
+}
+
 /// A read that may be stale. It asks the servers, and takes the last good answer if they fail, take too long or are known to be
 /// away. A blocking read then waits here until they return, instead of failing and retrying.
 final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: PendingQuery, WaitingRead,
@@ -32,18 +45,6 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
   typealias Completion = @Sendable (Result<Value, ServerError>) -> Void
   typealias Ask = @Sendable (QueryOptions, _ completion: @escaping Completion) -> (any PendingQuery)?
 
-  private struct State {
-    var completion: Completion?
-    var pending: (any PendingQuery)?
-    var timer: NIOScheduledCallback?
-    /// Counts the calls of `ask`, and when one is given up. Only the last one completes the read.
-    var attempt = 0
-    /// Whether it waits for the servers to return, and not for a call.
-    var isParked = false
-    /// Whether the answer that the caller holds differs from that of the servers.
-    var wasCorrected = false
-  }
-
   private let query: Query
   private let options: QueryOptions
   private let keeper: AnswerKeeper
@@ -51,7 +52,9 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
   private let ask: Ask
   /// Of a blocking read's wait.
   private let end: NIODeadline?
-  private let state: Mutex<State>
+  private let state = Mutex(ReadState())
+  /// Only the call that sets `isOver` touches it.
+  nonisolated(unsafe) private var completion: Completion?
 
   init(
     _ query: Query, _ options: QueryOptions, _ keeper: AnswerKeeper, on loop: any EventLoop,
@@ -62,18 +65,18 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
     self.keeper = keeper
     self.loop = loop
     self.ask = ask
+    self.completion = completion
     end = options.minIndex > 0 ? loop.now + BlockingTime.timeout(options.maxTime) : nil
-    state = Mutex(State(completion: completion))
   }
 
   /// - Returns: nil if it has been answered.
   func start() -> (any PendingQuery)? {
     if !keeper.isOutage || !takeLastGood() { askServers(options) }
-    guard state.withLock({ $0.completion != nil }) else { return nil }
+    guard state.withLock({ !$0.isOver }) else { return nil }
     if end == nil { return self }
     keeper.add(self)
     // It may have ended on another thread meanwhile.
-    if state.withLock({ $0.completion == nil }) { keeper.remove(self) }
+    if state.withLock({ $0.isOver }) { keeper.remove(self) }
     return self
   }
 
@@ -87,7 +90,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
     }
     let pending = ask(options) { self.received($0, attempt: attempt) }
     let isWaiting = state.withLock { state in
-      guard state.completion != nil, state.attempt == attempt else { return false }
+      guard !state.isOver, state.attempt == attempt else { return false }
       state.pending = pending
       return true
     }
@@ -95,7 +98,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
   }
 
   private func received(_ result: Result<Value, ServerError>, attempt: Int) {
-    guard state.withLock({ $0.completion != nil && $0.attempt == attempt }) else { return }
+    guard state.withLock({ !$0.isOver && $0.attempt == attempt }) else { return }
     // A stream reports its instances, but not that it was refused.
     if case .failure(let error) = result, error.isRefusal { keeper.record(.failure(error), of: query, options) }
     if case .failure(let error) = result, error.meansNoServerAnswers {
@@ -155,7 +158,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
   // MARK: Events
 
   func handleScheduledCallback(eventLoop: some EventLoop) {
-    guard let isParked = state.withLock({ $0.completion == nil ? nil : $0.isParked }) else { return }
+    guard let isParked = state.withLock({ $0.isOver ? nil : $0.isParked }) else { return }
     if isParked { return endWait() }
     keeper.suspectOutage()
     if mayTakeLastGood, takeLastGood() { return }
@@ -167,7 +170,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
 
   func serversLeft() {
     loop.execute { [self] in
-      guard state.withLock({ $0.completion != nil && !$0.isParked }), takeLastGood() else { return }
+      guard state.withLock({ !$0.isOver && !$0.isParked }), takeLastGood() else { return }
       firstHandChanged()
     }
   }
@@ -176,7 +179,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
   func serversAnswered() {
     guard state.withLock({ $0.isParked }) else { return }
     loop.execute { [self] in
-      guard state.withLock({ $0.completion != nil && $0.isParked }) else { return }
+      guard state.withLock({ !$0.isOver && $0.isParked }) else { return }
       var immediate = options
       immediate.minIndex = 0
       askServers(immediate)
@@ -185,7 +188,7 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
 
   func firstHandChanged() {
     loop.execute { [self] in
-      guard let wasCorrected = state.withLock({ $0.completion != nil && $0.isParked ? $0.wasCorrected : nil }),
+      guard let wasCorrected = state.withLock({ !$0.isOver && $0.isParked ? $0.wasCorrected : nil }),
         let found = keeper.find(query, options), found.isCorrected || wasCorrected
       else { return }
       endWait()
@@ -196,14 +199,17 @@ final class GuardedRead<Query: ReadQuery, Value: ReadResult<Query.Reply>>: Pendi
 
   private func setTimer(_ deadline: NIODeadline) {
     let timer = try? loop.scheduleCallback(at: deadline, handler: self)
-    state.withLock { $0.completion == nil ? timer : exchange(&$0.timer, with: timer) }?.cancel()
+    state.withLock { $0.isOver ? timer : exchange(&$0.timer, with: timer) }?.cancel()
   }
 
-  private func take() -> State {
-    let last = state.withLock { exchange(&$0, with: State()) }
+  /// - Returns: nothing if the read was over already.
+  private func take() -> (completion: Completion?, pending: (any PendingQuery)?) {
+    let last = state.withLock { exchange(&$0, with: ReadState(isOver: true)) }
+    if last.isOver { return (nil, nil) }
     last.timer?.cancel()
     if end != nil { keeper.remove(self) }
-    return last
+    defer { completion = nil }
+    return (completion, last.pending)
   }
 
   private func finish(_ result: Result<Value, ServerError>) {
