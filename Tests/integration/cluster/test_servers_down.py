@@ -35,6 +35,15 @@ def register(agent, service, number):
                                        "Service": {"Service": service, "ID": f"{service}-{number}", "Tags": [f"t{number}"]}})
 
 
+def block(path):
+    """Puts a folder where the agent wants a file. Returns False if the file is there."""
+    try:
+        path.mkdir()
+    except FileExistsError:
+        return False
+    return True
+
+
 @pytest.fixture
 def cluster(binary, tmp_path):
     cluster = https_cluster(binary, tmp_path, "127.1", QUICK_FAILURE)
@@ -152,3 +161,25 @@ def test_an_answer_ends_with_its_age_and_a_damaged_file_does_not_stop_the_agent(
         (client.data_dir / "last-good-answers").write_bytes(b"torn")
         client.start().wait_until_ready()
         assert "cannot read the last good answers" in client.log.read_text()
+
+
+@pytest.mark.duration(10)
+def test_answers_go_on_while_their_file_cannot_be_written_and_it_is_written_once_it_can(binary):
+    with Cluster(binary, "127.1", QUICK_FAILURE, servers=1, clients=1) as cluster:
+        [server], [client] = cluster.servers, cluster.clients
+        file = client.data_dir / "last-good-answers"
+        wait_until("the file has the server's address", file.exists)
+        obstacle = file.with_suffix(".tmp")
+        wait_until("no write is under way", lambda: block(obstacle))
+        register(client, "web", 1)
+        client.get(WEB)
+        wait_until("the failure is logged", lambda: "cannot store the last good answers" in client.log.read_text())
+        assert not file.exists()
+        server.kill()
+        assert identifiers(client.request("GET", WEB)) == ["web-1"]
+
+        obstacle.rmdir()
+        wait_until("the file is back", file.exists)
+        client.kill()
+        client.start().wait_until_ready()
+        assert identifiers(client.request("GET", WEB)) == ["web-1"]
