@@ -46,10 +46,24 @@ package final class AgentCache: Sendable {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
+    if let held = heldAnswer(to: query, options, on: loop) {
+      completion(.success(aged(held)))
+      return nil
+    }
     guard let lastGood else { return readFromCache(query, options, on: loop, completion) }
     var stale = options
     if stale.consistency == .leaseBased { stale.consistency = .stale }
     return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
+  }
+
+  /// The common case, which needs nothing to wait with: a stream has the answer, and it may be served as it is.
+  private func heldAnswer<Query: CacheableQuery>(
+    to query: Query, _ options: QueryOptions, on loop: any EventLoop
+  ) -> CachedAnswer<Query.Reply>? {
+    guard let views, options.consistency != .consistent, options.maxStale <= .zero, lastGood?.isOutage != true else {
+      return nil
+    }
+    return query.heldAnswer(in: views, options, on: loop)
   }
 
   private func readFromCache<Query: CacheableQuery>(
@@ -74,16 +88,19 @@ package final class AgentCache: Sendable {
     return read.pending
   }
 
-  /// Adds the server's time without a leader to cached responses.
+  /// Adds the server's time without a leader to a cached response.
+  private func aged<Reply>(_ cached: CachedAnswer<Reply>) -> CachedAnswer<Reply> {
+    guard let silence = backend.leaderSilence else { return cached }
+    let milliseconds = UInt64(clamping: silence.nanoseconds / 1_000_000)
+    var cached = cached
+    cached.answer.knownLeader = false
+    cached.answer.lastContactMilliseconds = max(cached.answer.lastContactMilliseconds, milliseconds)
+    cached.age = cached.age.map { max($0, milliseconds / 1000) }
+    return cached
+  }
+
   private func aging<Reply>(_ completion: @escaping Completion<Reply>) -> Completion<Reply> {
-    { [backend] result in
-      guard case .success(var cached) = result, let silence = backend.leaderSilence else { return completion(result) }
-      let milliseconds = UInt64(clamping: silence.nanoseconds / 1_000_000)
-      cached.answer.knownLeader = false
-      cached.answer.lastContactMilliseconds = max(cached.answer.lastContactMilliseconds, milliseconds)
-      cached.age = cached.age.map { max($0, milliseconds / 1000) }
-      completion(.success(cached))
-    }
+    { [self] result in completion(result.map { aged($0) }) }
   }
 
   /// Repeats the read on the leader if its result is older than `max_stale`.

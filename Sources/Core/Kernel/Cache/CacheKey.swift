@@ -17,6 +17,8 @@ package protocol CacheableQuery: KeptQuery, Hashable {
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)?
+  /// The answer, if an event stream has it already.
+  func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<Reply>?
   /// Answers the query from an event stream; nil if streaming does not support it.
   ///
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
@@ -34,6 +36,10 @@ extension CacheableQuery {
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? { backend.query(self, options, on: loop, completion) }
+
+  package func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
+    Reply
+  >? { nil }
 
   package func read(
     _ views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop,

@@ -15,6 +15,9 @@ extension KeptQuery where Self: Hashable {
 
 /// What the agent's cache and its certificates need of the last good answers.
 package protocol LastGoodAnswers: Sendable {
+  /// Whether no server answers.
+  var isOutage: Bool { get }
+
   /// Reads with `ask`, and answers with the last good answer instead if no server does.
   func read<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,

@@ -83,6 +83,12 @@ package final class HealthViews: HealthStreams {
     }
   }
 
+  package func heldAnswer(to query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop)
+    -> CachedAnswer<[ServiceInstance]>?
+  {
+    subscription(for: query, options, on: loop).result(after: options.position).map { query.answer($0) }
+  }
+
   /// Answers a query from the service's stream.
   ///
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
@@ -91,11 +97,7 @@ package final class HealthViews: HealthStreams {
     fallback: @escaping @Sendable () -> (any PendingQuery)?,
     _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    let key = Key(
-      service: query.service.folded, connect: query.connect,
-      datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
-      token: options.token)
-    let service = services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
+    let service = subscription(for: query, options, on: loop)
     if let view = service.result(after: options.position) {
       completion(.success(query.answer(view)))
       return nil
@@ -103,6 +105,16 @@ package final class HealthViews: HealthStreams {
     let waiter = ViewWaiter(query, after: options.position, on: loop, fallback: fallback, completion)
     waiter.start(service, atMost: options.minIndex > 0 ? BlockingTime.timeout(options.maxTime) : settings.answerTimeout)
     return waiter
+  }
+
+  private func subscription(for query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop)
+    -> ServiceSubscription
+  {
+    let key = Key(
+      service: query.service.folded, connect: query.connect,
+      datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
+      token: options.token)
+    return services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
   }
 
   /// Tells `observer` of each change of a view.

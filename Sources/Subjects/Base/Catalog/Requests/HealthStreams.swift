@@ -6,6 +6,10 @@ package import ProconsulKernel
 package protocol HealthStreams: EventStreams {
   /// Whether streaming supports a query.
   func answers(_ query: HealthServiceNodes) -> Bool
+  /// Nil if the service's stream does not have the answer yet.
+  func heldAnswer(to query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
+    [ServiceInstance]
+  >?
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
   func read(
     _ query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop,
@@ -15,6 +19,13 @@ package protocol HealthStreams: EventStreams {
 }
 
 extension HealthServiceNodes {
+  package func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
+    [ServiceInstance]
+  >? {
+    guard let views = views as? any HealthStreams, views.answers(self) else { return nil }
+    return views.heldAnswer(to: self, options, on: loop)
+  }
+
   package func read(
     _ views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop,
     fallback: @escaping @Sendable () -> (any PendingQuery)?,
