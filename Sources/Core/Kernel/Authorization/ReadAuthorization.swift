@@ -63,6 +63,14 @@ extension SinglePermissionQuery {
 /// A value whose visibility depends on ACLs.
 package protocol Guarded {
   func isVisible(to reader: Reader) -> Bool
+  /// A requirement so that the loop is compiled for each type. A generic one copies each element.
+  static func areVisible(_ list: [Self], to reader: Reader) -> Bool
+}
+
+extension Guarded {
+  @inlinable package static func areVisible(_ list: [Self], to reader: Reader) -> Bool {
+    list.withUnsafeBufferPointer { elements in elements.indices.allSatisfy { elements[$0].isVisible(to: reader) } }
+  }
 }
 
 /// A result whose elements are filtered by ACLs one by one.
@@ -78,12 +86,8 @@ extension ReadQuery where Reply: GuardedReply {
 
 extension Array: GuardedReply where Element: Guarded {
   package mutating func limit(to reader: Reader) -> Bool {
-    // Copies neither the list nor an element if nothing has to be removed.
-    let isVisible = withUnsafeBufferPointer { elements in
-      guard let first = elements.baseAddress else { return true }
-      return elements.indices.allSatisfy { first[$0].isVisible(to: reader) }
-    }
-    if isVisible { return false }
+    // The list is copied only if something has to be removed.
+    if Element.areVisible(self, to: reader) { return false }
     removeAll { !$0.isVisible(to: reader) }
     return true
   }

@@ -6,11 +6,20 @@ package import NIOCore
 package protocol CacheableElement: Sendable {
   /// Appends the identities of all rows, in order.
   func appendRows(to rows: inout [ObjectIdentifier])
+  /// A requirement so that the loop is compiled for each type. A generic one copies each element, which retains its rows and
+  /// so waits for each to be loaded from memory.
+  static func appendRows(of list: [Self], to rows: inout [ObjectIdentifier])
   /// The same value, made of the rows that the agent already holds wherever those are equal.
   func sharingRows(_ pool: inout RowPool.Rows) -> Self
 }
 
 extension CacheableElement {
+  @inlinable package static func appendRows(of list: [Self], to rows: inout [ObjectIdentifier]) {
+    list.withUnsafeBufferPointer { elements in
+      for place in elements.indices { elements[place].appendRows(to: &rows) }
+    }
+  }
+
   package func sharingRows(_ pool: inout RowPool.Rows) -> Self { self }
 }
 
@@ -22,11 +31,7 @@ extension Array: CacheableElement where Element: CacheableElement {
   package func appendRows(to rows: inout [ObjectIdentifier]) {
     // An instance of a service has a node, and usually two checks.
     rows.reserveCapacity(rows.count + 4 * count)
-    withUnsafeBufferPointer { elements in
-      guard let first = elements.baseAddress else { return }
-      // In place: a copy would retain each row, and so wait for it to be loaded from memory.
-      for place in elements.indices { first[place].appendRows(to: &rows) }
-    }
+    Element.appendRows(of: self, to: &rows)
   }
 
   package func sharingRows(_ pool: inout RowPool.Rows) -> Self { map { $0.sharingRows(&pool) } }

@@ -66,7 +66,11 @@ package final class TokenResolver: AuthorizerResolver {
   package func contains(_ token: String) -> Bool {
     let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
     if let local = recovery.withLock({ $0 }), local.secret == secret { return true }
-    return state().aclTokenRow(secret: secret) != nil
+    let snapshot = state()
+    let version = snapshot.accessVersion
+    // The cache spares the digest of the secret. Only the anonymous token can be in it without being in the state.
+    let isCached = cache.withLock { $0.version == version && $0.tokens[secret] != nil }
+    return (isCached && secret != ACLToken.anonymousSecret) || snapshot.aclTokenRow(secret: secret) != nil
   }
 
   package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {

@@ -87,6 +87,16 @@ import Testing
     #expect(throws: AccessControlError.notFound) { try resolver.authorizer(for: "t") }
   }
 
+  @Test func aTokenThatWasResolvedIsContainedOnlyWhileTheStateHasIt() {
+    #expect(allows("", .keyRead("a")) == false)
+    #expect(!resolver.contains(""))
+    token("t") { _ in }
+    #expect(allows("t", .keyRead("a")) == false)
+    #expect(resolver.contains("t"))
+    apply(.deleteTokens(ACLTokenBatchDeleteRequest(["accessor-t"])))
+    #expect(!resolver.contains("t"))
+  }
+
   @Test func rightsComeFromPoliciesRolesAndIdentities() {
     policy("p", #"key_prefix "a/" { policy = "write" }"#)
     policy("elsewhere", #"key_prefix "b/" { policy = "write" }"#, datacenters: ["dc2"])
