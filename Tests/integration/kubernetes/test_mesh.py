@@ -275,8 +275,10 @@ class TestMesh:
                 return False
 
         kubernetes.run("kubectl create namespace guests; kubectl -n guests create serviceaccount stranger")
-        done = kubernetes.attempt("kubectl -n guests create -f -", json.dumps(alone("guest", pod("stranger"))))
-        assert "the namespace guests is not among the mesh's" in done.stderr
+        guest = json.dumps(alone("guest", pod("stranger")))
+        # After the release was replaced, the API server may distrust a replica of the webhook for two of its rounds.
+        wait_until("the webhook's refusal", lambda: "the namespace guests is not among the mesh's"
+                   in kubernetes.attempt("kubectl -n guests create -f -", guest).stderr, PATIENCE)
         wait_until("the narrower binding rule", lambda: not logs_in("guests"), PATIENCE)
         assert logs_in("default")
 
