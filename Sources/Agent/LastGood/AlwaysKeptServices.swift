@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import NIOCore
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -6,40 +7,65 @@ import Synchronization
 
 /// Follows the services that are kept whether anybody asks for them or not.
 final class AlwaysKeptServices: Sendable {
-  /// By token; nil once it has stopped.
-  private let queries = Mutex<[String: [any PendingQuery]]?>([:])
+  private struct Read: Hashable {
+    let service: String
+    let token: String
+  }
+
+  private struct State {
+    var tokens: Set<String> = []
+    var queries: [any PendingQuery] = []
+    /// Those that no server has answered yet.
+    var missing: Set<Read> = []
+    var isStopped = false
+  }
+
+  private let services: [String]
+  private let logger: Logger
+  private let state = Mutex(State())
+
+  init(_ services: [String], logger: Logger) {
+    self.services = services
+    self.logger = logger
+  }
 
   /// Does nothing while the tokens stay the same.
-  func follow(_ services: [String], for tokens: Set<String>, _ keeper: AnswerKeeper, on loop: any EventLoop) {
-    let ended = queries.withLock { queries -> [any PendingQuery] in
-      guard let old = queries, Set(old.keys) != tokens else { return [] }
-      queries = old.filter { tokens.contains($0.key) }
-      for token in tokens where old[token] == nil {
-        queries?[token] = services.map { Self.follow($0, token: token, keeper, on: loop) }
-      }
-      return old.filter { !tokens.contains($0.key) }.flatMap(\.value)
+  func follow(for tokens: Set<String>, _ keeper: AnswerKeeper, on loop: any EventLoop) {
+    let ended = state.withLock { state -> [any PendingQuery] in
+      guard !state.isStopped, state.tokens != tokens else { return [] }
+      let reads = Set(tokens.flatMap { token in services.map { Read(service: $0, token: token) } })
+      let queries = reads.map { follow($0, keeper, on: loop) }
+      return exchange(&state, with: State(tokens: tokens, queries: queries, missing: reads)).queries
     }
     for query in ended { query.cancel() }
   }
 
-  private static func follow(
-    _ service: String, token: String, _ keeper: AnswerKeeper, on loop: any EventLoop
-  ) -> any PendingQuery {
-    let query = HealthServiceNodes(service: service)
+  private func follow(_ read: Read, _ keeper: AnswerKeeper, on loop: any EventLoop) -> any PendingQuery {
+    let query = HealthServiceNodes(service: read.service)
     let repeated = RepeatedQuery(
       query, backend: keeper.backend, on: loop, beginsAtLeader: false,
-      backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { token }
-    ) { answer, done in
+      backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { read.token }
+    ) { [self] answer, done in
+      defer { done(true) }
+      guard answer.lastGoodAge == nil else { return }
       var options = QueryOptions()
-      options.token = token
-      if answer.lastGoodAge == nil { keeper.record(.success(answer), of: query, options, isAlwaysKept: true) }
-      done(true)
+      options.token = read.token
+      keeper.record(.success(answer), of: query, options, isAlwaysKept: true)
+      if state.withLock({ $0.missing.remove(read) != nil && $0.missing.isEmpty }) {
+        logger.info("the listed services are kept", metadata: ["services": "\(services.count)"])
+      }
     }
     repeated.start()
     return repeated
   }
 
-  func stop() {
-    for query in queries.withLock({ $0.take() })?.flatMap(\.value) ?? [] { query.cancel() }
+  /// Lets the next call of `follow` begin anew, so that no query waits for the end of its back-off.
+  func restart() { cancelQueries(stopping: false) }
+
+  func stop() { cancelQueries(stopping: true) }
+
+  private func cancelQueries(stopping: Bool) {
+    let last = state.withLock { exchange(&$0, with: State(isStopped: stopping || $0.isStopped)) }
+    for query in last.queries { query.cancel() }
   }
 }

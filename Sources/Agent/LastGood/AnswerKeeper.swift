@@ -65,7 +65,7 @@ package final class AnswerKeeper: Sendable {
   private let logger: Logger
   private let store: AnswerStore
   private let writer: AnswerWriter
-  private let alwaysKept = AlwaysKeptServices()
+  private let alwaysKept: AlwaysKeptServices
   private let now: @Sendable () -> Int
   private let state = Mutex(State())
   private let outage = Atomic(false)
@@ -84,6 +84,7 @@ package final class AnswerKeeper: Sendable {
     self.now = now
     writer = AnswerWriter(settings, logger: logger)
     store = writer.store
+    alwaysKept = AlwaysKeptServices(settings.services, logger: logger)
   }
 
   package func start(_ environment: KeeperEnvironment) {
@@ -281,6 +282,7 @@ package final class AnswerKeeper: Sendable {
   private func endOutage() {
     guard outage.exchange(false, ordering: .relaxed) else { return }
     if knowsServers { logger.info("a server answers again") }
+    alwaysKept.restart()
     state.withLock { $0.environment.serversReturned }()
     for read in waiting { read.serversAnswered() }
     confirmTokens()
@@ -302,7 +304,7 @@ package final class AnswerKeeper: Sendable {
     if isNewMinute { onMinute(environment) }
     probeIfDue()
     if isOutage { announceFirstHand() } else { writer.remember(servers: environment.serverAddresses()) }
-    if !settings.services.isEmpty { alwaysKept.follow(settings.services, for: environment.tokens(), self, on: loop) }
+    if !settings.services.isEmpty { alwaysKept.follow(for: environment.tokens(), self, on: loop) }
     writer.proceed(sweeping: isNewMinute, now: now())
   }
 

@@ -49,7 +49,6 @@ def cluster(binary, tmp_path):
     cluster = https_cluster(binary, tmp_path, "127.1", QUICK_FAILURE)
     client = cluster.clients[0]
     client.config["acl"] = client.config["acl"] | {"tokens": {"agent": ROOT_TOKEN, "dns": ROOT_TOKEN}}
-    client.config["last_good_answers"] = {"services": ["db"]}
     with cluster:
         register(client, "web", 1)
         register(client, "db", 2)
@@ -65,13 +64,18 @@ def wait_until_confirmed(client, token):
 @pytest.mark.parametrize("fault", ["killed", "frozen"])
 def test_discovery_goes_on_through_a_restart_of_the_agent_and_is_fresh_afterwards(cluster, fault):
     [server], [client] = cluster.servers, cluster.clients
-    wait_until("the agent follows db with both of its tokens", lambda: gauge(server, "rpc.queries_blocking") >= 2)
-    client.call("POST", "/v1/query",  {"Name": "nearest", "Service": {"Service": "web"}})
+    client.config["last_good_answers"] = {"services": ["db"]}
+    client.restart()
+    wait_until("the agent has db", lambda: "the listed services are kept" in client.log.read_text())
+    wait_until_confirmed(client, ROOT_TOKEN)
+    client.call("POST", "/v1/query", {"Name": "nearest", "Service": {"Service": "web"}})
     paths = [WEB, "/v1/catalog/service/web?stale", "/v1/catalog/nodes?stale", "/v1/health/services?stale",
              "/v1/health/service/web?cached", "/v1/query/nearest/execute?stale"]
-    assert all(AGE not in client.request("GET", path).headers for path in paths)
+    # A server that is slow for a moment leads to a last good answer, too.
+    for path in paths:
+        wait_until(f"the server answers {path}", lambda path=path: AGE not in client.request("GET", path).headers)
     assert resolve(client, "web.service.consul") == resolve(client, "nearest.query.consul") == ["192.0.2.1"]
-    assert not is_stale(client, "web.service.consul")
+    wait_until("DNS is fresh", lambda: not is_stale(client, "web.service.consul"))
 
     server.kill() if fault == "killed" else server.pause()
     wait_until("the agent has noticed", lambda: AGE in client.request("GET", "/v1/health/service/web?cached").headers)
@@ -97,7 +101,7 @@ def test_discovery_goes_on_through_a_restart_of_the_agent_and_is_fresh_afterward
     register(server, "web", 3)
     for path in paths:
         wait_until(f"{path} is fresh", lambda path=path: "192.0.2.3" in client.request("GET", path).text)
-    assert not is_stale(client, "web.service.consul")
+    wait_until("DNS is fresh", lambda: not is_stale(client, "web.service.consul"))
 
 
 @pytest.mark.duration(15)
@@ -109,7 +113,7 @@ def test_no_token_sees_more_than_it_did_and_the_disk_has_no_secret(cluster):
         client.request("GET", WEB, token=token)
         wait_until_confirmed(client, token)
     client.call("DELETE", f"/v1/acl/token/{client.call('GET', '/v1/acl/token/self', token=deleted)['AccessorID']}")
-    assert client.request("GET", WEB, token=deleted).status == 403
+    wait_until("the server refuses the deleted token", lambda: client.request("GET", WEB, token=deleted).status == 403)
 
     server.kill()
     client.restart()

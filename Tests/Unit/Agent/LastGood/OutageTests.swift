@@ -98,13 +98,19 @@ private final class ClientAgent {
   let servers = Servers()
   let keeper: AnswerKeeper
 
-  init() {
-    keeper = AnswerKeeper(LastGoodSettings(), servers: servers, on: loop, logger: Logger(label: "test")) { [loop] in
+  /// It has read `web` once.
+  convenience init() {
+    self.init(listing: [])
+    _ = read()
+  }
+
+  init(listing services: [String]) {
+    var settings = LastGoodSettings()
+    settings.services = services
+    keeper = AnswerKeeper(settings, servers: servers, on: loop, logger: Logger(label: "test")) { [loop] in
       Int(loop.now.uptimeNanoseconds / 1_000_000_000)
     }
     keeper.start(KeeperEnvironment())
-    _ = read()
-    loop.run()
   }
 
   deinit { keeper.stop() }
@@ -180,6 +186,18 @@ private final class ClientAgent {
       #expect(!isFresh || answer.lastGoodAge == nil)
       seen = answer.index
     }
+  }
+
+  @Test(arguments: 20..<30 as Range<Int64>) func aListedServiceIsKeptAsSoonAsTheFirstServerAnswers(delay: Int64) {
+    let agent = ClientAgent(listing: ["web"])
+    func pass(seconds: Int64, _ condition: Servers.Condition) {
+      agent.servers.become(condition)
+      for _ in 0..<seconds * 20 { agent.loop.advanceTime(by: .milliseconds(50)) }
+    }
+    pass(seconds: delay, .gone)
+    pass(seconds: 1, .well)
+    pass(seconds: 1, .gone)
+    #expect(agent.read().answer?.value.count == 1)
   }
 
   @Test(arguments: [5, 20, 100]) func fiveThousandAgentsReturnSpreadOverFifteenSeconds(outage: Int64) {
