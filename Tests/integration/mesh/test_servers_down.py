@@ -17,7 +17,9 @@ OUTAGE_SECONDS = float(os.environ.get("OUTAGE_SECONDS", "0"))
 @pytest.mark.timeout(600 + OUTAGE_SECONDS)
 @pytest.mark.parametrize("fault", ["killed", "frozen", "no-quorum"])
 def test_calls_go_on_while_the_agent_and_a_sidecar_restart(binary, tmp_path, kind, fault):
-    cluster = https_cluster(binary, tmp_path, "127.77", servers=3 if fault == "no-quorum" else 1)
+    # With the shortest timeouts, three servers on a busy machine can lose their leader while the mesh is set up.
+    config = {"performance": {"raft_multiplier": 5}}
+    cluster = https_cluster(binary, tmp_path, "127.77", config, servers=3 if fault == "no-quorum" else 1)
     agent = cluster.clients[0]
     agent.config["acl"] = agent.config["acl"] | {"tokens": {"agent": ROOT_TOKEN, "dns": ROOT_TOKEN}}
     with cluster:
