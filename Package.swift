@@ -716,10 +716,11 @@ let fuzzer: [Target] = [
   program(
     "fuzz", at: "Tests/Fuzz",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHTTP1", "ProconsulAgentConfiguration",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHTTP1", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulBaseSubjects", "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS",
       "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL",
-      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulLibFuzzer",
+      "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulLastGood",
+      "ProconsulLibFuzzer",
       "ProconsulOutbound", "ProconsulPeering", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming",
       "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
       "ProconsulSubjectAPI", "ProconsulSubjectTestSupport", "ProconsulSubjects",
