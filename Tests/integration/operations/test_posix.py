@@ -116,6 +116,9 @@ def test_proxies_carry_traffic_and_hand_their_sockets_over(binary):
             check["Status"] == "passing" and check["Output"] for check in agent.get("/v1/agent/checks").values()))
         wait_until("the catalog knows that", lambda: agent.get("/v1/health/connect/api?passing"))
         wait_until("web reaches api", lambda: who(mesh.at(9191)) == "api")
+        # A check fails if it runs before its proxy listens, and a restart begins with the status that was last stored.
+        statuses = agent.data_dir / "check-statuses.json"
+        wait_until("the passing statuses are stored", lambda: statuses.exists() and "critical" not in statuses.read_text())
         former = proxies_of(mesh)
         with Traffic(mesh.at(9191)):
             agent.process.send_signal(signal.SIGKILL)
