@@ -7,7 +7,7 @@ import Synchronization
 
 /// Follows the services that are kept whether anybody asks for them or not.
 final class AlwaysKeptServices: Sendable {
-  private struct Read: Hashable {
+  private struct ServiceAndToken: Hashable {
     let service: String
     let token: String
   }
@@ -16,7 +16,7 @@ final class AlwaysKeptServices: Sendable {
     var tokens: Set<String> = []
     var queries: [any PendingQuery] = []
     /// Those that no server has answered yet.
-    var missing: Set<Read> = []
+    var missing: Set<ServiceAndToken> = []
     var isStopped = false
   }
 
@@ -33,25 +33,25 @@ final class AlwaysKeptServices: Sendable {
   func follow(for tokens: Set<String>, _ keeper: AnswerKeeper, on loop: any EventLoop) {
     let ended = state.withLock { state -> [any PendingQuery] in
       guard !state.isStopped, state.tokens != tokens else { return [] }
-      let reads = Set(tokens.flatMap { token in services.map { Read(service: $0, token: token) } })
-      let queries = reads.map { follow($0, keeper, on: loop) }
-      return exchange(&state, with: State(tokens: tokens, queries: queries, missing: reads)).queries
+      let wanted = Set(tokens.flatMap { token in services.map { ServiceAndToken(service: $0, token: token) } })
+      let queries = wanted.map { follow($0, keeper, on: loop) }
+      return exchange(&state, with: State(tokens: tokens, queries: queries, missing: wanted)).queries
     }
     for query in ended { query.cancel() }
   }
 
-  private func follow(_ read: Read, _ keeper: AnswerKeeper, on loop: any EventLoop) -> any PendingQuery {
-    let query = HealthServiceNodes(service: read.service)
+  private func follow(_ pair: ServiceAndToken, _ keeper: AnswerKeeper, on loop: any EventLoop) -> any PendingQuery {
+    let query = HealthServiceNodes(service: pair.service)
     let repeated = RepeatedQuery(
       query, backend: keeper.backend, on: loop, beginsAtLeader: false,
-      backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { read.token }
+      backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { pair.token }
     ) { [self] answer, done in
       defer { done(true) }
       guard answer.lastGoodAge == nil else { return }
       var options = QueryOptions()
-      options.token = read.token
+      options.token = pair.token
       keeper.record(.success(answer), of: query, options, isAlwaysKept: true)
-      if state.withLock({ $0.missing.remove(read) != nil && $0.missing.isEmpty }) {
+      if state.withLock({ $0.missing.remove(pair) != nil && $0.missing.isEmpty }) {
         logger.info("the listed services are kept", metadata: ["services": "\(services.count)"])
       }
     }
