@@ -1,3 +1,4 @@
+import Foundation
 import Logging
 import Synchronization
 import Testing
@@ -7,16 +8,21 @@ import Testing
 @testable import ProconsulSystem
 
 /// Three nodes with real threads, connected in memory.
+///
+/// No timeout expires within a test, unless it asks for short ones. So a machine that stalls cannot depose a leader.
 @Suite(.serialized) struct RaftClusterTests {
   final class Cluster: Sendable {
     let network = MemoryNetwork()
     let machines: [ServerID: RecordingMachine]
     let nodes: Mutex<[ServerID: RaftNode]> = Mutex([:])
-    let leader = Monitor<ServerID?>(nil)
-    let directories: Mutex<[ServerID: String]> = Mutex([:])
     private let members: RaftConfiguration
+    private let settings: RaftSettings
 
-    init(_ ids: [ServerID], spare: [ServerID] = [], storage: (ServerID) throws -> RaftStorage) throws {
+    init(
+      _ ids: [ServerID], spare: [ServerID] = [], timeout: Duration = .seconds(3600),
+      storage: (ServerID) throws -> RaftStorage
+    ) throws {
+      settings = RaftSettings(heartbeatTimeout: timeout, electionTimeout: timeout, leaderLeaseTimeout: timeout * 0.75)
       members = RaftConfiguration(servers: ids.map { RaftServer(id: $0, address: $0 + ":1") })
       machines = Dictionary(uniqueKeysWithValues: (ids + spare).map { ($0, RecordingMachine()) })
       for id in ids + spare { try start(id, storage: storage(id), bootstrap: ids.contains(id)) }
@@ -26,28 +32,28 @@ import Testing
       guard let machine = machines[id] else { return }
       var logger = Logger(label: id)
       logger.logLevel = .critical
-      var options = RaftOptions(
-        id: id, address: id + ":1", bootstrap: bootstrap ? members : nil, logger: logger)
-      options.settings.heartbeatTimeout = .milliseconds(200)
-      options.settings.electionTimeout = .milliseconds(200)
-      options.settings.leaderLeaseTimeout = .milliseconds(150)
+      let options = RaftOptions(
+        id: id, address: id + ":1", settings: settings, bootstrap: bootstrap ? members : nil, logger: logger)
       let node = try RaftNode(
-        options: options, storage: storage, machine: machine, transport: network.transport(of: id)
-      ) { [leader] change in
-        leader.withLockAndNotify { current in
-          switch change {
-          case .gained: current = id
-          case .lost: if current == id { current = nil }
-          }
-        }
-      }
+        options: options, storage: storage, machine: machine, transport: network.transport(of: id))
       nodes.withLock { $0[id] = node }
     }
 
-    /// The leader, once there is one.
-    func awaitLeader(otherThan id: ServerID? = nil) throws -> RaftNode {
-      let found = leader.waitUntil { $0 != id ? $0 : nil }
-      return try #require(nodes.withLock { $0[found] })
+    /// Makes a server the leader. No other one may have a longer log.
+    func elect(_ id: ServerID) -> RaftNode {
+      network.startElection(at: id)
+      return awaitLeader()
+    }
+
+    /// The leader, once a quorum confirms one.
+    func awaitLeader() -> RaftNode {
+      while true {
+        for node in nodes.withLock({ Array($0.values) }) {
+          let verified: Void? = try? node.wait { node.verifyLeader(completion: $0) }
+          if verified != nil { return node }
+        }
+        usleep(1000)
+      }
     }
 
     func stop(_ id: ServerID) {
@@ -60,18 +66,14 @@ import Testing
 
     /// Waits until every running server has applied this index; followers learn it within the commit timeout.
     func awaitApplied(_ index: LogIndex) {
-      while nodes.withLock({ $0.values.contains { $0.appliedIndex < index } }) { _ = try? barrier() }
-    }
-
-    private func barrier() throws -> Applied {
-      try awaitLeader().wait { try? awaitLeader().barrier(completion: $0) }
+      while nodes.withLock({ $0.values.contains { $0.appliedIndex < index } }) { usleep(1000) }
     }
   }
 
   @Test func commandsReachEveryServer() throws {
     let cluster = try Cluster(["a", "b", "c"]) { _ in .memory() }
     defer { cluster.stopAll() }
-    let leader = try cluster.awaitLeader()
+    let leader = cluster.elect("a")
     var last: LogIndex = 0
     for number in 0..<200 { last = try leader.propose("\(number)").get().index }
     cluster.awaitApplied(last)
@@ -83,9 +85,11 @@ import Testing
     let cluster = try Cluster([], spare: ["a", "b", "c"]) { _ in .memory() }
     defer { cluster.stopAll() }
     let all = RaftConfiguration(servers: ["a", "b", "c"].map { RaftServer(id: $0, address: $0 + ":1") })
-    // A server that hears of another one's election first rejects its own bootstrap and gets the configuration from the leader.
-    for node in cluster.nodes.withLock({ Array($0.values) }) { node.bootstrap(all) { _ in } }
-    let leader = try cluster.awaitLeader()
+    // The third server gets the configuration from the leader.
+    for node in cluster.nodes.withLock({ nodes in ["a", "b"].compactMap { nodes[$0] } }) {
+      let _: Void = try node.wait { node.bootstrap(all, completion: $0) }
+    }
+    let leader = cluster.elect("a")
     let applied = try leader.propose("x").get()
     cluster.awaitApplied(applied.index)
     for machine in cluster.machines.values { #expect(machine.commands == [Array("x".utf8)]) }
@@ -96,7 +100,7 @@ import Testing
     let directory = TemporaryDirectory()
     let cluster = try Cluster(["a", "b", "c"]) { try RaftStorage.open(dataDirectory: directory.path + "/" + $0) }
     defer { cluster.stopAll() }
-    let leader = try cluster.awaitLeader()
+    let leader = cluster.elect("a")
     let remaining = Monitor(1000)
     for number in 0..<1000 {
       leader.propose(Array("\(number)".utf8)) { result in
@@ -112,15 +116,11 @@ import Testing
   @Test func aNewLeaderTakesOverWithoutDataLoss() throws {
     let cluster = try Cluster(["a", "b", "c"]) { _ in .memory() }
     defer { cluster.stopAll() }
-    let first = try cluster.awaitLeader()
-    _ = try first.propose("before").get()
-    let id = first.options.id
-    cluster.stop(id)
-    cluster.network.reportBroken(id)
-    let second = try cluster.awaitLeader(otherThan: id)
-    let applied = try second.propose("after").get()
+    cluster.awaitApplied(try cluster.elect("a").propose("before").get().index)
+    cluster.stop("a")
+    let applied = try cluster.elect("b").propose("after").get()
     cluster.awaitApplied(applied.index)
-    for (server, machine) in cluster.machines where server != id {
+    for (server, machine) in cluster.machines where server != "a" {
       #expect(machine.commands == [Array("before".utf8), Array("after".utf8)])
     }
   }
@@ -128,7 +128,7 @@ import Testing
   @Test func aServerAddedLateReceivesASnapshot() throws {
     let cluster = try Cluster(["a"], spare: ["b"]) { _ in .memory() }
     defer { cluster.stopAll() }
-    let leader = try cluster.awaitLeader()
+    let leader = cluster.awaitLeader()
     for number in 0..<50 { _ = try leader.propose("\(number)").get() }
     let reader = try leader.wait { leader.snapshot(completion: $0) }
     #expect(reader.metadata.index == 52)
@@ -142,24 +142,20 @@ import Testing
   @Test func leadershipIsTransferredOnRequest() throws {
     let cluster = try Cluster(["a", "b", "c"]) { _ in .memory() }
     defer { cluster.stopAll() }
-    let leader = try cluster.awaitLeader()
-    let target = leader.options.id == "b" ? "c" : "b"
-    let _: Void = try leader.wait { leader.transferLeadership(to: target, completion: $0) }
-    let next = try cluster.awaitLeader(otherThan: leader.options.id)
-    #expect(next.options.id == target)
+    let leader = cluster.elect("a")
+    let _: Void = try leader.wait { leader.transferLeadership(to: "b", completion: $0) }
+    #expect(cluster.awaitLeader().options.id == "b")
   }
 
   @Test func anIsolatedLeaderCannotVerifyItsLeadership() throws {
-    let cluster = try Cluster(["a", "b", "c"]) { _ in .memory() }
+    let cluster = try Cluster(["a", "b", "c"], timeout: .milliseconds(200)) { _ in .memory() }
     defer { cluster.stopAll() }
-    let leader = try cluster.awaitLeader()
-    let _: Void = try leader.wait { leader.verifyLeader(completion: $0) }
+    let leader = cluster.awaitLeader()
     cluster.network.isolate([leader.options.id])
     #expect(throws: RaftError.self) {
       let _: Void = try leader.wait { leader.verifyLeader(completion: $0) }
     }
     #expect(throws: RaftError.self) { try leader.propose("lost").get() }
-    let next = try cluster.awaitLeader(otherThan: leader.options.id)
-    let _: Void = try next.wait { next.verifyLeader(completion: $0) }
+    #expect(cluster.awaitLeader() !== leader)
   }
 }

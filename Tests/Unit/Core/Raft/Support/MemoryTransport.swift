@@ -27,8 +27,9 @@ final class MemoryNetwork: Sendable {
     receiver.receive(request, from: from, content: content) { completion(.success($0)) }
   }
 
-  func reportBroken(_ server: ServerID) {
-    for (id, receiver) in receivers.withLock({ $0 }) where id != server { receiver.connectionLost(server) }
+  /// Makes a server hold an election now, as a leader does that hands over.
+  func startElection(at server: ServerID) {
+    deliver(.timeoutNow, content: nil, from: RaftHeader(id: "former", address: "former:1"), to: server) { _ in }
   }
 }
 
