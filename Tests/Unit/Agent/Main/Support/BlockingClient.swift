@@ -75,7 +75,9 @@ struct BlockingClient: ~Copyable {
 
   private mutating func receiveMore() -> Bool {
     var buffer = [UInt8](repeating: 0, count: 16 << 10)
-    let count = recv(descriptor, &buffer, buffer.count, 0)
+    var count: Int
+    // A read with a timeout is interrupted when its process is paused and continued (signal(7)).
+    repeat { count = recv(descriptor, &buffer, buffer.count, 0) } while count < 0 && errno == EINTR
     guard count > 0 else { return false }
     received += buffer[..<count]
     return true
