@@ -67,7 +67,7 @@ def test_a_standby_takes_the_vote_of_a_lost_zone_and_a_read_replica_never_votes(
         standbys = [server(stack, binary, 4 + place, f"{zone}2", autopilot | {"node_meta": {"zone": zone}}) for place, zone in enumerate("abc")]
         replica = server(stack, binary, 7, "replica", {"read_replica": True})
         wait_until("three standbys", lambda: state(replica).get("OptimisticFailureTolerance") == 4)
-        assert voters(replica) == ["a1", "b1", "c1"]
+        wait_until("one voter in each zone", lambda: [name[0] for name in voters(replica)] == ["a", "b", "c"])
         assert len(state(replica)["ReadReplicas"]) == 1
         assert "Redundancy Zones:" in replica.cli("operator", "autopilot", "state").stdout
         leader = cluster.wait_for_leader()

@@ -27,12 +27,12 @@ struct VoterPlan: Sendable {
     let upgrade = Upgrade(
       candidates, usable: usable, configuration: configuration, leastServers: expectedServers)
     guard let upgrade, upgrade.isUnderWay else {
-      choose(from: candidates, reserve: [], seats: candidates.seats)
+      choose(from: candidates)
       self.state.upgrade = upgrade?.progress(steps, among: state.servers)
       return
     }
     if upgrade.isReady {
-      choose(from: upgrade.newer, reserve: [], seats: upgrade.newer.seats)
+      choose(from: upgrade.newer)
     } else {
       // Newer servers vote early only where older ones are missing.
       let present = upgrade.older + upgrade.newer.filter(\.observation.isVoter)
@@ -42,6 +42,12 @@ struct VoterPlan: Sendable {
   }
 
   // MARK: Who should vote
+
+  private mutating func choose(from servers: [Server]) {
+    // A server that has just joined has no zone until its node is synced. A seat for it would go to another zone's standby.
+    let seated = servers.filter { !$0.zone.isEmpty || isUsable($0) || $0.observation.isVoter }
+    choose(from: servers, reserve: [], seats: seated.seats)
+  }
 
   /// - Parameters:
   ///   - reserve: servers that vote only if the others cannot fill the seats.

@@ -108,6 +108,13 @@ import Testing
     #expect(datacenter.plan(after: 10).steps == [.promote("c2")])
   }
 
+  @Test func aServerWhoseZoneIsNotKnownYetGivesNoStandbyAVote() {
+    var datacenter = Datacenter("a1:v a2 b1:v b2 c1:v c2", zones: true)
+    datacenter.servers[5].zone = ""
+    datacenter.servers[5].lastContact = nil
+    #expect(datacenter.plan().steps == [])
+  }
+
   @Test func aCompleteSetOfNewerServersTakesOver() {
     var datacenter = Datacenter("a:v:1.9 b:v:1.9 c:v:1.9 d::1.10 e::1.10 f::1.10")
     #expect(datacenter.settle() == [.promoting, .demoting, .leaderTransfer, .demoting, .awaitServerRemoval])
