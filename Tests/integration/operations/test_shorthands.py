@@ -35,7 +35,7 @@ def test_a_file_with_one_bare_service_is_registered_listed_and_removed(agent):
     assert "shop-sidecar-proxy" in agent.get("/v1/agent/services")
     agent.put("/v1/agent/check/update/service:shop", {"Status": "warning", "Output": "disk is full\nsecond line"})
     expected = f'shop on {agent.name}: "alive" is warning: disk is full\n'
-    wait_until("the check is shown", lambda: agent.cli("catalog", "service", "shop").stdout.endswith(expected))
+    wait_until("the check is shown", lambda: agent.cli("catalog", "service", "shop", check=False).stdout.endswith(expected))
     row = agent.cli("catalog", "service", "shop").stdout.splitlines()[1]
     assert row.split() == [agent.name, "shop", f"{agent.ip}:8080", "warning", "v1"]
     agent.cli("services", "deregister", file)

@@ -185,6 +185,8 @@ package final class Agent: Sendable {
     let configuration = configuration
     try await load(configuration)
     try await cluster.start()
+    // Before gossip starts: an observer that is added while a server joins may be called before that server can be used.
+    cluster.observeServers { [local] in local.serversAvailable() }
     try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)
     cluster.form(configuration, on: group.next())
@@ -218,7 +220,6 @@ package final class Agent: Sendable {
       state.withLock { $0.lastSeen = task }
     }
     local.resumeSync()
-    cluster.observeServers { [local] in local.serversAvailable() }
     cacheRoots(configuration)
     startExternalChecks(configuration.externalChecks)
     try watches.follow(configuration)
