@@ -14,6 +14,8 @@ from .programs import Missing
 CLONE_NEWNET = 0x40000000
 SIOCSIFFLAGS = 0x8914
 IFF_UP = 1
+# Ports on which tests listen, and which the kernel could otherwise give to an outgoing connection and block for a minute.
+RESERVED_PORTS = "38082"
 
 _libc = ctypes.CDLL(None, use_errno=True)
 # Every process in one of these descends from this one.
@@ -27,6 +29,9 @@ def enter_own_network() -> None:
     _own_networks.add(_network_of("thread-self"))
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
+    # A container may have these settings read-only.
+    with contextlib.suppress(OSError):
+        Path("/proc/sys/net/ipv4/ip_local_reserved_ports").write_text(RESERVED_PORTS)
 
 
 @contextlib.contextmanager
