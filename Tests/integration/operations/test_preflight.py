@@ -9,7 +9,7 @@ import threading
 import time
 
 import pytest
-from harness import SHARED, Missing, wait_until_passes
+from harness import SHARED, wait_until_passes
 from harness.secured import ROOT_TOKEN, create_token, https_cluster
 from joserfc import jwk
 
@@ -137,12 +137,13 @@ def serving(answers, requests):
             server.shutdown()
 
 
+needs_recording = pytest.mark.shared("the recorded answers of a datacenter of Consul")
+
+
 @pytest.fixture
 def recorded():
     """What Consul 1.21 answered with config entries of all kinds, sidecars, an auth method and a peering; as three servers."""
     file = SHARED / "golden/snapshot/full.api.json"
-    if not file.exists():
-        raise Missing(f"{file} does not exist")
     answers = {path.partition("?")[0]: answer["body"] for path, answer in json.loads(file.read_text()).items()}
     server = answers["/v1/agent/self"]["Member"]
     return answers | {
@@ -157,6 +158,7 @@ def blockers(lines):
     return [line for line in lines if not line.startswith("warning")]
 
 
+@needs_recording
 def test_of_the_recorded_datacenter_nothing_blocks(binary, recorded):
     requests = []
     statuses = iter([429])
@@ -176,6 +178,7 @@ def test_of_the_recorded_datacenter_nothing_blocks(binary, recorded):
     assert requests[-1][0] - requests[2][0] > (len(requests) - 3) / 25 / 2
 
 
+@needs_recording
 def test_enterprise_and_newer_releases_are_explained(binary, recorded):
     first, second, third = (member["Tags"] for member in recorded["/v1/agent/members"])
     first |= {"build": "1.21.4+ent:abc", "read_replica": "1"}
@@ -206,6 +209,7 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
 
 
 @pytest.mark.parametrize("address", ["provider=softlayer datacenter=dal06", "provider=aws tag_key=hidden tag_value=server", "10.0.0.1"])
+@needs_recording
 def test_it_judges_join_addresses_as_validate_does(binary, recorded, tmp_path, address):
     (tmp_path / "agent.json").write_text(json.dumps({"data_dir": str(tmp_path), "bind_addr": "127.0.0.1", "retry_join": [address]}))
     is_valid = subprocess.run([binary, "validate", tmp_path], capture_output=True, check=False).returncode == 0
