@@ -15,7 +15,7 @@ PYTHON = .build/venv/bin/python -B
 # Integration tests mostly wait, so several run on each core.
 JOBS ?= $(shell expr 3 \* $$(nproc))
 PYTEST = $(PYTHON) -m pytest -q -n $(JOBS) --durations=10 $(PYTEST_ARGUMENTS)
-SUITES = cluster conformance mesh operations peers ui
+SUITES = cluster conformance mesh operations peers tenancy ui
 
 # Seconds of fuzzing for each of FUZZ_TARGETS, by default all.
 FUZZ_SECONDS ?= 600

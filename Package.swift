@@ -396,7 +396,7 @@ let agent: [Target] = [
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulBaseSubjects",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulChecks", "ProconsulFiles", "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
@@ -492,7 +492,8 @@ let testSupport: [Target] = [
   module(
     "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
     [
-      "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBaseSubjects", "ProconsulGRPC",
+      "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization", "ProconsulBaseSubjects",
+      "ProconsulGRPC",
       "ProconsulKernel", "ProconsulPeering", "ProconsulRaft", "ProconsulStore", "ProconsulSubjects",
     ]),
   module(
@@ -603,7 +604,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",
     ["Model", "ProconsulAuthorities", "ProconsulCA", "ProconsulMeshRules", "ProconsulOutbound"]),
-  tests("ProconsulMeshRulesTests", at: "Tests/Unit/Core/MeshRules", ["Model", "ProconsulMeshRules"]),
+  tests(
+    "ProconsulMeshRulesTests", at: "Tests/Unit/Core/MeshRules", ["Model", "ProconsulMeshRules", "ProconsulTestSupport"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
     [
@@ -685,7 +687,9 @@ let unitTests: [Target] = [
       "Basics", "Configuration", "ConsulClient", "ConsulConfiguration", "Model", "NIOCore", "NIOHTTP1", "NIOPosix",
       "NIOSSL", "ProconsulCertificates",
     ]),
-  tests("ProconsulKubernetesTests", at: "Tests/Unit/Kubernetes", ["ConsulClient", "Model", "ProconsulKubernetes"]),
+  tests(
+    "ProconsulKubernetesTests", at: "Tests/Unit/Kubernetes",
+    ["ConsulClient", "Model", "ProconsulKubernetes", "ProconsulTestSupport"]),
   tests(
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [

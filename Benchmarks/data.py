@@ -32,12 +32,12 @@ def set_key(key: str, value: str = VALUE) -> object:
     return {"KV": {"Verb": "set", "Key": key, "Value": base64.b64encode(value.encode()).decode()}}
 
 
-def transact(agent: Agent, count: int, operation: Callable[[int], object], batch: int = 64, connections: int = 1) -> None:
+def transact(agent: Agent, count: int, operation: Callable[[int], object], batch: int = 64, connections: int = 1, query: str = "") -> None:
     """Carries out `count` operations, `batch` of them in each transaction."""
     def transaction(first: int) -> object:
         return [operation(number) for number in range(first, min(first + batch, count))]
 
-    put_all(agent, "/v1/txn", range(0, count, batch), transaction, connections)
+    put_all(agent, f"/v1/txn?{query}".removesuffix("?"), range(0, count, batch), transaction, connections)
 
 
 def address(number: int) -> str:

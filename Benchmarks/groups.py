@@ -17,6 +17,7 @@ from . import (
     replication,
     snapshot,
     startup,
+    tenancy,
     ui,
     watchers,
     xds,
@@ -55,6 +56,10 @@ GROUPS = {
         Measure("history_readers", "10,000 readers of one prefix's changes", history.readers),
         Measure("mirrors", "1,000 mirrors of 5,000 services, through a client agent", outages.mirrors, rounds=1),
         Measure("history_size", "a full history of 64 MiB, and of 640 MiB", history.when_full, rounds=1),
+    ],
+    "namespaces": [
+        Measure("namespace_reads", "reads in one of 1,000 namespaces of 100 services", tenancy.reads, rounds=1),
+        Measure("namespace_deletion", "durable writes while a namespace with 1,000,000 keys is deleted", tenancy.deletion, rounds=1),
     ],
     "growth": [
         Measure("growth_http_routes", "40 and 400 routes of one API gateway", growth.HTTP_ROUTES.take),

@@ -86,6 +86,13 @@ package enum MatchedPhrase {
   /// Agents treat it as an empty result, not as a failure.
   package static let intentionNotFound = "Intention not found"
 
+  // MARK: Namespaces
+
+  /// Our agents match these to choose the status.
+  package static let unwritableNamespace = "cannot write to namespace"
+  package static let overBudget = "over the budget of namespace"
+  package static let overWriteRate = "over the write rate of namespace"
+
   // MARK: Service mesh
 
   /// Our agents match it to tell that the servers run without a service mesh.
@@ -176,6 +183,7 @@ package enum MatchedPhrase {
     package static let globalManagementPolicy =
       "A built-in policy that grants read and write access to all Consul features"
     package static let globalReadOnlyPolicy = "A built-in policy that grants read-only access to all Consul features"
+    package static let defaultNamespace = "Builtin Default Namespace"
     package static let anonymousToken = "Anonymous Token"
     package static let initialManagementToken = "Initial Management Token"
     package static let bootstrapToken = "Bootstrap Token (Global Management)"

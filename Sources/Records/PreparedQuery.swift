@@ -50,6 +50,7 @@ public struct ServiceQuery: Record {
   public var connect = false
   /// The peer to search; "" for the local cluster.
   public var peer = ""
+  public var scope = Scope.default
 
   public init() {}
 
@@ -65,6 +66,7 @@ public struct ServiceQuery: Record {
     $0.field("ServiceMeta", \.serviceMeta)
     $0.field("Connect", \.connect)
     $0.field("Peer", \.peer)
+    $0.scope(\.scope)
   }
 }
 

@@ -1,14 +1,48 @@
-/// The name of a service. Namespaces and partitions are not supported, so both are always `default`.
-public struct ServiceName: Record {
+/// The name of a service or of a config entry, with its namespace.
+public struct ServiceName: Record, Hashable {
   public var name = ""
+  public var scope = Scope.default
 
   public init() {}
   public init(_ name: String) { self.name = name }
 
-  package var namespace: String { "default" }
-  package var partition: String { "default" }
+  public init(_ name: String, in scope: Scope) {
+    self.name = name
+    self.scope = scope
+  }
 
-  public static let schema = Schema<ServiceName>("structs.ServiceName") { $0.field("Name", \.name) }
+  package var namespace: String { scope.namespace }
+  package var partition: String { Scope.defaultName }
+
+  /// `NAMESPACE/NAME`, or the name alone in the default namespace.
+  package var label: String { label(from: .default) }
+
+  package init(label: String) {
+    let parts = label.split(separator: "/", maxSplits: 1)
+    self.init(
+      parts.count == 2 ? String(parts[1]) : label, in: parts.count == 2 ? Scope(namespace: String(parts[0])) : .default)
+  }
+
+  /// `label` as seen from another namespace.
+  package func label(from own: Scope) -> String { scope == own ? name : "\(scope)/\(name)" }
+
+  /// For comparisons that ignore case.
+  package var folded: ServiceName { ServiceName(name.folded, in: scope) }
+
+  /// Whether it names the other service, perhaps by a wildcard for the name or the namespace.
+  package func covers(_ other: ServiceName) -> Bool {
+    (scope == other.scope || scope == .allNamespaces) && (name == "*" || name.isSameName(as: other.name))
+  }
+
+  /// By namespace, then by the bytes of the name.
+  package func precedes(_ other: ServiceName) -> Bool {
+    scope == other.scope ? bytewiseLess(name, other.name) : scope < other.scope
+  }
+
+  public static let schema = Schema<ServiceName>("structs.ServiceName") {
+    $0.field("Name", \.name)
+    $0.scope(\.scope)
+  }
 }
 
 /// The name of a service, with the peer that it was imported from.
@@ -23,6 +57,11 @@ public struct PeeredServiceName: Record {
   public init(_ name: String, peer: String = "") {
     self.peer = peer
     serviceName.name = name
+  }
+
+  package init(_ service: ServiceName, peer: String = "") {
+    self.peer = peer
+    serviceName = service
   }
 
   package var isImported: Bool { !peer.isEmpty }

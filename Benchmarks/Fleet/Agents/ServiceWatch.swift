@@ -54,7 +54,7 @@ final class ServiceWatch: Sendable {
 
   private func ask(after index: UInt64, failures: Int) {
     guard !state.withLock({ $0.isCancelled }) else { return }
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     options.consistency = .stale
     options.minIndex = index

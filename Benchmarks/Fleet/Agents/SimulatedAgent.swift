@@ -62,7 +62,7 @@ final class SimulatedAgent: Sendable {
     var settings = LocalAgentSettings(node: node)
     settings.tokens.user = token
     settings.clusterSize = { layout.agentCount }
-    local = LocalAgent(settings, backend: backend, on: loop, logger: environment.logger) { aliases in
+    local = LocalAgent(settings, backend: backend, on: loop, logger: environment.logger) { [node] aliases in
       CheckEnvironment(eventLoopGroup: loop, nodeName: node.name, aliases: aliases, logger: environment.logger)
     }
     let instances = layout.services(ofAgent: number).map { Self.instance(ofService: $0, version: version, layout) }
@@ -139,7 +139,9 @@ final class SimulatedAgent: Sendable {
       var update = NodeCoordinate()
       update.node = environment.layout.name(ofAgent: number)
       update.coord = CoordinateEstimator().coordinate
-      backend.write(CoordinateUpdate(update), datacenter: backend.datacenter, token: token, on: loop) { _ in }
+      backend.write(CoordinateUpdate(update), in: .default, datacenter: backend.datacenter, token: token, on: loop) {
+        _ in
+      }
       sendCoordinate(afterPeriods: .random(in: 1...1.5))
     }
   }

@@ -1,4 +1,5 @@
 package import Logging
+package import Model
 package import NIOCore
 import NIOPosix
 import ProconsulFileDescriptors
@@ -100,16 +101,18 @@ package final class DNSServer: Sendable {
   /// - Parameters:
   ///   - isDatagram: whether the response has to fit a datagram.
   ///   - token: the token for lookups; nil for the agent's.
+  ///   - scope: the namespace of names that name none.
   ///   - completion: runs on `loop`; with nil if the message is not a query, or too long for its transport.
   package func answer(
-    _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, on loop: any EventLoop,
+    _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, in scope: Scope = .default,
+    on loop: any EventLoop,
     _ completion: @escaping ([UInt8]?) -> Void
   ) {
     guard message.count <= (isDatagram ? Self.datagramByteMax : Int(UInt16.max)),
       let engine = state.withLock({ $0.engines[ObjectIdentifier(loop)] })?.value
     else { return completion(nil) }
     let outcome = message.withUnsafeBytes { bytes in
-      engine.handle(bytes, over: isDatagram ? .datagram : .stream, from: client?.dnsAddress, token: token) {
+      engine.handle(bytes, over: isDatagram ? .datagram : .stream, from: client?.dnsAddress, token: token, in: scope) {
         { completion(Array($0)) }
       }
     }

@@ -9,6 +9,7 @@ package struct DNSSettings: Sendable, Equatable {
   package var datacenter = "dc1"
   /// Whether the agent binds to an IPv6 address. Only then do its proxies accept connections to virtual IPv6 addresses.
   package var isDualStack = false
+  package var namespaceLabels = NamespaceLabels.refused
 
   /// The domain of the zone, with or without a final dot.
   package var domain = "consul"

@@ -1,4 +1,5 @@
 package import Logging
+import Model
 import NIOPosix
 import ProconsulACL
 package import ProconsulAuthorization
@@ -53,10 +54,30 @@ extension LocalAgentError: HTTPFailure {
 
 extension HTTPError {
   init(_ error: LocalAgentError) {
+    if case .refusedByNamespace(let text) = error {
+      self.init(ServerError.rejected(text))
+      return
+    }
     switch error.category {
     case .invalid: self.init(.badRequest, error.description)
     case .notFound: self.init(.notFound, error.description)
     case .refused: self.init(.internalServerError, error.description)
     }
+  }
+}
+
+extension Exchange {
+  /// The agent's services and checks in the namespace of the request. To an outsider it has none.
+  var local: LocalAgent { api.local.in(permissions.isOutsider ? nil : scope) }
+
+  /// Each local agent that the request is about, with the token's permissions there.
+  var localAgents: [(agent: LocalAgent, permissions: TokenPermissions)] {
+    guard scope == .allNamespaces else { return [(local, permissions)] }
+    return api.local.inAllNamespaces.map { ($0, permissions.in($0.scope)) }.filter { !$0.permissions.isOutsider }
+  }
+
+  /// The key of an instance or check in a map. Ids are unique only within a namespace.
+  func key(_ id: String, in scope: Scope) -> String {
+    self.scope == .allNamespaces && !scope.isDefault ? "\(scope)/\(id)" : id
   }
 }

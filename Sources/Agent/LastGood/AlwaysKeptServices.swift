@@ -1,5 +1,6 @@
 import Basics
 import Logging
+import Model
 import NIOCore
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -43,12 +44,12 @@ final class AlwaysKeptServices: Sendable {
   private func follow(_ pair: ServiceAndToken, _ keeper: AnswerKeeper, on loop: any EventLoop) -> any PendingQuery {
     let query = HealthServiceNodes(service: pair.service)
     let repeated = RepeatedQuery(
-      query, backend: keeper.backend, on: loop, beginsAtLeader: false,
+      query, in: .default, backend: keeper.backend, on: loop, beginsAtLeader: false,
       backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { pair.token }
     ) { [self] answer, done in
       defer { done(true) }
       guard answer.lastGoodAge == nil else { return }
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.token = pair.token
       keeper.record(.success(answer), of: query, options, isAlwaysKept: true)
       if state.withLock({ $0.missing.remove(pair) != nil && $0.missing.isEmpty }) {

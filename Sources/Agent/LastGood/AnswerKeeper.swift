@@ -120,6 +120,11 @@ package final class AnswerKeeper: Sendable {
 
   func isOwn(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == servers.datacenter }
 
+  /// Where an answer is from: "" for the default namespace of the agent's own datacenter. No datacenter has a slash in its name.
+  private func place(of options: QueryOptions) -> String {
+    (isOwn(options.datacenter) ? "" : options.datacenter) + (options.scope.isDefault ? "" : "/\(options.scope)")
+  }
+
   // MARK: Keeping
 
   /// Takes note of what the servers said to a query.
@@ -140,7 +145,7 @@ package final class AnswerKeeper: Sendable {
     }
     if Query.self == TokenRead.self, !takeToken(from: result, of: query, options) { return }
     let isNewToken = store.keep(
-      outcome, of: query, in: isOwn(options.datacenter) ? "" : options.datacenter, token: options.token,
+      outcome, of: query, in: place(of: options), token: options.token,
       confirmedAt: confirmedAt, isAlwaysKept: isAlwaysKept)
     if isNewToken { confirm(options.token) }
   }
@@ -170,7 +175,7 @@ package final class AnswerKeeper: Sendable {
 
   /// Asks the servers whether a token exists, and when it expires.
   private func confirm(_ token: String) {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     options.consistency = .stale
     let query = TokenRead(.secret(Secret(token)), datacenter: servers.datacenter)
@@ -187,7 +192,7 @@ package final class AnswerKeeper: Sendable {
   )? {
     let now = now()
     let isOwn = isOwn(options.datacenter)
-    guard let found = store.find(query, in: isOwn ? "" : options.datacenter, token: options.token, now: now) else {
+    guard let found = store.find(query, in: place(of: options), token: options.token, now: now) else {
       return nil
     }
     guard case .answer(let kept) = found.outcome else { return (found.outcome, false) }
@@ -238,7 +243,7 @@ package final class AnswerKeeper: Sendable {
   private func probeIfDue() {
     guard let timeout = state.withLock({ $0.reachability.beginProbe(now: loop.now) }) else { return }
     if isOutage { state.withLock { $0.environment.findServers }(writer.serverAddresses) }
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.consistency = .stale
     let wasAnswered = loop.makePromise(of: Bool.self)
     let probe = servers.query(HealthNodeChecks(node: "_probe"), options, on: loop) { result in

@@ -5,7 +5,7 @@ import ProconsulBaseSubjects
 package struct FirstHand: Sendable, Equatable {
   package var nodeName = ""
   /// The folded ids of the agent's own instances.
-  package var serviceIDs: Set<String> = []
+  package var serviceIDs: [Scope: Set<String>] = [:]
   package var checks: [HealthCheck] = []
   /// By the folded name of a node: whether gossip has it as alive. It has no entry for those that it does not know.
   package var members: [String: Bool] = [:]
@@ -52,13 +52,14 @@ package struct FirstHand: Sendable, Equatable {
       return instance
     }
     let id = instance.service.value.id
-    guard serviceIDs.contains(id.folded) else { return nil }
+    let scope = instance.service.value.scope
+    guard serviceIDs[scope]?.contains(id.folded) == true else { return nil }
     guard hasChecks else { return instance }
     var instance = instance
     instance.checks = instance.checks.compactMap { correct(withOwn: $0) }
     let known = Set(instance.checks.map(\.value.checkID))
     let added = checks.filter {
-      !known.contains($0.checkID) && ($0.serviceID.isEmpty || $0.serviceID.isSameName(as: id))
+      !known.contains($0.checkID) && ($0.serviceID.isEmpty || ($0.serviceID.isSameName(as: id) && $0.scope == scope))
     }
     instance.checks += added.map { Row($0) }
     return instance
@@ -68,7 +69,7 @@ package struct FirstHand: Sendable, Equatable {
   private func correct(withOwn row: Row<HealthCheck>) -> Row<HealthCheck>? {
     let check = row.value
     guard check.peerName.isEmpty, check.node.isSameName(as: nodeName), !check.belongsToServers else { return row }
-    guard let own = checks.first(where: { $0.checkID == check.checkID }) else { return nil }
+    guard let own = checks.first(where: { $0.checkID == check.checkID && $0.scope == check.scope }) else { return nil }
     return row.with(status: own.status, output: own.output)
   }
 

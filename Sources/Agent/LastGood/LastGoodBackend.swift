@@ -80,11 +80,11 @@ private final class LastGoodBackend: Backend {
   }
 
   func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     servers.write(
-      request, datacenter: datacenter, token: token, on: loop,
+      request, in: scope, datacenter: datacenter, token: token, on: loop,
       observing(completion, token: token, datacenter: datacenter))
   }
 

@@ -30,8 +30,8 @@ enum Outcome<Reply: Sendable>: Sendable {
 extension ReadQuery {
   /// Identifies the query across restarts, without what only orders its result.
   ///
-  /// - Parameter datacenter: "" for the agent's own.
-  func question(in datacenter: String) -> [UInt8] {
+  /// - Parameter place: its datacenter and namespace.
+  func question(in place: String) -> [UInt8] {
     var query = self
     if var health = self as? HealthServiceNodes {
       health.service = health.service.folded
@@ -41,7 +41,7 @@ extension ReadQuery {
       query = execution as? Self ?? self
     }
     let arguments = (query as? any ProtobufMessage)?.protobuf() ?? query.request.messagePack
-    return [Self.method, datacenter].packed + arguments
+    return [Self.method, place].packed + arguments
   }
 
   /// Nil for a result that servers send as an error, such as an unknown prepared query.
@@ -96,6 +96,7 @@ extension FieldValue {
   fileprivate init(packed bytes: [UInt8]) throws {
     self = try bytes.withUnsafeBytes { bytes in
       var reader = MessagePackReader(bytes)
+      reader.acceptsOptInFields = true
       return try Self(from: &reader)
     }
   }

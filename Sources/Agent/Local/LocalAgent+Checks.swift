@@ -5,12 +5,16 @@ import Synchronization
 
 extension LocalAgent {
   /// Replaces the certificate and the CAs of running and new checks (`enable_agent_tls_for_checks`).
-  package func replaceCheckTLS(_ tls: AgentTLS?) { checkEnvironment?.replaceTLS(tls) }
+  package func replaceCheckTLS(_ tls: AgentTLS?) {
+    checkEnvironment?.replaceTLS(tls)
+    namespaces.replaceCheckTLS(tls)
+  }
 
   /// Whether the outputs of checks are discarded (`discard_check_output`). Setting it also clears existing outputs.
   package var discardsCheckOutput: Bool {
     get { discardsOutput.load(ordering: .relaxed) }
     set {
+      for other in others { other.discardsCheckOutput = newValue }
       guard discardsOutput.exchange(newValue, ordering: .relaxed) != newValue, newValue else { return }
       let now = Self.now
       changeState { $0.forgetOutputs(now: now) }

@@ -17,12 +17,12 @@ extension LocalAgent {
     of service: NodeService, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (ServiceConfiguration?) -> Void
   ) {
-    guard settings.mergesConfiguration, let query = service.configurationQuery,
+    guard settings.mergesConfiguration, let query = service.configurationQuery(hasTenancy: settings.hasTenancy),
       core.withLock({ $0.state.followedConfiguration(of: service.id, query) }) == nil
     else { return completion(nil) }
     let answer = loop.makePromise(of: ServiceConfiguration?.self)
     let timer = loop.scheduleTask(in: .nanoseconds(settings.syncTimeout.nanoseconds)) { answer.succeed(nil) }
-    let options = QueryOptions(token: tokens.token(token, .api))
+    let options = QueryOptions(in: scope, token: tokens.token(token, .api))
     let pending = backend.query(query, options, on: loop) { [logger] result in
       if case .failure(let error) = result {
         logger.warning(
@@ -48,7 +48,9 @@ extension LocalAgent {
       guard query != old?.query else { continue }
       if let old { notices.append { old.cancel() } }
       let new = query.map { query in
-        RepeatedQuery(query, backend: backend, on: loop, token: { [weak self] in self?.token(ofService: id) ?? "" }) {
+        RepeatedQuery(
+          query, in: scope, backend: backend, on: loop, token: { [weak self] in self?.token(ofService: id) ?? "" }
+        ) {
           [weak self] answer, done in
           self?.configure(id, query, answer.value)
           done(true)
@@ -95,11 +97,11 @@ extension LocalState {
   /// Merges the central configuration into a service again.
   mutating func configure(service id: String, with configuration: ServiceConfiguration) {
     let revision = nextRevision()
-    withService(id) { entry in
+    withService(id) { [hasTenancy] entry in
       entry.configuration = configuration
       var merged = entry.service
       merged.proxy = entry.definedProxy
-      merged.merge(configuration)
+      merged.merge(configuration, hasTenancy: hasTenancy)
       guard merged != entry.service else { return }
       entry.service = merged
       entry.sync.isInSync = false

@@ -9,7 +9,8 @@ extension LocalAgent {
   func updateExposedChecks() {
     // The check of another service may be waiting for a port that became free.
     while true {
-      let plans = core.withLock { ExposurePlan.plans(&$0.state, ports: settings.exposedPorts) }
+      let taken = core.withLock { $0.state.index.exposureCandidates.isEmpty } ? [] : portsOfOtherNamespaces
+      let plans = core.withLock { ExposurePlan.plans(&$0.state, ports: settings.exposedPorts, taken: taken) }
       for plan in plans { carryOut(plan) }
       guard plans.contains(where: { $0.port == 0 }) else { return }
     }
@@ -40,9 +41,9 @@ struct ExposurePlan: Sendable, Equatable {
   var definition: CheckType
 
   /// The changes needed since the last call. HTTP checks get the first ports, gRPC checks the next.
-  static func plans(_ state: inout LocalState, ports: ClosedRange<Int>) -> [ExposurePlan] {
+  static func plans(_ state: inout LocalState, ports: ClosedRange<Int>, taken: Set<Int> = []) -> [ExposurePlan] {
     var plans: [ExposurePlan] = []
-    var used: Set<Int> = []
+    var used = taken
     func freePort(_ state: LocalState) -> Int? {
       ports.first { !used.contains($0) && state.index.checksByExposedPort[$0].isEmpty }
     }

@@ -57,12 +57,40 @@ extension LocalAgent {
   ///
   /// - Throws: if a definition is invalid; nothing was changed then.
   package func load(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
+    guard settings.hasTenancy else { return try loadOwn(services: services, checks: checks) }
+    try Self.validate(services: services, checks: checks, node: nodeName)
+    let services = Dictionary(grouping: services, by: \.scope)
+    // The checks of the node are in the default namespace.
+    let checks = Dictionary(grouping: checks) { $0.serviceID.isEmpty ? .default : $0.scope }
+    pauseSync()
+    defer { resumeSync() }
+    for scope in Set(inAllNamespaces.map(\.scope) + services.keys + checks.keys + (try storedScopes())).sorted() {
+      try registering(in: scope).loadOwn(services: services[scope] ?? [], checks: checks[scope] ?? [])
+    }
+  }
+
+  /// The namespaces that have a service in the data directory.
+  private func storedScopes() throws(LocalAgentError) -> [Scope] {
+    guard let folder = settings.dataDirectory.map({ "\($0)/\(Self.namespacesFolder)" }) else { return [] }
+    do throws(SystemError) {
+      var names: [String] = []
+      for name in try AtomicFile.names(in: folder, of: .directory)
+      where try !AtomicFile.names(in: "\(folder)/\(name)/services").isEmpty {
+        names.append(name)
+      }
+      return names.map(Scope.init(namespace:)).filter { $0.nameProblem == nil }
+    } catch {
+      throw .definition(what: "stored registrations", reason: error.description)
+    }
+  }
+
+  private func loadOwn(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
     let serviceRegistrations = try Self.registrations(services, node: nodeName, isDualStack: settings.isDualStack)
     let checkRegistrations = try Self.registrations(checks, node: nodeName)
     for warning in serviceRegistrations.flatMap(\.warnings) { logger.warning("\(warning)") }
     pauseSync()
     defer { resumeSync() }
-    let result: Result<Void, LocalAgentError> = operations.withLock { _ in
+    let result: Result<Void, LocalAgentError> = namespaces.operations.withLock { _ in
       do throws(LocalAgentError) {
         try inheritingStatuses { () throws(LocalAgentError) in
           var plan = LoadPlan(agent: self)
@@ -125,7 +153,9 @@ private struct LoadPlan {
       put(try agent.addition(registration, token: "", origin: .configurationFile))
       guard var sidecar = registration.sidecar else { return }
       if sidecar.needsPort {
-        sidecar.listen(on: try agent.settings.sidecarPort(for: sidecar.service.id, in: preview).get())
+        sidecar.listen(
+          on: try agent.settings.sidecarPort(for: sidecar.service.id, in: preview, taken: agent.portsOfOtherNamespaces)
+            .get())
       }
       put(try agent.addition(sidecar, token: "", origin: .configurationFile))
     } catch {

@@ -1,18 +1,24 @@
-import Model
+package import Model
 import Synchronization
 
 extension LocalAgent {
   /// The sidecars that the agent must run, by id, with their tokens.
-  package var managedSidecars: [String: String] {
-    core.withLock { core in
-      core.managed.compactMap { core.state.service(SidecarRegistration.sidecarID(of: $0)) }
-        .reduce(into: [:]) { $0[$1.service.id] = core.tokens.token($1.token, $1.origin) }
+  package var managedSidecars: [ServiceName: String] {
+    var tokens: [ServiceName: String] = [:]
+    for agent in inAllNamespaces {
+      agent.core.withLock { core in
+        for entry in core.managed.compactMap({ core.state.service(SidecarRegistration.sidecarID(of: $0)) }) {
+          tokens[ServiceName(entry.service.id, in: agent.scope)] = core.tokens.token(entry.token, entry.origin)
+        }
+      }
     }
+    return tokens
   }
 
   /// - Parameter changed: runs on any thread when `managedSidecars` may have changed. It must not block.
   package func observeManagedSidecars(_ changed: @escaping @Sendable () -> Void) {
     core.withLock { $0.managedObserver = changed }
+    for other in others { other.observeManagedSidecars(changed) }
   }
 }
 

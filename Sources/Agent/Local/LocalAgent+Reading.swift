@@ -31,7 +31,7 @@ extension LocalAgent {
 
   /// The node and services that filters of user events match.
   var eventAudience: UserEventAudience {
-    UserEventAudience(node: nodeName, services: services().map { ($0.service, $0.tags) })
+    UserEventAudience(node: nodeName, services: inAllNamespaces.flatMap { $0.services() }.map { ($0.service, $0.tags) })
   }
 
   /// The proxies managed by the agent, by service id.

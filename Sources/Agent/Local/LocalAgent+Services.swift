@@ -33,9 +33,27 @@ extension LocalAgent {
     let proxy = registration.sidecar?.service ?? registration.service
     let own = registration.sidecar?.token ?? registration.token
     configuration(of: proxy, token: own.isEmpty ? token : own, on: loop) { [self] configuration in
-      perform(on: loop, completion) { [self] () throws(LocalAgentError) in
+      let id = registration.service.id
+      let isNew = !scope.isDefault && service(id) == nil
+      perform(on: loop, scope.isDefault ? completion : unlessRefused(id, isNew: isNew, on: loop, completion)) {
+        [self] () throws(LocalAgentError) in
         try add(registration, token: token, replacesChecks: replacesChecks, configuration)
       }
+    }
+  }
+
+  /// Tells the client if the namespace does not exist or is over its budget. A new service is then not kept.
+  private func unlessRefused(
+    _ id: String, isNew: Bool, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, LocalAgentError>) -> Void
+  ) -> @Sendable (Result<Void, LocalAgentError>) -> Void {
+    { [self] result in
+      let refusal = core.withLock { core in
+        [id, SidecarRegistration.sidecarID(of: id)].compactMap { core.state.service($0)?.refusal }.first
+      }
+      guard case .success = result, let refusal else { return completion(result) }
+      guard isNew else { return completion(.failure(.refusedByNamespace(refusal))) }
+      deregisterService(id, on: loop) { _ in completion(.failure(.refusedByNamespace(refusal))) }
     }
   }
 
@@ -66,7 +84,8 @@ extension LocalAgent {
     var added = [SyncSubject.service(id: addition.service.id)]
     if var sidecar = registration.sidecar {
       if sidecar.needsPort {
-        let port = core.withLock { settings.sidecarPort(for: sidecar.service.id, in: $0.state) }
+        let taken = portsOfOtherNamespaces
+        let port = core.withLock { settings.sidecarPort(for: sidecar.service.id, in: $0.state, taken: taken) }
         sidecar.listen(on: try port.get())
       }
       var addition = try self.addition(sidecar, token: token, origin: .api)
@@ -148,9 +167,9 @@ extension LocalAgent {
 
 extension LocalAgentSettings {
   /// The port for a sidecar without one: its current port, or the lowest in the range that no service uses.
-  func sidecarPort(for id: String, in state: LocalState) -> Result<Int, LocalAgentError> {
+  func sidecarPort(for id: String, in state: LocalState, taken: Set<Int> = []) -> Result<Int, LocalAgentError> {
     if let present = state.service(id)?.service.port, sidecarPorts.contains(present) { return .success(present) }
-    guard let free = sidecarPorts.first(where: { state.index.servicesByPort[$0].isEmpty }) else {
+    guard let free = sidecarPorts.first(where: { state.index.servicesByPort[$0].isEmpty && !taken.contains($0) }) else {
       return .failure(.noSidecarPortLeft(minimum: sidecarPorts.lowerBound, maximum: sidecarPorts.upperBound))
     }
     return .success(free)

@@ -55,8 +55,9 @@ package final class LocalAgent: Sendable {
   let logger: Logger
   let loop: any EventLoop
   let core: Mutex<Core>
-  /// Held while registrations change.
-  let operations = Mutex(())
+  let namespaces: LocalNamespaces
+  /// Shared by all namespaces, because the leader keeps one epoch for each node.
+  private let catalog: any CatalogAccess
   let disk: Disk?
   /// Initially `settings.discardsCheckOutput`.
   let discardsOutput: Atomic<Bool>
@@ -76,34 +77,61 @@ package final class LocalAgent: Sendable {
   ///   - checks: creates the environment of all checks; its argument provides the health that alias checks follow.
   package convenience init(
     _ settings: LocalAgentSettings, backend: any Backend, on loop: any EventLoop, logger: Logger,
-    checks: (any AliasSource) -> CheckEnvironment
+    checks: @escaping @Sendable (any AliasSource) -> CheckEnvironment
   ) {
     self.init(
       settings, backend: backend, catalog: BackendCatalog(backend: backend), on: loop, logger: logger, checks: checks)
   }
 
+  /// The agent of another namespace. Its files are in `namespaces/NAME`, where older releases do not look.
+  convenience init(
+    in scope: Scope, beside root: LocalAgent, isPersistent: Bool, checks: @escaping LocalNamespaces.Checks
+  ) {
+    var settings = root.settings
+    settings.scope = scope
+    settings.dataDirectory =
+      isPersistent ? settings.dataDirectory.map { "\($0)/\(Self.namespacesFolder)/\(scope)" } : nil
+    settings.node = root.node
+    settings.tokens = root.tokens
+    settings.discardsCheckOutput = root.discardsCheckOutput
+    var logger = root.logger
+    logger[metadataKey: "namespace"] = "\(scope)"
+    self.init(
+      settings, backend: root.backend, catalog: root.catalog, beside: root, on: root.loop, logger: logger,
+      checks: checks)
+  }
+
+  static let namespacesFolder = "namespaces"
+
   init(
-    _ settings: LocalAgentSettings, backend: any Backend, catalog: any CatalogAccess, on loop: any EventLoop,
-    logger: Logger, checks: (any AliasSource) -> CheckEnvironment
+    _ settings: LocalAgentSettings, backend: any Backend, catalog: any CatalogAccess, beside root: LocalAgent? = nil,
+    on loop: any EventLoop, logger: Logger, checks: @escaping LocalNamespaces.Checks
   ) {
     self.settings = settings
+    self.catalog = catalog
+    namespaces = root?.namespaces ?? LocalNamespaces(checks: checks)
     self.backend = backend
     self.loop = loop
     self.logger = logger
     discardsOutput = Atomic(settings.discardsCheckOutput)
-    core = Mutex(Core(state: LocalState(node: settings.node), tokens: settings.tokens))
+    core = Mutex(
+      Core(
+        state: LocalState(node: settings.node, scope: settings.scope, hasTenancy: settings.hasTenancy),
+        tokens: settings.tokens))
     disk = settings.dataDirectory.map { directory in
       let store = RegistrationStore(directory: directory, logger: logger)
-      let writer = WorkerThread(name: "local-disk")
+      let writer = root?.disk?.writer ?? WorkerThread(name: "local-disk")
       return Disk(store: store, states: StateWriter(store, on: writer), writer: writer)
     }
     parts = Mutex(Parts())
-    events = UserEvents(logger: logger)
+    events = root?.events ?? UserEvents(logger: logger)
     let environment = checks(self)
     let antiEntropy = AntiEntropy(
       catalog, host: self, on: loop, logger: logger, interval: settings.comparisonInterval,
       clusterSize: settings.clusterSize)
     parts.withLock { $0 = Parts(checks: environment, antiEntropy: antiEntropy) }
+    guard root == nil else { return }
+    namespaces.root = self
     events.setAudience { [weak self] in self?.eventAudience ?? UserEventAudience() }
   }
 
@@ -113,21 +141,29 @@ package final class LocalAgent: Sendable {
   // MARK: Life
 
   /// Starts synchronisation. Call it after `load`.
-  package func start() { antiEntropy?.signal(.started) }
+  package func start() { signal(.started) }
 
   /// Reports that the servers elected a leader.
-  package func serversAvailable() { antiEntropy?.signal(.serversAvailable) }
+  package func serversAvailable() { signal(.serversAvailable) }
 
   /// Compares everything with the catalog as soon as possible, if ACLs have denied something.
-  func retryDenied() { antiEntropy?.signal(.reloaded) }
+  func retryDenied() { signal(.reloaded) }
 
   /// Nothing is synced between `pauseSync` and `resumeSync`; calls nest.
-  package func pauseSync() { antiEntropy?.signal(.paused) }
-  package func resumeSync() { antiEntropy?.signal(.resumed) }
+  package func pauseSync() { signal(.paused) }
+  package func resumeSync() { signal(.resumed) }
+
+  private func signal(_ event: SyncSchedule.Event) {
+    signalOwn(event)
+    if scope.isDefault { namespaces.signal(event, on: loop) }
+  }
+
+  func signalOwn(_ event: SyncSchedule.Event) { antiEntropy?.signal(event) }
 
   /// Stops checks and synchronisation and waits until all changes are persisted. The agent's registrations stay in the catalog;
   /// the servers remove a node that leaves. Must not be called on an event loop.
   package func stop() {
+    if scope.isDefault { namespaces.stop() }
     antiEntropy?.signal(.stopped)
     let wasStopped = core.withLock { exchange(&$0.isStopped, with: true) }
     let (runners, waiters, configurations) = core.withLock { core in
@@ -164,12 +200,15 @@ package final class LocalAgent: Sendable {
     }
     guard let notices else { return }
     for notice in notices { notice() }
+    for other in others { other.setTokens(tokens) }
     // Writes that were denied before may be allowed now.
     antiEntropy?.signal(.serversAvailable)
   }
 
   /// Replaces the node info. The next full sync writes it to the catalog.
-  package func setNode(_ node: LocalNode) { core.withLock { $0.state.node = node } }
+  package func setNode(_ node: LocalNode) {
+    for agent in inAllNamespaces { agent.core.withLock { $0.state.node = node } }
+  }
 
   // MARK: Changing the state
 
@@ -193,6 +232,9 @@ package final class LocalAgent: Sendable {
       notices = core.aliasNotices(changes.services) + core.waiterNotices(changes.services)
       notices += core.observerNotices(changes.services) + core.managedNotices(changes.services)
       notices += followConfigurations(of: changes.services, &core)
+      if settings.hasTenancy, changes.services.contains("") {
+        notices.append { [self] in for other in others { other.takeNodeChecks(from: self) } }
+      }
       return result
     }
     for notice in notices { notice() }
@@ -263,7 +305,7 @@ package final class LocalAgent: Sendable {
     _ work: @escaping @Sendable () throws(LocalAgentError) -> [SyncSubject]
   ) {
     let run: @Sendable () -> Result<[SyncSubject], LocalAgentError> = { [self] in
-      operations.withLock { _ in
+      namespaces.operations.withLock { _ in
         do throws(LocalAgentError) {
           return .success(try work())
         } catch {
@@ -291,6 +333,7 @@ extension LocalAgent: SyncHost {
   var node: LocalNode { core.withLock { $0.state.node } }
   var tokens: AgentTokens { core.withLock { $0.tokens } }
   var pendingActions: [SyncAction] { core.withLock { $0.state.pendingActions() } }
+  func willCompare() { compareNamespaces() }
   var isNodeInSync: Bool { core.withLock { $0.state.isNodeInSync } }
   var isNodeForeign: Bool { core.withLock { $0.state.isNodeForeign } }
 

@@ -41,11 +41,15 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
   case definition(what: String, reason: String)
   /// The registration could not be written to the data directory.
   case storage(String)
+  /// The description of a `NamespaceRefusal`.
+  case refusedByNamespace(String)
+  case tooManyNamespaces(limit: Int)
 
   package var category: Category {
     switch self {
     case .unknownService, .unknownCheck, .noSuchService: .notFound
-    case .notTTL, .scriptsDisabled, .checkUnsupported, .noSidecarPortLeft, .storage, .definition: .refused
+    case .notTTL, .scriptsDisabled, .checkUnsupported, .noSidecarPortLeft, .storage, .definition, .tooManyNamespaces:
+      .refused
     default: .invalid
     }
   }
@@ -77,6 +81,8 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
     case .noSidecarPortLeft(let minimum, let maximum):
       "no sidecar port is free in [\(minimum), \(maximum)]: give sidecar_service a port, or raise ports.sidecar_max_port"
     case .definition(let what, let reason): "\(what): \(reason)"
+    case .refusedByNamespace(let text): text
+    case .tooManyNamespaces(let limit): "an agent can have services in at most \(limit) namespaces"
     case .storage(let reason): "failed persisting registration: \(reason)"
     }
   }

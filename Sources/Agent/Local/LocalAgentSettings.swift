@@ -5,6 +5,10 @@ import ProconsulChecks
 package struct LocalAgentSettings: Sendable {
   package var node: LocalNode
   package var datacenter = "dc1"
+  /// `tenancy.enabled`
+  package var hasTenancy = false
+  /// The namespace of the services.
+  var scope = Scope.default
   /// Whether the agent binds to an IPv6 address.
   package var isDualStack = false
   /// Where registrations are persisted; nil in development mode.

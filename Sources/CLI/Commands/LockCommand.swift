@@ -35,7 +35,7 @@ enum LockCommand {
         the prefix.
         """,
       clientFlags: ClientFlags.query,
-      flags: [
+      flags: ClientFlags.tenancy + [
         childExitCode.any, monitorRetry.any, limit.any, name.any, passInput.any, shell.any, timeout.any, attempt.any,
         verbose.any,
       ],

@@ -22,7 +22,7 @@ enum MaintCommand {
         Without -enable and -disable it shows what is in maintenance mode.
         """,
       clientFlags: ClientFlags.connection,
-      flags: [enable.any, disable.any, reason.any, service.any],
+      flags: ClientFlags.tenancy + [enable.any, disable.any, reason.any, service.any],
       run: run)
   }
 

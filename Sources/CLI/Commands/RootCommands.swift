@@ -24,6 +24,7 @@ extension CommandTree {
     .command("maint", "Controls the maintenance mode of nodes and services") { MaintCommand.command },
     .command("members", "Lists the members of a cluster") { MembersCommand.command },
     .command("monitor", "Streams the log of an agent") { MonitorCommand.command },
+    .group("namespace", "Manages namespaces", NamespaceCommands.group),
     .group("operator", "Provides tools for operators of the servers", OperatorCommands.group),
     .group("peering", "Manages cluster peerings", PeeringCommands.group),
     .command("reload", "Makes an agent reload its configuration") { MembershipCommands.reload },

@@ -163,9 +163,11 @@ enum ServicesCommands {
       }
       let ids =
         invocation[id].isEmpty
-        ? try services(in: invocation.arguments).map { $0.id.isEmpty ? $0.name : $0.id } : [invocation[id]]
-      let agent = try await agent(invocation)
-      for id in ids {
+        ? try services(in: invocation.arguments).map { (id: $0.id.isEmpty ? $0.name : $0.id, scope: $0.scope) }
+        : [(invocation[id], .default)]
+      let usual = try await agent(invocation)
+      for (id, scope) in ids {
+        let agent = scope.isDefault ? usual : try invocation.client(namespace: scope.namespace).agent
         try await explaining("Error deregistering service \"\(id)\"") { try await agent.deregister(service: id) }
         invocation.console.out("Deregistered service: \(id)")
       }

@@ -59,7 +59,7 @@ enum WatchCommand {
         Otherwise -type is required. The other options depend on the type.
         """,
       clientFlags: ClientFlags.query,
-      flags: [
+      flags: ClientFlags.tenancy + [
         changes.any, filter.any, history.any, index.any, key.any, name.any, passingOnly.any, prefix.any, service.any,
         shell.any,
         state.any, tag.any,

@@ -39,7 +39,9 @@ enum ClientFlags {
     "Allow any server to answer, not only the leader: faster, and works without a leader, but the data may be "
       + "slightly stale. Ignored for writes.")
   static let namespace = Flag.optional(
-    "namespace", placeholder: "default", "Namespace to query; rejected by agents without namespaces.")
+    "namespace", placeholder: "default",
+    "Namespace of the request; by default that of the token. "
+      + "Can also be set with CONSUL_NAMESPACE. Rejected by agents without namespaces.")
   static let partition = Flag.optional(
     "partition", placeholder: "default", "Admin partition to query; rejected by agents without partitions.")
 
@@ -58,6 +60,11 @@ extension Invocation {
   /// A client for the agent given by flags and environment. It warns if ACLs hide results.
   func client() throws -> ConsulClient { try client(observer: hiddenResults.examine) }
 
+  /// The same for a file that may name its own namespace.
+  func client(namespace: String?) throws -> ConsulClient {
+    try client(observer: hiddenResults.examine, namespace: namespace)
+  }
+
   /// For commands that report hidden results in their own words, or whose lists are not meant to be complete.
   func quietClient() throws -> ConsulClient { try client(observer: nil) }
 
@@ -69,9 +76,11 @@ extension Invocation {
     return try ConsulClient(configuration)
   }
 
-  private func client(observer: ConsulClient.Observer?) throws -> ConsulClient {
+  private func client(observer: ConsulClient.Observer?, namespace: String? = nil) throws -> ConsulClient {
     do {
-      return try ConsulClient(clientConfiguration(), observer: observer)
+      var configuration = try clientConfiguration()
+      configuration.namespace = namespace ?? configuration.namespace
+      return try ConsulClient(configuration, observer: observer)
     } catch {
       throw CommandFailure("Error connecting to Consul agent: \(error)")
     }

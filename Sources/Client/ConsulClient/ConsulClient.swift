@@ -42,6 +42,15 @@ public final class ConsulClient: Sendable {
     self.transport = transport
   }
 
+  /// A client for another namespace. It shares this one's connections, so shutting down either ends both.
+  ///
+  /// - Parameter namespace: "*" lists all.
+  public func inNamespace(_ namespace: String) -> ConsulClient {
+    var configuration = configuration
+    configuration.namespace = namespace
+    return ConsulClient(configuration, token: token, transport: transport, observer: observer)
+  }
+
   /// Closes all connections. The client cannot be used afterwards.
   public func shutdown() async {
     await transport.shutdown()

@@ -14,6 +14,7 @@ public enum Consul {
   /// A check with its current status.
   public typealias HealthCheck = Model.HealthCheck
   public typealias CheckStatus = Model.CheckStatus
+  public typealias Namespace = Model.Namespace
   public typealias Session = Model.Session
   public typealias PreparedQuery = Model.PreparedQuery
   public typealias Event = UserEvent

@@ -1,6 +1,15 @@
-import Model
+package import Model
 
-/// The permissions of one token. Immutable: a changed token gets a new authorizer.
+/// How a token stands to a namespace.
+package enum NamespaceAccess: Sendable {
+  /// It may do nothing in it, and must learn nothing about it.
+  case outsider
+  case member
+  /// It may also change the namespace's record.
+  case owner
+}
+
+/// The permissions of one token in one namespace, at first the default. Immutable: a changed token gets a new authorizer.
 package protocol Authorizer: Sendable {
   /// The accessor ID of the token, for error messages; "" if there is none.
   var accessorID: String { get }
@@ -11,6 +20,13 @@ package protocol Authorizer: Sendable {
   func allows(_ permission: Permission) -> Bool
   /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
   func allowsReadingKeys(under prefix: String) -> Bool?
+
+  /// The namespace that the token itself is in.
+  var ownScope: Scope { get }
+  var namespaceAccess: NamespaceAccess { get }
+
+  /// The token's permissions in another namespace.
+  func `in`(_ scope: Scope) -> any Authorizer
 }
 
 extension Authorizer {
@@ -18,6 +34,12 @@ extension Authorizer {
   package var isUnlimited: Bool { false }
   package var identity: RulesIdentity? { nil }
   package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
+  /// - Parameter scope: the namespace that this authorizer is for.
+  package func isOutsider(in scope: Scope) -> Bool { namespaceAccess == .outsider && scope != ownScope }
+
+  package var ownScope: Scope { .default }
+  package var namespaceAccess: NamespaceAccess { .member }
+  package func `in`(_ scope: Scope) -> any Authorizer { scope.isDefault || isUnlimited ? self : DenyAll.shared }
 }
 
 /// Allows everything, for agents without ACLs.
@@ -33,6 +55,7 @@ package final class DenyAll: Authorizer {
   package static let shared = DenyAll()
   package init() {}
   package func allows(_ permission: Permission) -> Bool { false }
+  package var namespaceAccess: NamespaceAccess { .outsider }
 }
 
 /// Resolves the token of a request to its permissions. Called for each request on its event loop: uses only memory.
@@ -85,8 +108,11 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   package var accessor: String
   /// Whether the request carried no token.
   package var isAnonymous: Bool
+  /// Where the permission is missing.
+  package var scope = Scope.default
 
-  package init(_ permission: Permission, accessor: String, isAnonymous: Bool) {
+  package init(_ permission: Permission, in scope: Scope = .default, accessor: String, isAnonymous: Bool) {
+    if permission.target.resource.isNamespaced { self.scope = scope }
     self.permission = permission
     self.accessor = accessor
     self.isAnonymous = isAnonymous
@@ -97,6 +123,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     let words = permission.words
     let lack =
       "lacks permission '\(words.access)'" + (words.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
+      + (scope.isDefault ? "" : Self.namespaceWords + scope.namespace)
     if isAnonymous {
       return "anonymous token \(lack). \(MatchedPhrase.Recorded.anonymousTokenHint)"
     }
@@ -104,6 +131,9 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   }
 
   package var description: String { "\(MatchedPhrase.permissionDenied): " + reason }
+
+  /// The name follows without quotes, because the resource's name ends at the last one.
+  private static let namespaceWords = " in namespace "
 
   /// Parses a description; nil for other strings. Servers exchange errors as strings, so the wording up to the resource's
   /// name is the same as Consul's.
@@ -131,7 +161,11 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     rest = rest[end...]
     guard access.count == 2, skip("'") else { return nil }
     var name: String?
-    if skip(" on \""), let end = rest.lastIndex(of: "\"") { name = String(rest[..<end]) }
+    if skip(" on \""), let end = rest.lastIndex(of: "\"") {
+      name = String(rest[..<end])
+      rest = rest[end...].dropFirst()
+    }
+    if skip(Self.namespaceWords) { scope = Scope(namespace: String(rest.prefix { $0 != "." })) }
     guard let permission = Permission(resource: access[0], access: access[1], named: name) else { return nil }
     self.permission = permission
   }
@@ -139,7 +173,9 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   /// The denial in machine-readable form: accessor, access level, resource.
   package var header: String {
     let words = permission.words
-    let missing = words.access + (words.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
+    let missing =
+      words.access + (words.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
+      + (scope.isDefault ? "" : Self.namespaceWords + scope.namespace)
     let who = isAnonymous ? "anonymous" : accessor
     return who.isEmpty ? missing : "\(who) \(missing)"
   }

@@ -13,6 +13,10 @@ package struct QueryOptions: Sendable, Equatable {
 
   package var datacenter = ""
   package var token = ""
+  /// The namespace, or `Scope.allNamespaces`.
+  package var scope: Scope
+  /// False for an outsider to the default namespace, which would learn from the index of a stream when a service changes.
+  package var mayStream = true
   package var consistency = Consistency.leaseBased
   /// Block until the result's index exceeds this; 0 does not block.
   package var minIndex: UInt64 = 0
@@ -24,7 +28,7 @@ package struct QueryOptions: Sendable, Equatable {
   /// The freshness required of a response from the agent's cache; nil bypasses the cache.
   package var cache: CacheFreshness?
 
-  package init() {}
+  package init(in scope: Scope) { self.scope = scope }
 }
 
 /// The result of a read, with its query metadata.
@@ -72,7 +76,7 @@ package protocol Backend: SnapshotBackend {
   ) -> PendingQuery?
 
   func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void)
 
   /// `ip:port` of the leader's RPC address, or "" when none is known.

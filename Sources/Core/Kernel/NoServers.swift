@@ -1,3 +1,4 @@
+package import Model
 package import NIOCore
 
 /// The backend of an agent that knows no servers: every call fails with an error that says so.
@@ -20,7 +21,7 @@ package struct NoServers: Backend {
   }
 
   package func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     completion(.failure(.noServers))

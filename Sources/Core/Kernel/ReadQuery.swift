@@ -59,6 +59,15 @@ package protocol ReadQuery: Sendable {
   /// The query metadata of a response that has any.
   static func meta(of response: Response) -> RPCQueryMeta?
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
+  /// Whether it is a `NamespacedQuery`. All others are refused outside the default namespace.
+  static var isNamespaced: Bool { get }
+
+  /// The result for all namespaces, from those for each; nil if there is none.
+  static func joined(_ parts: [Reply]) -> Reply?
+
+  /// The same query without what it reads of nodes, which a result for all namespaces has once.
+  var withoutNodes: Self { get }
+
   /// Whether the query is rejected if the service mesh is disabled (`connect.enabled`).
   static var needsMesh: Bool { get }
   /// Whether the query is rejected if local tokens are disabled.
@@ -94,6 +103,9 @@ extension ReadQuery {
   package func includesMetadata(_ reply: Reply) -> Bool { true }
   package static func isLong(_ reply: Reply) -> Bool { false }
   package static var needsMesh: Bool { false }
+  package static var isNamespaced: Bool { false }
+  package static func joined(_ parts: [Reply]) -> Reply? { nil }
+  package var withoutNodes: Self { self }
   package static var needsLocalTokens: Bool { false }
   package static var isReplicated: Bool { false }
   package func forPrimary(_ here: ForwardingContext) -> Self? { nil }

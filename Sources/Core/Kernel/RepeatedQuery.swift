@@ -1,4 +1,5 @@
 package import Basics
+package import Model
 package import NIOCore
 import Synchronization
 
@@ -15,6 +16,7 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
   }
 
   package let query: Query
+  private let scope: Scope
   private let backend: any Backend
   private let loop: any EventLoop
   private let beginsAtLeader: Bool
@@ -29,11 +31,13 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
   ///     seen. All other reads are stale reads.
   ///   - token: read before every query.
   package init(
-    _ query: Query, after index: UInt64 = 0, backend: any Backend, on loop: any EventLoop, beginsAtLeader: Bool = true,
+    _ query: Query, in scope: Scope, after index: UInt64 = 0, backend: any Backend, on loop: any EventLoop,
+    beginsAtLeader: Bool = true,
     backoff: Backoff = Backoff(from: .seconds(1), upTo: .seconds(60)), token: @escaping @Sendable () -> String = { "" },
     take: @escaping Receiver
   ) {
     self.query = query
+    self.scope = scope
     self.backend = backend
     self.loop = loop
     self.beginsAtLeader = beginsAtLeader
@@ -60,7 +64,7 @@ package final class RepeatedQuery<Query: ReadQuery>: PendingQuery {
   private func ask() {
     if isCancelled { return }
     let (position, failures) = progress.withLock { ($0.position, $0.failures) }
-    var options = QueryOptions()
+    var options = QueryOptions(in: scope)
     options.token = token()
     options.consistency = beginsAtLeader && position.index == 0 && failures == 0 ? .leaseBased : .stale
     options.follow(after: position)

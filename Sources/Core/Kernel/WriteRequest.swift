@@ -28,6 +28,12 @@ package protocol WriteRequest: Sendable {
   /// If there is one and its epoch is stale, the command is not logged, and its result is a `StaleEpoch`.
   var fence: WriteFence? { get }
 
+  /// Whether it is a `NamespacedWrite`. All others are refused outside the default namespace.
+  static var isNamespaced: Bool { get }
+
+  /// Whether a token may send it to a namespace in which it has no permission at all.
+  static var isOpenToOutsiders: Bool { get }
+
   /// Whether this is a `GRPCWrite`, which is cheaper to ask than a cast.
   static var usesGRPC: Bool { get }
   /// The RPC request, without datacenter and token.
@@ -43,6 +49,8 @@ extension WriteRequest {
   package static var duration: MetricSample? { nil }
   package static var authorizesItself: Bool { false }
   package static var usesGRPC: Bool { false }
+  package static var isNamespaced: Bool { false }
+  package static var isOpenToOutsiders: Bool { false }
   package var fence: WriteFence? { nil }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
 }
@@ -69,6 +77,7 @@ extension PreparedWrite {
 
 /// What a write can use while the leader prepares it.
 package struct WriteContext: Sendable {
+  /// As seen from the namespace of the request.
   package var state: StateSnapshot
   package var datacenter: String
   /// The store's clock, in monotonic nanoseconds.
@@ -85,6 +94,8 @@ package struct WriteContext: Sendable {
   package var allowsLocalTokens = true
   /// Whether the service mesh is enabled.
   package var hasMesh = true
+  /// Whether namespaces are enabled.
+  package var hasTenancy = false
   /// For a write that can do without a feature.
   package var allServersKnow: @Sendable (LogFeature) -> Bool = { _ in true }
   /// Returns the latest state, for example after the command was applied.
@@ -94,6 +105,15 @@ package struct WriteContext: Sendable {
     self.state = state
     self.datacenter = datacenter
     self.components = components
+  }
+
+  /// The same for another namespace.
+  package func `in`(_ scope: Scope) -> WriteContext {
+    var context = self
+    context.state = state.in(scope)
+    context.access = access?.in(scope)
+    context.current = { [current] in current().in(scope) }
+    return context
   }
 
   /// The caller's permissions, for filtering the result; nil without ACLs.

@@ -7,8 +7,15 @@ package import Model
 /// and the names that proxies use (`MeshNames`). Pure functions over the records of `Model`. This module does not know
 /// the state store, requests, sockets or clocks.
 
-/// The source of config entries.
+/// The config entries of one namespace, and those that hold in all.
 package protocol ConfigEntrySource {
+  var scope: Scope { get }
+  /// All namespaces.
+  var scopes: [Scope] { get }
+
+  /// The entries of another namespace.
+  func `in`(_ scope: Scope) -> Self
+
   /// The entry with this kind and name, compared case-insensitively.
   func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind?
   /// All entries of this kind, in byte order of their lower-case names.
@@ -18,6 +25,10 @@ package protocol ConfigEntrySource {
 }
 
 extension ConfigEntrySource {
+  package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ service: ServiceName) -> Kind? {
+    (service.scope == scope ? self : self.in(service.scope)).entry(kind, service.name)
+  }
+
   package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] { entries(kind) }
 }
 

@@ -26,7 +26,7 @@ package struct MeshNames: Sendable {
 
   /// `nearest-db.default.dc1.query.<trust domain>`
   package func serverName(preparedQuery query: String, datacenter: String) -> String {
-    "\(query).\(ServiceName(query).namespace).\(datacenter).query.\(trustDomain)"
+    "\(query).\(Scope.defaultName).\(datacenter).query.\(trustDomain)"
   }
 
   /// The name in the certificate that servers present to peers: `server.dc1.peering.<trust domain>`.

@@ -30,6 +30,7 @@ package final class API: Sendable {
   package let router: Router
   /// Whether ACLs are disabled, so that lists need no filtering.
   package let isOpen: Bool
+  package let hasTenancy: Bool
   package let audit: AuditLog?
   /// Nil admits everything.
   package let overload: Overload?
@@ -52,6 +53,7 @@ package final class API: Sendable {
     self.overload = overload
     ledger = RequestLedger(resolver)
     isOpen = resolver is OpenResolver
+    hasTenancy = settings.hasTenancy
     dryRun = (resolver as? DryRunResolver)?.ledger
   }
 

@@ -25,6 +25,13 @@ package struct SnapshotRecordReader {
 
   package init() {}
 
+  /// For the records of a namespace, which have no header.
+  package static var withoutHeader: Self {
+    var reader = Self()
+    reader.hasHeader = true
+    return reader
+  }
+
   /// Reads the next bytes and passes every complete element to `body`.
   package mutating func consume(
     _ bytes: UnsafeRawBufferPointer, _ body: (Element) throws -> Void
@@ -78,5 +85,6 @@ package struct SnapshotRecordReader {
     31: "SystemMetadata", 32: "ServiceVirtualIP", 33: "FreeVirtualIP", 34: "KindServiceNames", 35: "Peering",
     36: "PeeringDelete", 37: "PeeringTerminateByID", 38: "PeeringTrustBundle", 39: "PeeringTrustBundleDelete",
     40: "PeeringSecret", 41: "RaftLogVerifierCheckpoint", 42: "ResourceOperation", 43: "UpdateVirtualIP",
+    59: "NamespaceContents", 60: "Namespace",
   ]
 }

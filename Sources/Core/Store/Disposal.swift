@@ -52,10 +52,13 @@ struct Shrinkage: Sendable {
 
   /// The maximum number of rows since memory was last returned.
   private var peak = 0
+  /// The number at the last call.
+  private(set) var rows = 0
 
   /// - Parameter rows: the current number of rows.
   mutating func isWorthReturning(rows: Int) -> Bool {
-    peak = max(peak, rows)
+    self.rows = rows
+ peak = max(peak, rows)
     guard peak - rows >= Self.worthReturning else { return false }
     peak = rows
     return true

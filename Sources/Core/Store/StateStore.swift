@@ -61,7 +61,7 @@ package final class StateStore: Sendable {
       "only a restore lowers the index")
     let woken = hub.publish(version, changes) { published.withLock { $0 = version } }
     let rows = version.tables.rowCount
-    if before.tables.rowCount - rows >= Self.manyRows { Disposal.release((before, changes)) }
+    if shrinkage.rows - rows >= Self.manyRows { Disposal.release((before, changes)) }
     if shrinkage.isWorthReturning(rows: rows) { Disposal.returnMemory() }
     return woken
   }
@@ -106,7 +106,8 @@ package final class StateStore: Sendable {
   package func register(
     _ points: [WatchPoint], seen: StateSnapshot, _ wake: @escaping @Sendable (Bool) -> Void
   ) -> StateWatch? {
-    hub.register(points, seen: seen, wake)
+    if seen.scope.isDefault { return hub.register(points, seen: seen, wake) }
+    return hub.register(points.map { $0.in(seen.scope) }, seen: seen.in(.default), wake)
   }
 
   /// Cancels a watch. A concurrent wake may still arrive.

@@ -19,6 +19,8 @@ package struct StateTransaction: ~Copyable {
   package let clock: @Sendable () -> UInt64
   /// A row whose dependent indexes the command at `index` has bumped already, so that operations need not repeat that.
   package var lastBump: (key: Key, index: UInt64)?
+  /// The namespaces besides the default in which the current command has run.
+  package private(set) var enteredScopes: Set<Scope> = []
   private var appliedIndex: UInt64
   private let generation: UInt64
 
@@ -36,6 +38,7 @@ package struct StateTransaction: ~Copyable {
 
   /// The state including this transaction's changes so far.
   package mutating func snapshot() -> StateSnapshot {
+    tables.keepChanges(owner: owner)
     // Nodes with the old id are immutable from now on.
     owner = TransactionID.next()
     return StateSnapshot(tables: tables, appliedIndex: appliedIndex, generation: generation)
@@ -46,6 +49,7 @@ package struct StateTransaction: ~Copyable {
     self.index = index
     self.origin = origin
     author = CommandAuthor()
+    if !enteredScopes.isEmpty { enteredScopes = [] }
     appliedIndex = max(appliedIndex, index)
   }
 
@@ -68,15 +72,64 @@ package struct StateTransaction: ~Copyable {
     }
   }
 
+  // MARK: Namespaces
+
+  /// The namespace whose tables operations change.
+  package var scope: Scope { tables.scope }
+
+  /// Runs operations in another namespace. They have no effect there if it does not exist.
+  package mutating func within<Result, Failure: Error>(
+    _ target: Scope, _ body: (inout StateTransaction) throws(Failure) -> Result
+  ) throws(Failure) -> Result {
+    let original = scope
+    if target == original { return try body(&self) }
+    move(to: target)
+    do throws(Failure) {
+      let result = try body(&self)
+      move(to: original)
+      return result
+    } catch {
+      move(to: original)
+      throw error
+    }
+  }
+
+  private mutating func move(to target: Scope) {
+    tables.move(to: target, owner: owner)
+    lastBump = nil
+    if !target.isDefault { enteredScopes.insert(scope) }
+  }
+
+  /// Gives a new namespace its empty tables.
+  package mutating func addTables(for scope: Scope, createIndex: UInt64) {
+    assert(!tables.contains(scope), "a namespace is created once")
+    tables.namespaces.put(.init(scope, createIndex: createIndex), owner: owner)
+    within(scope) {
+      for prepare in $0.tables.namespaces.preparations.values { prepare(&$0.tables, createIndex) }
+      $0.record(.everything)
+    }
+  }
+
+  /// Drops the tables of a namespace, in a time that does not depend on their size.
+  package mutating func removeTables(of scope: Scope) {
+    assert(self.scope.isDefault && !scope.isDefault, "only the default namespace outlives another")
+    within(scope) { $0.record(.everything) }
+    tables.namespaces.remove(scope, owner: owner)
+    bumpIndex(IndexName.namespaceRemoval)
+  }
+
   // MARK: Change notifications
 
   package mutating func notifyWatchers(of point: WatchPoint) { record(.point(point)) }
+  /// Wakes every watch that has a point in this namespace.
+  package mutating func notifyAllWatchers() { record(.everything) }
+
   package mutating func notifyWatchers(ofPath path: String) { record(.path(path)) }
   package mutating func notifyWatchers(ofPrefix prefix: String, removed: Listing<String>) {
     record(.subtree(prefix: prefix, removed: removed))
   }
   private mutating func record(_ change: Change) {
-    if recordsChanges { changes.append(change) }
+    if recordsChanges { changes.append(scope.isDefault ? change : .scoped(scope, change)) }
   }
 
   // MARK: The index table

@@ -41,3 +41,12 @@ package struct ServerTaskContext: Sendable {
     self.attachment = attachment
   }
 }
+
+extension ServerTask {
+  package func start(on loop: any EventLoop) {}
+  package func stop() {}
+  package func reload(_ settings: Components) {}
+  package func applied(through index: UInt64) {}
+  package func snapshotWritten() {}
+  package func restore(into tables: inout Tables, snapshotIndex: UInt64) {}
+}

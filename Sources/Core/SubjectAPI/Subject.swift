@@ -1,5 +1,6 @@
 package import ProconsulKernel
 package import ProconsulRoutes
+package import ProconsulStore
 
 /// Lists what one subject contributes to a server, to the HTTP API and to the configuration.
 ///
@@ -22,6 +23,16 @@ package protocol Subject: SendableMetatype {
   static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask]
   /// Called once for each server, before it can lead.
   static func addLeaderTasks(to leader: inout LeaderContext)
+
+  /// The same for the tasks that each namespace has to itself. Called for the default, and for another whenever a leader meets it.
+  static func addNamespaceTasks(to leader: inout LeaderContext)
+
+  /// Removes the traces that a namespace has in the tables of the datacenter, before its own tables are dropped.
+  ///
+  /// - Parameters:
+  ///   - transaction: is in that namespace.
+  ///   - limit: how many things it may still remove. The subject is done if some of that is left.
+  static func vacate(_ transaction: inout StateTransaction, limit: inout Int)
 }
 
 extension Subject {
@@ -34,4 +45,6 @@ extension Subject {
   package static var settings: (any SubjectSettings.Type)? { nil }
   package static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [] }
   package static func addLeaderTasks(to leader: inout LeaderContext) {}
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {}
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {}
 }

@@ -21,7 +21,7 @@ package struct KubernetesAPI: Sendable {
 
   let url: String
   /// The namespace of this pod.
-  let namespace: String
+  package let namespace: String
   let send: Send
   let stream: Stream
 

@@ -4,6 +4,7 @@ import Model
 struct CatalogInstance: Sendable, Equatable {
   struct Key: Hashable, Sendable {
     let node: String
+    let scope: Scope
     let id: String
   }
 
@@ -20,11 +21,13 @@ struct CatalogInstance: Sendable, Equatable {
   }
 
   /// The catalog ignores case.
-  var key: Key { Key(node: node.lowercased(), id: service.id.lowercased()) }
+  var key: Key { Key(node: node.lowercased(), scope: service.scope, id: service.id.lowercased()) }
   var isReady: Bool { readiness?.isReady == true }
   var isProxy: Bool { service.kind == ServiceKind.connectProxy }
   /// The name under which callers know it.
-  var meshName: String { isProxy ? service.proxy.value.destinationServiceName : service.service }
+  var meshName: ServiceName {
+    ServiceName(isProxy ? service.proxy.value.destinationServiceName : service.service, in: service.scope)
+  }
 
   /// The body of `/v1/catalog/register`.
   func registration(nodeAddress: String) -> RegisterRequest {
@@ -39,6 +42,7 @@ struct CatalogInstance: Sendable, Equatable {
       check.name = "Kubernetes Readiness Check"
       check.type = Self.checkType
       check.serviceID = service.id
+      check.scope = service.scope
       check.status = readiness.isReady ? "passing" : "critical"
       check.output = readiness.reason
       return check
@@ -49,13 +53,15 @@ struct CatalogInstance: Sendable, Equatable {
   /// The instances of a cluster on a node as `/v1/internal/ui/nodes` lists it, without what servers add to a registration.
   static func all(on node: Dynamic, cluster: String) throws -> [CatalogInstance] {
     let checks = node.items("Checks").filter { $0.text("Type") == checkType }
-    let checksByService = Dictionary(checks.map { ($0.text("ServiceID"), $0) }) { first, _ in first }
+    let checksByService = Dictionary(
+      checks.map { (ServiceName($0.text("ServiceID"), in: Scope(namespace: $0.text("Namespace"))), $0) }
+    ) { first, _ in first }
     return try node.items("Services").filter { $0.texts("Meta")[MetaKey.cluster.rawValue] == cluster }.map { json in
       var service = try NodeService(from: json, DecodingContext())
       service.createIndex = 0
       service.modifyIndex = 0
       service.taggedAddresses = service.taggedAddresses.filter { !$0.key.hasPrefix("consul-virtual") }
-      let readiness = checksByService[service.id].map {
+      let readiness = checksByService[ServiceName(service.id, in: service.scope)].map {
         Readiness(isReady: $0.text("Status") == "passing", reason: $0.text("Output"))
       }
       return CatalogInstance(node: node.text("Node"), service: service, readiness: readiness)

@@ -11,7 +11,7 @@ struct CatalogPlan {
   private(set) var instances: Instances = [:]
   private(set) var nodeAddresses = [ServiceSync.node: "127.0.0.1"]
   /// The cluster IPs that lead to each service of the mesh, sorted.
-  private(set) var virtualIPs: [String: [String]] = [:]
+  private(set) var virtualIPs: [ServiceName: [String]] = [:]
   /// Why an object is left out or left as it was, by the name of that object.
   private(set) var problems: [String: String] = [:]
 
@@ -38,7 +38,7 @@ struct CatalogPlan {
 
   private mutating func addPods(_ pods: [MeshPod], _ index: ServiceIndex, cluster: String) {
     let presentByPod = Dictionary(grouping: present.values) { $0.service.meta[.podUID] }
-    var namesByClusterIP: [String: Set<String>] = [:]
+    var namesByClusterIP: [String: Set<ServiceName>] = [:]
     // Where two pods would have the same id, the older one keeps it.
     let oldestFirst = pods.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
     for pod in oldestFirst where !pod.address.isEmpty {
@@ -63,14 +63,14 @@ struct CatalogPlan {
   }
 
   /// - Parameter names: the services of the pods that the cluster IP leads to.
-  private mutating func addVirtualIP(_ address: String, for names: Set<String>) {
+  private mutating func addVirtualIP(_ address: String, for names: Set<ServiceName>) {
     let owner = "cluster IP \(address)"
     guard names.count == 1, let name = names.first else {
-      problems[owner] = "its Service selects pods of several services: \(names.sorted())"
+      problems[owner] = "its Service selects pods of several services: \(names.map(\.label).sorted())"
       return
     }
     guard virtualIPs[name, default: []].count < Self.virtualIPMax else {
-      problems[owner] = "service \(name) already has \(Self.virtualIPMax) others"
+      problems[owner] = "service \(name.label) already has \(Self.virtualIPMax) others"
       return
     }
     virtualIPs[name, default: []].append(address)

@@ -10,13 +10,15 @@ struct CatalogWriter {
 
   private let client: ConsulClient
   private let cluster: String
+  private let mirror: NamespaceMirror?
   private let logger: Logger
   private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
   private var virtualIPs = VirtualIPLedger()
   private var reported: [String: String] = [:]
 
-  init(client: ConsulClient, cluster: String, logger: Logger) {
+  init(client: ConsulClient, cluster: String, mirror: NamespaceMirror?, logger: Logger) {
+    self.mirror = mirror
     self.client = client
     self.cluster = cluster
     self.logger = logger
@@ -29,16 +31,21 @@ struct CatalogWriter {
     report(wanted.problems)
     // One instance that the servers refuse holds up no other.
     var failures: [any Error] = []
-    for round in wanted.registrations {
-      failures += await apply(round) { [client, addresses = wanted.nodeAddresses] instance in
+    let rounds = wanted.registrations
+    let added = rounds.joined().filter { present[$0.key] == nil }
+    do { try await mirror?.create(added.map(\.service.scope), client) } catch { failures.append(error) }
+    for round in rounds {
+      failures += await apply(round) { [client, mirror, addresses = wanted.nodeAddresses] instance in
         let body = instance.registration(nodeAddress: addresses[instance.node] ?? "").json
-        try await client.perform(APIRequest("PUT", "/v1/catalog/register", body: Array(body.utf8)))
+        let request = APIRequest("PUT", "/v1/catalog/register", body: Array(body.utf8))
+        try await mirror.client(client, in: instance.service.scope).perform(request)
         return instance
       }
     }
     // Before the removals: a service's instances are the only record that it may have virtual IPs.
     do { try await assign(wanted.virtualIPs) } catch { failures.append(error) }
-    failures += await apply(wanted.removals) { [client] instance in
+    failures += await apply(wanted.removals) { [client, mirror] instance in
+      let client = mirror.client(client, in: instance.service.scope)
       try await client.catalog.deregister(service: instance.service.id, onNode: instance.node)
       return nil
     }
@@ -52,7 +59,8 @@ struct CatalogWriter {
     var options = QueryOptions()
     options.requireConsistent = true
     options.filter = "Meta[\"\(MetaKey.syntheticNode.rawValue)\"] == \"true\""
-    let nodes = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes", options)).json().array ?? []
+    let everywhere = mirror.client(client, in: .allNamespaces)
+    let nodes = try await everywhere.perform(APIRequest("GET", "/v1/internal/ui/nodes", options)).json().array ?? []
     let local = nodes.filter { $0.text("PeerName").isEmpty }
     let instances = try local.flatMap { try CatalogInstance.all(on: $0, cluster: cluster) }
     let found = Dictionary(instances.map { ($0.key, $0) }) { first, _ in first }
@@ -97,13 +105,13 @@ struct CatalogWriter {
     logger.info(stored == nil ? "deregistered an instance" : "registered an instance", metadata: metadata)
   }
 
-  private mutating func assign(_ wanted: [String: [String]]) async throws {
+  private mutating func assign(_ wanted: [ServiceName: [String]]) async throws {
     for (name, addresses) in virtualIPs.changes(toReach: wanted) {
-      let body: Dynamic = ["Service": .string(name), "ManualVIPs": Dynamic(texts: addresses)]
+      let body: Dynamic = ["Service": .string(name.name), "ManualVIPs": Dynamic(texts: addresses)]
       let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
       // The answer may be lost.
       virtualIPs.doubt(name)
-      let isInMesh = try await client.perform(request).json()["Found"] == true
+      let isInMesh = try await mirror.client(client, in: name.scope).perform(request).json()["Found"] == true
       if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }
     }
   }

@@ -81,10 +81,12 @@ struct ServiceSync {
   }
 
   private let settings: SyncSettings
+  private let mirror: NamespaceMirror?
   private let slices: [String: [ServiceEndpoints]]
   private let nodes: [String: String]
 
-  init(_ settings: SyncSettings, slices: [ServiceEndpoints], nodes: [NodeAddress]) {
+  init(_ settings: SyncSettings, slices: [ServiceEndpoints], nodes: [NodeAddress], mirror: NamespaceMirror?) {
+    self.mirror = mirror
     self.settings = settings
     self.slices = Dictionary(grouping: slices, by: \.service)
     self.nodes = Dictionary(nodes.map { ($0.name, $0.address) }) { first, _ in first }
@@ -104,6 +106,7 @@ struct ServiceSync {
     return targets.values.map { target in
       var instance = NodeService()
       instance.service = name
+      instance.scope = mirror.scope(of: service.namespace)
       instance.id =
         "\(name)-\(Identifier.derived(from: "\(cluster)/\(service.namespace)/\(service.name)/\(target.address)").suffix(12))"
       instance.address = target.address

@@ -1,3 +1,5 @@
+import Model
+
 /// What the controller knows about the cluster IPs that the servers have for each service. They cannot be read back.
 struct VirtualIPLedger {
   private enum Entry: Equatable {
@@ -7,22 +9,22 @@ struct VirtualIPLedger {
   }
 
   /// A service without an entry has no addresses.
-  private var entries: [String: Entry] = [:]
+  private var entries: [ServiceName: Entry] = [:]
 
-  mutating func doubt(_ service: String) { entries[service] = .inDoubt }
+  mutating func doubt(_ service: ServiceName) { entries[service] = .inDoubt }
 
   /// - Parameter services: further ones that may have addresses.
-  mutating func doubtAll(including services: [String]) {
+  mutating func doubtAll(including services: [ServiceName]) {
     for service in Array(entries.keys) + services { doubt(service) }
   }
 
-  mutating func confirm(_ addresses: [String], of service: String) {
+  mutating func confirm(_ addresses: [String], of service: ServiceName) {
     entries[service] = addresses.isEmpty ? nil : .confirmed(addresses)
   }
 
   /// The addresses to write, by service.
-  func changes(toReach wanted: [String: [String]]) -> [String: [String]] {
-    var changes: [String: [String]] = [:]
+  func changes(toReach wanted: [ServiceName: [String]]) -> [ServiceName: [String]] {
+    var changes: [ServiceName: [String]] = [:]
     for service in Set(wanted.keys).union(entries.keys) {
       let addresses = wanted[service] ?? []
       if entries[service] != .confirmed(addresses) { changes[service] = addresses }

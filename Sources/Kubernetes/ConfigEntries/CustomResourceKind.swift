@@ -39,8 +39,13 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     return self == .mesh ? "meshes" : name.hasSuffix("s") ? name : name + "s"
   }
 
-  func entryName(of resource: KubernetesObject) -> String {
-    self == .serviceIntentions ? resource.spec.member("destination").text("name") : resource.name
+  func entryName(of resource: KubernetesObject, _ mirror: NamespaceMirror?) -> ServiceName {
+    let own = entryKind.traits.isNamespaced ? mirror.scope(of: resource.namespace) : .default
+    guard self == .serviceIntentions else { return ServiceName(resource.name, in: own) }
+    let destination = resource.spec.member("destination")
+    let named = destination.text("namespace")
+    let isChosen = !named.isEmpty && resource.namespace == mirror?.installation
+    return ServiceName(destination.text("name"), in: isChosen ? Scope(namespace: named) : own)
   }
 
   private static let scopes = ["namespace", "partition"]
@@ -57,30 +62,39 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
   }
 
   /// - Throws: for what the servers would refuse whatever other entries there are.
-  func entry(of resource: KubernetesObject) throws(ObjectProblem) -> ConfigEntry {
+  func entry(of resource: KubernetesObject, _ mirror: NamespaceMirror?) throws(ObjectProblem) -> ConfigEntry {
+    let name = entryName(of: resource, mirror)
+    _ = try mirror.validScope(of: resource.namespace)
     var body = Self.withoutEmptyScopes(resource.spec)
-    if let member = body.object?.first(where: { ["kind", "name"].contains($0.key.lowercased()) }) {
+    let identifying = ["kind", "name"] + (mirror == nil ? [] : ["namespace"])
+    if let member = body.object?.first(where: { identifying.contains($0.key.lowercased()) }) {
       throw ObjectProblem("spec.\(member.key): the resource's kind and name say that; remove it")
     }
     if let only = entryKind.onlyName, resource.name != only {
       throw ObjectProblem("metadata.name: a \(rawValue) must have the name \(only.goQuoted)")
     }
     if self == .serviceIntentions {
-      if entryName(of: resource).isEmpty { throw ObjectProblem("spec.destination.name is missing") }
-      for (key, value) in body.texts("destination")
-      where key != "name" && (!Self.scopes.contains(key) || value != "default") {
-        throw ObjectProblem("spec.destination.\(key) is not supported")
-      }
+      try checkDestination(body.texts("destination"), is: name)
       body.set("destination", nil)
     }
     body.set("Kind", .string(entryKind.rawValue))
-    if self != .mesh { body.set("Name", .string(entryName(of: resource))) }
+    if self != .mesh { body.set("Name", .string(name.name)) }
     do throws(ConfigEntryError) {
-      let entry = try ConfigEntry(body: body)
-      _ = try entry.prepared()
+      let entry = try ConfigEntry(body: body, acceptsNamespaces: mirror != nil)
+      _ = try entry.prepared(in: mirror == nil ? nil : name.scope)
       return entry
     } catch {
       throw ObjectProblem("spec: \(error)")
+    }
+  }
+
+  private func checkDestination(_ members: [String: String], is name: ServiceName) throws(ObjectProblem) {
+    if name.name.isEmpty { throw ObjectProblem("spec.destination.name is missing") }
+    for (key, value) in members where key != "name" && (key, value) != ("partition", "default") {
+      guard key == "namespace" else { throw ObjectProblem("spec.destination.\(key) is not supported") }
+      guard Scope(namespace: value) == name.scope else {
+        throw ObjectProblem("spec.destination.namespace: this resource can only write into \(name.namespace.goQuoted)")
+      }
     }
   }
 }
@@ -92,7 +106,7 @@ struct CustomResource: Sendable, Equatable {
   let uid: String
   let generation: Int64
   let createdAt: String
-  let entryName: String
+  let entryName: ServiceName
   let entry: Result<ConfigEntry, ObjectProblem>
   /// Whether it may replace an entry that somebody else has written.
   let migrates: Bool
@@ -110,7 +124,7 @@ struct CustomResource: Sendable, Equatable {
   var key: String { "\(namespace)/\(name)" }
 
   /// Nil for one that is being deleted without waiting for this controller.
-  init?(_ resource: KubernetesObject, _ kind: CustomResourceKind) {
+  init?(_ resource: KubernetesObject, _ kind: CustomResourceKind, _ mirror: NamespaceMirror?) {
     let finalizers = resource.json.member("metadata").items("finalizers")
     if resource.isTerminating, !finalizers.contains(Self.foreignFinalizer) { return nil }
     release =
@@ -121,8 +135,8 @@ struct CustomResource: Sendable, Equatable {
     uid = resource.uid
     generation = resource.generation
     createdAt = resource.createdAt
-    entryName = kind.entryName(of: resource)
-    entry = Result { () throws(ObjectProblem) in try kind.entry(of: resource) }
+    entryName = kind.entryName(of: resource, mirror)
+    entry = Result { () throws(ObjectProblem) in try kind.entry(of: resource, mirror) }
     migrates = resource.annotations[Annotations.prefix + "migrate-entry"] == "true"
     status = resource.status.items("conditions").first { $0.text("type") == "Synced" }.map {
       SyncStatus(reason: $0.text("reason"), message: $0.text("message"), generation: $0["observedGeneration"]?.int ?? 0)

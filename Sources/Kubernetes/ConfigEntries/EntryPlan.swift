@@ -11,9 +11,9 @@ struct EntryPlan {
   private(set) var orphans: [ConfigEntry] = []
 
   init(resources: [CustomResource], stored: [ConfigEntry], cluster: String) {
-    let storedByName = Dictionary(stored.map { ($0.name.lowercased(), $0) }) { first, _ in first }
-    let claims = Dictionary(grouping: resources) { $0.entryName.lowercased() }
-    orphans = stored.filter { $0.record.meta[.cluster] == cluster && claims[$0.name.lowercased()] == nil }
+    let storedByName = Dictionary(stored.map { ($0.claimedName, $0) }) { first, _ in first }
+    let claims = Dictionary(grouping: resources) { $0.entryName.folded }
+    orphans = stored.filter { $0.record.meta[.cluster] == cluster && claims[$0.claimedName] == nil }
     for (name, claimants) in claims {
       let present = storedByName[name]
       // The resource that has written the entry keeps it, and else the oldest gets it.
@@ -45,4 +45,8 @@ struct EntryPlan {
   private mutating func refuse(_ resource: CustomResource, _ reason: String, _ message: String) {
     refusals.append((resource, SyncStatus(reason: reason, message: message, generation: resource.generation)))
   }
+}
+
+extension ConfigEntry {
+  fileprivate var claimedName: ServiceName { ServiceName(name, in: scope).folded }
 }

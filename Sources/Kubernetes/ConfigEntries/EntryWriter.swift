@@ -12,15 +12,20 @@ struct EntryWriter {
 
   let kind: CustomResourceKind
   let cluster: String
+  let mirror: NamespaceMirror?
   let client: ConsulClient
   let api: KubernetesAPI
   let logger: Logger
   /// By the uid of the resource. Servers normalise entries, so their indexes tell of changes better than their contents.
   private var written: [String: Written] = [:]
 
-  init(_ kind: CustomResourceKind, cluster: String, client: ConsulClient, api: KubernetesAPI, logger: Logger) {
+  init(
+    _ kind: CustomResourceKind, cluster: String, mirror: NamespaceMirror?, client: ConsulClient, api: KubernetesAPI,
+    logger: Logger
+  ) {
     self.kind = kind
     self.cluster = cluster
+    self.mirror = mirror
     self.client = client
     self.api = api
     self.logger = logger
@@ -30,7 +35,7 @@ struct EntryWriter {
   mutating func reconcile(_ all: [CustomResource]) async throws {
     for resource in all { try await release(resource) }
     let resources = all.filter { $0.release == nil }
-    let stored = try await client.configEntries.list(kind.entryKind.rawValue)
+    let stored = try await mirror.client(client, in: .allNamespaces).configEntries.list(kind.entryKind.rawValue)
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
     written = written.filter { uids.contains($0.key) }
@@ -49,6 +54,7 @@ struct EntryWriter {
     for (resource, status) in plan.refusals { try await publish(status, of: resource) }
     for entry in plan.orphans {
       do {
+        let client = mirror.client(client, in: entry.scope)
         _ = try await client.configEntries.delete(entry.kind.rawValue, entry.name, ifIndex: entry.modifyIndex)
         logger.info("deleted a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
       } catch ClientError.unexpectedStatus(_, let reason) {
@@ -60,6 +66,9 @@ struct EntryWriter {
 
   private mutating func write(_ entry: ConfigEntry, of resource: CustomResource, over index: UInt64) async throws {
     if written[resource.uid] == Written(generation: resource.generation, index: index) { return }
+    let scope = resource.entryName.scope
+    if index == 0 { try await mirror?.create([scope], client) }
+    let client = mirror.client(client, in: scope)
     guard try await client.configEntries.write(entry, ifIndex: index) else {
       throw ObjectProblem("the entry of \(resource.key) was changed meanwhile")
     }

@@ -24,6 +24,8 @@ package struct KubernetesController: Sendable {
   /// How soon a change that somebody else made at the servers is undone.
   private static let resyncInterval = Duration.seconds(30)
 
+  private var mirror: NamespaceMirror? { settings.injection.mirror }
+
   private let settings: Settings
   private let api: KubernetesAPI
   private let client: ConsulClient
@@ -83,7 +85,7 @@ package struct KubernetesController: Sendable {
         tasks.addTask { await nodes.follow(logger: logger) }
       }
       if ownership.usesACLs { tasks.addTask { await collectTokens(pods, wake: departures) } }
-      var writer = CatalogWriter(client: client, cluster: settings.cluster, logger: logger)
+      var writer = CatalogWriter(client: client, cluster: settings.cluster, mirror: mirror, logger: logger)
       var known: Set<String>?
       await RetryLoop("update the catalog", logger).run(pause: Self.resyncInterval, wake: changes) {
         // Nothing is written, and above all nothing deleted, before every list is complete.
@@ -91,7 +93,7 @@ package struct KubernetesController: Sendable {
         var sync: ServiceSync?
         if let wanted = settings.sync {
           guard let slices = slices.values, let nodes = nodes.values else { return }
-          sync = ServiceSync(wanted, slices: slices, nodes: nodes)
+          sync = ServiceSync(wanted, slices: slices, nodes: nodes, mirror: mirror)
         }
         let running = Set(pods.map(\.uid))
         // Pods may also have ended before this term.
@@ -104,7 +106,8 @@ package struct KubernetesController: Sendable {
   }
 
   private func collectTokens(_ pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
-    let collector = TokenCollector(authMethod: settings.injection.authMethod, client: client, api: api, logger: logger)
+    let collector = TokenCollector(
+      authMethod: settings.injection.authMethod, mirror: mirror, client: client, api: api, logger: logger)
     await RetryLoop("delete the tokens of pods", logger).run(pause: Self.resyncInterval, wake: wake) {
       guard let running = pods.values else { return }
       try await collector.collect(running: Set(running.map(\.uid)))
@@ -116,11 +119,13 @@ package struct KubernetesController: Sendable {
   private func maintainEntries(_ kind: CustomResourceKind) async {
     let changes = WakeSignal()
     let resources = ResourceCache("\(CustomResourceKind.groupPath)/\(kind.plural)", api, changed: changes.raise) {
-      CustomResource($0, kind)
+      [mirror] in
+      CustomResource($0, kind, mirror)
     }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await resources.follow(logger: logger) }
-      var writer = EntryWriter(kind, cluster: settings.cluster, client: client, api: api, logger: logger)
+      var writer = EntryWriter(
+        kind, cluster: settings.cluster, mirror: mirror, client: client, api: api, logger: logger)
       await RetryLoop("apply \(kind.rawValue)", logger).run(pause: Self.resyncInterval, wake: changes) {
         if let all = resources.values { try await writer.reconcile(all) }
       }

@@ -15,12 +15,18 @@ struct AccessControlSetup: Sendable {
   let prefix: String
   /// Those whose pods get the identity of a service; empty for all.
   let namespaces: [String]
+  /// What precedes the names of mirrored namespaces; nil if none are mirrored.
+  let mirrorPrefix: String?
   let tokens: ServerTokens
   let api: KubernetesAPI
   let client: ConsulClient
   let logger: Logger
 
   private var methodName: String { "\(prefix)-k8s-auth-method" }
+  private var discoveryPolicy: String { NamespaceMirror.discoveryPolicy(beside: methodName) }
+  private var isController: String {
+    "serviceaccount.namespace == \(api.namespace.goQuoted) and serviceaccount.name == \"\(prefix)-controller\""
+  }
 
   /// Only the companion of the leader acts, so that nothing is created twice.
   func maintain() async {
@@ -37,9 +43,15 @@ struct AccessControlSetup: Sendable {
     let agent = try await policy(
       "server", "node_prefix \"\(prefix)-server-\" { policy = \"write\" }\n" + Self.readServices)
     try await token(tokens.agent, "Agent token of the servers", agent)
-    let dns = try await policy("dns", Self.readNodes + Self.readServices + "query_prefix \"\" { policy = \"read\" }\n")
+    let dns = try await policy(
+      "dns",
+      Self.readNodes + Self.readServices + inAllNamespaces(Self.readNodes + Self.readServices)
+        + "query_prefix \"\" { policy = \"read\" }\n")
     try await token(tokens.dns, "DNS token of the servers", dns)
-    let controller = try await policy("controller", Self.controllerRules)
+    let controller = try await policy("controller", Self.controllerRules + inAllNamespaces(Self.namespaceRules))
+    if mirrorPrefix != nil {
+      _ = try await policy(named: discoveryPolicy, inAllNamespaces(Self.readNodes + Self.readServices))
+    }
     try await authMethod()
     let present = try await client.acl.bindingRules(authMethod: methodName)
     for var rule in bindingRules(controllerPolicy: controller.name) {
@@ -64,8 +76,28 @@ struct AccessControlSetup: Sendable {
 
     """
 
+  /// The controller's rules in mirrored namespaces, which it also creates.
+  private static let namespaceRules = """
+    policy = "write"
+    acl    = "write"
+    node_prefix "" { policy = "read" }
+    service_prefix "" {
+      policy     = "write"
+      intentions = "write"
+    }
+
+    """
+
+  private func inAllNamespaces(_ rules: String) -> String {
+    if mirrorPrefix == nil { return "" }
+    return "namespace_prefix \"\" {\n" + rules.split(separator: "\n").map { "  \($0)\n" }.joined() + "}\n"
+  }
+
   private func policy(_ purpose: String, _ rules: String) async throws -> ACLPolicy {
-    let name = "\(prefix)-k8s-\(purpose)"
+    try await policy(named: "\(prefix)-k8s-\(purpose)", rules)
+  }
+
+  private func policy(named name: String, _ rules: String) async throws -> ACLPolicy {
     var policy = try await client.acl.policy(name: name) ?? ACLPolicy()
     if policy.rules == rules { return policy }
     policy.name = name
@@ -99,7 +131,17 @@ struct AccessControlSetup: Sendable {
     var method = present ?? ACLAuthMethod()
     method.name = methodName
     method.type = "kubernetes"
-    method.config = DynamicMap(Dynamic(texts: settings).object ?? DynamicObject())
+    var config = Dynamic(texts: settings)
+    method.namespaceRules = []
+    if let mirrorPrefix {
+      config.set("MapNamespaces", true)
+      config.set("ConsulNamespacePrefix", .string(mirrorPrefix))
+      var rule = ACLNamespaceRule()
+      rule.selector = isController
+      rule.bindNamespace = Scope.defaultName
+      method.namespaceRules = [rule]
+    }
+    method.config = DynamicMap(config.object ?? DynamicObject())
     if method == present { return }
     logger.info("writing the auth method", metadata: ["name": "\(methodName)"])
     _ = present == nil ? try await client.acl.create(method) : try await client.acl.update(method)
@@ -118,12 +160,18 @@ struct AccessControlSetup: Sendable {
     services.bindType = "service"
     services.bindName = "${serviceaccount.name}"
     controller.description = "The Kubernetes controller"
-    controller.selector =
-      "serviceaccount.namespace == \(api.namespace.goQuoted) and serviceaccount.name == \"\(prefix)-controller\""
+    controller.selector = isController
     // The identity of a service may not write its own intentions, which would keep the controller from writing those of `*`.
     services.selector += " and not (\(controller.selector))"
     controller.bindType = "policy"
     controller.bindName = controllerPolicy
-    return [services, controller]
+    guard mirrorPrefix == "" else { return [services, controller] }
+    // As a default policy of the default namespace, it would be the anonymous token's too.
+    var discovery = services
+    discovery.description = "A pod of the default namespace discovers the services of the others"
+    discovery.selector += " and serviceaccount.namespace == \"default\""
+    discovery.bindType = "policy"
+    discovery.bindName = discoveryPolicy
+    return [services, controller, discovery]
   }
 }

@@ -23,6 +23,8 @@ package final class ServerCompanion: Sendable {
     package var dataFolder = ""
     /// Those whose pods may join the mesh; empty for all.
     package var namespaces: [String] = []
+    /// What precedes the names of mirrored namespaces; nil if none are mirrored.
+    package var mirrorPrefix: String?
     package var usesTLS = true
     package var usesACLs = true
     package var encryptsGossip = true
@@ -63,7 +65,8 @@ package final class ServerCompanion: Sendable {
   private func maintain(with tokens: ServerTokens) async throws {
     let client = try localClient(token: tokens.management)
     let setup = AccessControlSetup(
-      prefix: settings.prefix, namespaces: settings.namespaces, tokens: tokens, api: api, client: client, logger: logger
+      prefix: settings.prefix, namespaces: settings.namespaces, mirrorPrefix: settings.mirrorPrefix, tokens: tokens,
+      api: api, client: client, logger: logger
     )
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { [self] in

@@ -12,7 +12,7 @@ struct Admission: Sendable {
     do {
       let object = KubernetesObject(request.member("object"))
       if let kind = CustomResourceKind(rawValue: request.member("kind").text("kind")) {
-        _ = try kind.entry(of: object)
+        _ = try kind.entry(of: object, settings.mirror)
       } else if try SidecarInjection.isWanted(by: object) {
         let name = try await fallbackName(of: object)
         let injection = try SidecarInjection(object, fallbackName: name, settings)
@@ -29,7 +29,7 @@ struct Admission: Sendable {
 
   /// The service account's name; without ACLs, that of the Service in front of the pod if there is one.
   private func fallbackName(of pod: KubernetesObject) async throws -> String {
-    let options = try PodOptions(pod)
+    let options = try PodOptions(pod, hasNamespaces: settings.mirror != nil)
     guard settings.authMethod.isEmpty, options.service == nil, pod.namespace.isPlainName else {
       return pod.serviceAccount
     }

@@ -16,11 +16,14 @@ package struct InjectionSettings: Sendable {
   package var authMethod = ""
   /// Those whose pods may join the mesh; empty for all.
   package var namespaces: [String] = []
+  package var mirror: NamespaceMirror?
   package var isTransparentByDefault = true
   /// The sidecar's `resources`.
   package var resources: Dynamic = [:]
 
   package init() {}
 
-  var ownership: ServiceOwnership { ServiceOwnership(usesACLs: !authMethod.isEmpty, namespaces: namespaces) }
+  var ownership: ServiceOwnership {
+    ServiceOwnership(usesACLs: !authMethod.isEmpty, namespaces: namespaces, mirror: mirror)
+  }
 }

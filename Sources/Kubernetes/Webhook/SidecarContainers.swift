@@ -11,6 +11,7 @@ struct SidecarContainers {
   let settings: InjectionSettings
   let options: PodOptions
   let service: String
+  let scope: Scope
   /// `spec.resources` of the pod.
   let podResources: Dynamic
 
@@ -33,6 +34,9 @@ struct SidecarContainers {
         "-login-meta=pod=$(POD_NAMESPACE)/$(POD_NAME)", "-login-meta=pod-uid=$(POD_UID)",
       ]
       mounts.append(Self.mount(Self.identityVolume, at: Self.identityFolder))
+    } else if !scope.isDefault {
+      // A sidecar that logs in does so in the default namespace, and then works in that of its token.
+      flags.append("-namespace=\(scope)")
     }
     let fields: KeyValuePairs = [
       "NODE_NAME": "spec.nodeName", "POD_NAME": "metadata.name", "POD_NAMESPACE": "metadata.namespace",

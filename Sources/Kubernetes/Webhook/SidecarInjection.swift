@@ -22,7 +22,7 @@ struct SidecarInjection {
   /// - Parameter fallbackName: the name of the service unless an annotation gives one.
   init(_ pod: KubernetesObject, fallbackName: String, _ settings: InjectionSettings) throws(ObjectProblem) {
     self.pod = pod
-    options = try PodOptions(pod)
+    options = try PodOptions(pod, hasNamespaces: settings.mirror != nil)
     warnings = options.warnings
     let service = options.service ?? fallbackName
     try settings.ownership.check(service, of: pod)
@@ -36,7 +36,8 @@ struct SidecarInjection {
     try checkPod(isTransparent: isTransparent)
 
     let added = SidecarContainers(
-      settings: settings, options: options, service: service, podResources: pod.spec.member("resources"))
+      settings: settings, options: options, service: service, scope: settings.mirror.scope(of: pod.namespace),
+      podResources: pod.spec.member("resources"))
     var probes = ProbeRewriting(options, containers: allContainers)
     func adapted(_ list: String) throws(ObjectProblem) -> [Dynamic] {
       try pod.spec.items(list).map { container throws(ObjectProblem) in

@@ -29,6 +29,7 @@ package final class ControlPlane: Sendable {
     package var nodeName = ""
     /// Whether the agent binds to an IPv6 address.
     package var isDualStack = false
+    package var hasTenancy = false
     /// The cluster's DNS domain, without a trailing dot.
     package var domain = "consul"
     /// Whether connections are allowed when no intention matches.
@@ -51,6 +52,7 @@ package final class ControlPlane: Sendable {
       var registration = ProxyRegistration(
         node: node, service: service, datacenter: datacenter, allowsByDefault: allowsByDefault, domain: domain,
         tracing: tracing)
+      registration.hasTenancy = hasTenancy
       if isDualStack, node.node == nodeName { registration.isDualStack = true }
       return registration
     }
@@ -87,7 +89,8 @@ package final class ControlPlane: Sendable {
     watches = QueryWatches(cache: cache, leaves: leaves, on: loop)
     endpoints = SharedEndpoints(watches)
     pace = UpdatePace(settings.updatesPerSecond, on: loop)
-    proxyless = ProxylessService(watches, resolver: resolver, overload: settings.overload, logger: logger)
+    proxyless = ProxylessService(
+      watches, resolver: resolver, hasTenancy: settings.hasTenancy, overload: settings.overload, logger: logger)
   }
 
   package func register(in server: inout GRPCServer) {
@@ -143,9 +146,9 @@ package final class ControlPlane: Sendable {
 
   // MARK: Proxies
 
-  /// The connected proxies, sorted by node and id.
+  /// The connected proxies, sorted by namespace, node and id.
   package var proxies: [ConnectedProxy] {
-    statuses.filter { !$0.id.isEmpty }.sorted { ($0.node, $0.id) < ($1.node, $1.id) }
+    statuses.filter { !$0.id.isEmpty }.sorted { ($0.scope, $0.node, $0.id) < ($1.scope, $1.node, $1.id) }
   }
 
   /// Records the status that a built-in proxy reports. The caller has verified that it may act for its service.
@@ -175,11 +178,13 @@ package final class ControlPlane: Sendable {
   func isOwn(_ node: String) -> Bool { node.isEmpty || node == settings.nodeName }
 
   /// The registration of a proxy on another node, from the catalog.
-  func registration(of id: String, on node: String, from inputs: inout WatchedInputs) -> ProxyRegistration? {
+  func registration(of id: String, in scope: Scope, on node: String, from inputs: inout WatchedInputs)
+    -> ProxyRegistration?
+  {
     guard settings.servesCatalog else { return nil }
     var query = CatalogNodeServices(node: node)
     query.mergesConfiguration = true
-    guard let found = inputs.answer(query) ?? nil,
+    guard let found = inputs.answer(query, of: scope) ?? nil,
       let service = found.services.first(where: { $0.value.id == id })
     else { return nil }
     return settings.registration(of: service.value, on: found.node.value)
@@ -195,5 +200,6 @@ package protocol LocalRegistrations: Sendable {
   /// Reports a service's registration immediately and after each change; nil while it is not registered.
   ///
   /// - Parameter changed: runs on any thread and must not block.
-  func observe(_ id: String, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void) -> any PendingQuery
+  func observe(_ id: String, in scope: Scope, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void)
+    -> any PendingQuery
 }

@@ -10,6 +10,7 @@ package struct ConnectedProxy: Record {
   package var kind = ""
   /// A sidecar's destination service, or the gateway's own name.
   package var service = ""
+  package var scope = Scope.default
   package var envoyVersion = ""
   /// Whether it is the built-in proxy rather than Envoy.
   package var isBuiltIn = false
@@ -29,6 +30,7 @@ package struct ConnectedProxy: Record {
     $0.field("Node", \.node, .omitEmpty)
     $0.field("Kind", \.kind)
     $0.field("Service", \.service)
+    $0.scope(\.scope)
     $0.field("EnvoyVersion", \.envoyVersion)
     $0.field("BuiltIn", \.isBuiltIn, .omitEmpty)
     $0.field("ConnectedAt", \.connectedAt)
@@ -46,6 +48,7 @@ extension ConnectedProxy {
     self.id = String(decoding: id.utf8.prefix(512), as: UTF8.self)
     kind = instance.kind
     service = instance.representedService ?? instance.service
+    scope = instance.scope
     isBuiltIn = true
     connectedAt = WallClock.now()
     problems = report.abridged.problems
@@ -83,6 +86,7 @@ package struct ProxyReport: Record {
 package struct ProxySnapshotRequest: Sendable {
   /// The proxy's service id.
   package var id: String
+  package var scope: Scope
   package var token: String
   /// The registration to assume for a proxy that has none.
   package var unregistered: NodeService?
@@ -95,8 +99,9 @@ package struct ProxySnapshotRequest: Sendable {
   /// What the proxy reports about itself.
   package var status: ConnectedProxy?
 
-  package init(id: String, token: String) {
+  package init(id: String, in scope: Scope, token: String) {
     self.id = id
+    self.scope = scope
     self.token = token
   }
 }

@@ -14,7 +14,7 @@ package struct ProxyCluster: Record {
   package var usesEveryAddress = false
   /// For `.failover`: the names of other clusters, in the order in which they are tried.
   package var clusters: [String] = []
-  /// The service of the discovery chain's target; "" if there is none.
+  /// The label of the service of the discovery chain's target (`ServiceName.label`); "" if there is none.
   package var service = ""
   /// `http2` and `grpc` need HTTP/2.
   package var `protocol` = ""
@@ -174,6 +174,7 @@ package struct ProxyEndpoint: Record {
 package struct EndpointSource: Record, Hashable {
   /// "" selects the gateways themselves; see `gateways`.
   package var service = ""
+  package var scope = Scope.default
   /// Selects the instances that offer a port of this name in the mesh; "" for all.
   package var portName = ""
   /// The name or id of a prepared query that finds the instances, instead of a service.
@@ -195,8 +196,17 @@ package struct EndpointSource: Record, Hashable {
 
   package init() {}
 
+  package var serviceName: ServiceName {
+    get { ServiceName(service, in: scope) }
+    set {
+      service = newValue.name
+      scope = newValue.scope
+    }
+  }
+
   package static let schema = Schema<EndpointSource>("EndpointSource") {
     $0.field("Service", \.service)
+    $0.field("Namespace", \.scope, .omitEmpty)
     $0.field("PortName", \.portName, .omitEmpty)
     $0.field("Query", \.query, .omitEmpty)
     $0.field("Datacenter", \.datacenter, .omitEmpty)

@@ -14,6 +14,7 @@ package struct ProxySnapshot: Record {
   package var kind = ""
   /// The service whose identity the proxy presents: a sidecar's destination, or the gateway itself.
   package var service = ""
+  package var scope = Scope.default
   package var datacenter = ""
   /// The locality of the proxy, or else of its node.
   package var locality: Locality?
@@ -51,6 +52,7 @@ package struct ProxySnapshot: Record {
     $0.field("ID", \.id)
     $0.field("Kind", \.kind)
     $0.field("Service", \.service)
+    $0.field("Namespace", \.scope, .omitEmpty)
     $0.field("Datacenter", \.datacenter)
     $0.field("Locality", \.locality, .omitEmpty)
     $0.field("TrustDomain", \.trustDomain)
@@ -120,7 +122,7 @@ package struct ProxyCertificate: Record {
 /// An Envoy extension, and the service that configured it.
 package struct ProxyExtension: Record {
   package var settings = EnvoyExtension()
-  /// The upstream whose config entry lists it; "" for the proxy's own service.
+  /// The label of the upstream whose config entry lists it; "" for the proxy's own service.
   package var upstream = ""
 
   package init() {}

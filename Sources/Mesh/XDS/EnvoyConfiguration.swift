@@ -26,7 +26,7 @@ package struct EnvoyConfiguration: Sendable {
     let translation = Translation(snapshot, abilities: abilities)
     var closedParts = translation.closedParts
     var messages = translation.messages
-    let failures = messages.apply(snapshot.extensions, proxyKind: snapshot.kind)
+    let failures = messages.apply(snapshot.extensions, proxyKind: snapshot.kind, in: snapshot.scope)
     for (item, reason) in failures.indispensable { closedParts.add(item, of: snapshot, reason: reason) }
     var problems = snapshot.problems + translation.problems + failures.problems
 
@@ -34,7 +34,8 @@ package struct EnvoyConfiguration: Sendable {
     func withoutOptionalExtensions(_ message: EnvoyMessage) -> EnvoyMessage? {
       if plainMessages == nil {
         plainMessages = translation.messages
-        _ = plainMessages?.apply(snapshot.extensions.filter(\.isIndispensable), proxyKind: snapshot.kind)
+        _ = plainMessages?.apply(
+          snapshot.extensions.filter(\.isIndispensable), proxyKind: snapshot.kind, in: snapshot.scope)
       }
       return plainMessages?.first { $0.type == message.type && $0.origin != nil && $0.origin == message.origin }
     }

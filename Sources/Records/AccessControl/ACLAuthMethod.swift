@@ -11,6 +11,9 @@ public struct ACLAuthMethod: Record {
   /// Names the tokens of logins, such as `${auth_method_name}-${value.user}`; "" leaves them without a name.
   public var tokenNameFormat = ""
   public var config = DynamicMap()
+  /// The first that matches a login chooses the namespace of its token. Only methods of the default namespace have any.
+  public var namespaceRules: [ACLNamespaceRule] = []
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -25,8 +28,25 @@ public struct ACLAuthMethod: Record {
     $0.field("TokenLocality", \.tokenLocality, .omitEmpty)
     $0.field("TokenNameFormat", \.tokenNameFormat, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Config", \.config)
+    $0.field("NamespaceRules", \.namespaceRules, .optIn)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
+  }
+}
+
+/// Maps the identity of a login to the namespace of its token.
+public struct ACLNamespaceRule: Record {
+  /// A filter expression over the identity's attributes; "" matches every login.
+  public var selector = ""
+  /// May contain `${…}`.
+  public var bindNamespace = ""
+
+  public init() {}
+
+  public static let schema = Schema<ACLNamespaceRule>("structs.ACLAuthMethodNamespaceRule") {
+    $0.field("Selector", \.selector, .omitEmpty)
+    $0.field("BindNamespace", \.bindNamespace, .omitEmpty)
   }
 }
 
@@ -38,6 +58,7 @@ public struct ACLAuthMethodListStub: Record {
   public var displayName = ""
   public var description = ""
   public var tokenLocality = ""
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -49,6 +70,7 @@ public struct ACLAuthMethodListStub: Record {
     displayName = method.displayName
     description = method.description
     tokenLocality = method.tokenLocality
+    scope = method.scope
     createIndex = method.createIndex
     modifyIndex = method.modifyIndex
   }
@@ -60,6 +82,7 @@ public struct ACLAuthMethodListStub: Record {
     $0.field("DisplayName", \.displayName, .omitEmpty)
     $0.field("Description", \.description, .omitEmpty)
     $0.field("TokenLocality", \.tokenLocality, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }
@@ -77,6 +100,7 @@ public struct ACLBindingRule: Record {
   /// May contain `${…}`.
   public var bindName = ""
   public var bindVars: ACLTemplatedPolicyVariables?
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -90,6 +114,7 @@ public struct ACLBindingRule: Record {
     $0.field("BindType", \.bindType)
     $0.field("BindName", \.bindName)
     $0.field("BindVars", \.bindVars, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

@@ -12,7 +12,10 @@ public struct ACLPolicy: Record {
   public var datacenters: [String] = []
   /// The version of the rule syntax. Only older releases use a value other than 0; see `translateRules`.
   public var syntax = 0
+  /// Whether the `namespace` blocks in its rules count. They do not in a policy that was stored before namespaces were enabled.
+  package var appliesNamespaceBlocks = false
   public var hash = Bytes()
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -22,6 +25,7 @@ public struct ACLPolicy: Record {
   public var contentHash: Bytes {
     var hash = BLAKE2b()
     for text in [name, description, rules] + datacenters { hash.update(text) }
+    if appliesNamespaceBlocks { hash.update("namespace blocks") }
     return Bytes(hash.digest())
   }
 
@@ -35,7 +39,9 @@ public struct ACLPolicy: Record {
     $0.field("Rules", \.rules)
     $0.field("Datacenters", \.datacenters, .omitEmpty)
     $0.field("Syntax", \.syntax, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("NamespaceBlocks", \.appliesNamespaceBlocks, [.onlyOnWire, .optIn])
     $0.field("Hash", \.hash)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }
@@ -48,6 +54,7 @@ public struct ACLPolicyListStub: Record {
   public var description = ""
   public var datacenters: [String] = []
   public var hash = Bytes()
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -58,6 +65,7 @@ public struct ACLPolicyListStub: Record {
     description = policy.description
     datacenters = policy.datacenters
     hash = policy.hash
+    scope = policy.scope
     createIndex = policy.createIndex
     modifyIndex = policy.modifyIndex
   }
@@ -68,6 +76,7 @@ public struct ACLPolicyListStub: Record {
     $0.field("Description", \.description)
     $0.field("Datacenters", \.datacenters, .nullWhenEmpty)
     $0.field("Hash", \.hash)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }
@@ -83,6 +92,7 @@ public struct ACLRole: Record {
   public var nodeIdentities: [ACLNodeIdentity] = []
   public var templatedPolicies: [ACLTemplatedPolicy] = []
   public var hash = Bytes()
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -107,6 +117,7 @@ public struct ACLRole: Record {
     $0.field("NodeIdentities", \.nodeIdentities, .omitEmpty)
     $0.field("TemplatedPolicies", \.templatedPolicies, .omitEmpty)
     $0.field("Hash", \.hash)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

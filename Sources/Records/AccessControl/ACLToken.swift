@@ -22,6 +22,8 @@ public struct ACLToken: Record {
   public var local = false
   /// The auth method that created it; "" if an operator did.
   public var authMethod = ""
+  /// The namespace of that method, if it is not the token's own.
+  public var authMethodNamespace = ""
   /// Nil if the token never expires.
   public var expirationTime: Timestamp?
   /// The requested lifetime. Only set in requests; servers convert it to `expirationTime`.
@@ -30,6 +32,7 @@ public struct ACLToken: Record {
   /// Embedded rules, which only tokens of older releases have; see `replaceOwnRules`.
   public var ownRules = ""
   public var hash = Bytes()
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -62,11 +65,13 @@ public struct ACLToken: Record {
     $0.field("TemplatedPolicies", \.templatedPolicies, .omitEmpty)
     $0.field("Local", \.local)
     $0.field("AuthMethod", \.authMethod, .omitEmpty)
+    $0.field("AuthMethodNamespace", \.authMethodNamespace, .optIn)
     $0.field("ExpirationTime", \.expirationTime, .omitEmpty)
     $0.field("ExpirationTTL", \.expirationTTL, [.omitEmpty, .durationText])
     $0.field("CreateTime", \.createTime)
     $0.field("Rules", \.ownRules, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("Hash", \.hash)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

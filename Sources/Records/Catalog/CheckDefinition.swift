@@ -66,6 +66,8 @@ public struct CheckDefinition: Record {
   public var id = ""
   public var serviceID = ""
   public var token = ""
+  /// That of its service.
+  public var scope = Scope.default
   /// The remaining fields. Its own id is ignored.
   public var type = CheckType()
 
@@ -76,6 +78,7 @@ public struct CheckDefinition: Record {
     $0.field("ID", \.id, .omitEmpty)
     $0.field("ServiceID", \.serviceID, .omitEmpty, aliases: ["service_id"])
     $0.field("Token", \.token, .omitEmpty)
+    $0.scope(\.scope)
     $0.embed(\.type, except: ["CheckID"])
   }
 }

@@ -3,9 +3,6 @@
 public struct ClientHealthCheck: Record {
   private var row = HealthCheck()
   private var definition = ClientCheckDefinition()
-  /// Namespaces and partitions are not supported; the fields exist for compatibility.
-  private var namespace = ""
-  private var partition = ""
 
   public init() {}
 
@@ -22,8 +19,6 @@ public struct ClientHealthCheck: Record {
   public static let schema = Schema<ClientHealthCheck>("api.HealthCheck") {
     $0.embed(\.row, except: ["Interval", "Timeout", "Definition"])
     $0.adapt { $0.options.insert(.nullWhenEmpty) }
-    $0.field("Namespace", \.namespace, .omitEmpty)
-    $0.field("Partition", \.partition, .omitEmpty)
     $0.field("Definition", \.definition)
     $0.order([
       "Node", "CheckID", "Name", "Status", "Notes", "Output", "ServiceID", "ServiceName", "ServiceTags", "Type",

@@ -16,6 +16,7 @@ public struct HealthCheck: Record {
   public var exposedPort = 0
   public var definition = Boxed<HealthCheckDefinition>()
   public var peerName = ""
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -42,6 +43,7 @@ public struct HealthCheck: Record {
     $0.field("ExposedPort", \.exposedPort)
     $0.field("Definition", \.definition, .notSelectable)
     $0.field("PeerName", \.peerName, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

@@ -8,6 +8,7 @@ public struct KVEntry: Record {
   public var value = Bytes()
   /// The session that holds the lock, or "".
   public var session = ""
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
   /// When the leader deletes the key; unset for a key without a TTL.
@@ -21,6 +22,7 @@ public struct KVEntry: Record {
     $0.field("Flags", \.flags)
     $0.field("Value", \.value)
     $0.field("Session", \.session, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
     $0.field("ExpirationTime", \.expirationTime, [.omitEmpty, .omitEmptyOnWire])

@@ -10,6 +10,9 @@ extension NodeService {
     case .ingressGateway, .apiGateway: problems += gatewayProblems
     case nil: problems += [EnterpriseMesh.refusal(ofKind: kind)].compactMap(\.self)
     }
+    if proxyKind == .meshGateway, !scope.isDefault {
+      problems.append("a mesh gateway serves all namespaces; register it in the default namespace")
+    }
     if connect.value.native, port == 0, ports.isEmpty, socketPath.isEmpty {
       problems.append("the mesh cannot reach this native service; give it a Port or a SocketPath")
     }

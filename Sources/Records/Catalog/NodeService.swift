@@ -33,6 +33,7 @@ public struct NodeService: Record {
   /// Whether the agent generated this instance from a `sidecar_service` block.
   public var locallyRegisteredAsSidecar = false
   public var peerName = ""
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -56,6 +57,7 @@ public struct NodeService: Record {
     $0.field("Locality", \.locality, [.omitEmpty, .notSelectable], number: 19)
     $0.field("LocallyRegisteredAsSidecar", \.locallyRegisteredAsSidecar, [.hiddenInJSON, .notSelectable], number: 13)
     $0.field("PeerName", \.peerName, number: 18)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
     $0.message.indexes(14, \.createIndex, \.modifyIndex)

@@ -19,6 +19,7 @@ public struct ServiceDefinition: Record {
   public var proxy: Boxed<ConnectProxyConfig>?
   public var connect: Boxed<ServiceConnect>?
   public var locality: Locality?
+  public var scope = Scope.default
 
   public init() {}
 
@@ -41,6 +42,7 @@ public struct ServiceDefinition: Record {
     $0.field("Proxy", \.proxy, .omitEmpty, number: 14)
     $0.field("Connect", \.connect, .omitEmpty, number: 15)
     $0.field("Locality", \.locality, .omitEmpty, number: 19)
+    $0.scope(\.scope)
     $0.message.emptyMessage(17)
   }
 }

@@ -13,6 +13,7 @@ public struct Session: Record {
   public var serviceChecks: [SessionServiceCheck] = []
   /// The field used before release 1.7, which is still part of the wire format.
   public var checks: [String] = []
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -28,6 +29,7 @@ public struct Session: Record {
     $0.field("NodeChecks", \.nodeChecks, .neverNil)
     $0.field("ServiceChecks", \.serviceChecks, .nullWhenEmpty)
     $0.field("Checks", \.checks, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

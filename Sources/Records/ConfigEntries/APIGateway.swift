@@ -26,7 +26,7 @@ public struct APIGateway: ConfigEntryRecord {
 extension APIGateway: ConfigEntryDefinition, StatusRecord {
   package static let traits = ConfigEntryTraits(since: (1, 15), read: .service, write: .mesh, acceptsSnakeCase: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// A listener of an API gateway.
@@ -103,6 +103,8 @@ public struct GatewayJWTRequirement: Record {
 public struct ResourceReference: Record, Hashable {
   public var kind = ""
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   public var sectionName = ""
 
   public init() {}
@@ -110,6 +112,7 @@ public struct ResourceReference: Record, Hashable {
   public static let schema = Schema<ResourceReference>("structs.ResourceReference") {
     $0.field("Kind", \.kind)
     $0.field("Name", \.name)
+    $0.reference(\.namespace)
     $0.field("SectionName", \.sectionName)
   }
 }
@@ -172,7 +175,7 @@ extension BoundAPIGateway: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(
     since: (1, 15), read: .service, write: .mesh, acceptsSnakeCase: false, isServerManaged: true)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// A listener with its attached routes and certificates.
@@ -214,7 +217,7 @@ public struct InlineCertificate: ConfigEntryRecord {
 extension InlineCertificate: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// A certificate and its key, in files on the gateway's host.
@@ -241,5 +244,5 @@ public struct FileSystemCertificate: ConfigEntryRecord {
 extension FileSystemCertificate: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 19), read: .mesh, write: .mesh, acceptsSnakeCase: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }

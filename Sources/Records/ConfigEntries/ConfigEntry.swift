@@ -58,6 +58,11 @@ public struct ConfigEntryFields: Sendable, Equatable {
   public var kind = ""
   public var name = ""
   public var meta = StringMap()
+  /// `Scope.allNamespaces` for the intentions whose destination is any service of any namespace.
+  public var scope = Scope.default
+  /// Whether the entry refers to another namespace. Without namespaces, the `Namespace` of a route or a split is stored and
+  /// ignored, and it does not come to life with them.
+  package var namesNamespaces = false
   /// The hash of the content.
   public var hash: UInt64 = 0
   public var createIndex: UInt64 = 0
@@ -81,6 +86,7 @@ extension ConfigEntryRecord {
     set { common.name = newValue }
   }
   public var meta: StringMap { common.meta }
+  public var scope: Scope { common.scope }
 
   /// An empty entry with the given name.
   public init(name: String) {
@@ -103,6 +109,8 @@ extension SchemaBuilder where Root: ConfigEntryRecord {
   }
 
   mutating func indexes(_ common: WritableKeyPath<Root, ConfigEntryFields>) {
+    scope(common.appending(path: \.scope))
+    field("NamesNamespaces", common.appending(path: \.namesNamespaces), [.onlyOnWire, .optIn, .readOnly])
     field("Hash", common.appending(path: \.hash), [.omitEmpty, .readOnly])
     field("CreateIndex", common.appending(path: \.createIndex), .readOnly)
     field("ModifyIndex", common.appending(path: \.modifyIndex), .readOnly)
@@ -123,6 +131,7 @@ public struct ConfigEntry: Sendable {
 
   public var kind: ConfigEntryKind { type(of: record).kind }
   public var name: String { record.common.name }
+  public var scope: Scope { record.common.scope }
   public var modifyIndex: UInt64 { record.common.modifyIndex }
 
   public func `as`<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> Kind? { record as? Kind }
@@ -157,11 +166,7 @@ extension ConfigEntry: Equatable {
 extension ConfigEntry {
   /// Writes the fields without the kind, which the reader must know.
   public func encodeFields(_ writer: inout MessagePackWriter) {
-    if kind == .proxyDefaults {
-      Bytes(record.messagePack).encode(&writer)
-    } else {
-      record.encode(&writer)
-    }
+    if kind == .proxyDefaults { Bytes(record.messagePack).encode(&writer) } else { record.encode(&writer) }
   }
 
   /// Reads the fields of an entry of a kind.

@@ -4,9 +4,9 @@
 package protocol ConfigEntryDefinition: ConfigEntryRecord {
   static var traits: ConfigEntryTraits { get }
 
-  /// The services that a writer needs read permission on because the entry redirects traffic to them. May contain duplicates,
-  /// "" and the entry's own name.
-  var referencedServices: [String] { get }
+  /// The services that a writer needs read permission on because the entry redirects traffic to them. May contain duplicates
+  /// and the entry's own name.
+  var referencedServices: [ServiceName] { get }
 }
 
 /// The properties of a kind of config entry.
@@ -42,6 +42,8 @@ package struct ConfigEntryTraits: Sendable {
   package var hashesKind = true
   /// Whether each datacenter's servers derive the entries from others. Users cannot write them, and they are not replicated.
   package var isServerManaged = false
+  /// Whether each namespace has its own entries. If not, those of the default namespace hold in all.
+  package var isNamespaced = true
 }
 
 /// A config entry with a status, which only the servers may set.
@@ -51,8 +53,8 @@ package protocol StatusRecord: ConfigEntryRecord {
 
 extension ConfigEntry {
   /// The other services that a writer needs read permission on, sorted.
-  package var referencedServices: [String] {
+  package var referencedServices: [ServiceName] {
     let names = (record as? any ConfigEntryDefinition)?.referencedServices ?? []
-    return Set(names).subtracting(["", name]).sorted(by: bytewiseLess)
+    return Set(names).subtracting([record.service]).sorted { $0.precedes($1) }
   }
 }

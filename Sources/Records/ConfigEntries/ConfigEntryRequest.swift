@@ -34,6 +34,7 @@ public struct ConfigEntryRequest: Record {
     inner.string("Token")
     inner.string(token)
     Bytes(inner.bytes).encode(&writer)
+    if inner.hasOptInField { writer.hasOptInField = true }
   }
 
   public init(from reader: inout MessagePackReader) throws(MessagePackError) {

@@ -17,9 +17,10 @@ public struct ExportedServices: ConfigEntryRecord {
 
 extension ExportedServices: ConfigEntryDefinition {
   // Release 1.13 introduced cluster peering; before that, the open-source edition had no use for the kind.
-  package static let traits = ConfigEntryTraits(since: (1, 13), read: .mesh, write: .mesh, hashesKind: false)
+  package static let traits = ConfigEntryTraits(
+    since: (1, 13), read: .mesh, write: .mesh, hashesKind: false, isNamespaced: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// An exported service and its consumers.

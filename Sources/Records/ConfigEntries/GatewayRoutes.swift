@@ -25,7 +25,7 @@ public struct HTTPRoute: ConfigEntryRecord {
 extension HTTPRoute: ConfigEntryDefinition, StatusRecord {
   package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// One rule of a route.
@@ -199,6 +199,8 @@ public struct TimeoutFilter: Record {
 /// A weighted backend of a rule.
 public struct HTTPService: Record {
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   /// A service with 0 gets no requests, unless all services of the rule have 0.
   public var weight = 1
   public var filters = HTTPFilters()
@@ -212,6 +214,7 @@ public struct HTTPService: Record {
 
   public static let schema = Schema<HTTPService>("structs.HTTPService") {
     $0.field("Name", \.name)
+    $0.reference(\.namespace)
     $0.field("Weight", \.weight)
     $0.field("Filters", \.filters)
     $0.field("ResponseFilters", \.responseFilters)
@@ -245,12 +248,14 @@ public struct TCPRoute: ConfigEntryRecord {
 extension TCPRoute: ConfigEntryDefinition, StatusRecord {
   package static let traits = ConfigEntryTraits(since: (1, 15), read: .mesh, write: .mesh, acceptsSnakeCase: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// The service that a route leads to.
 public struct TCPService: Record {
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   /// They take precedence over the gateway's `defaults`.
   public var limits: UpstreamLimits?
   /// The certificate that the gateway presents for this route.
@@ -260,6 +265,7 @@ public struct TCPService: Record {
 
   public static let schema = Schema<TCPService>("structs.TCPService") {
     $0.field("Name", \.name)
+    $0.reference(\.namespace)
     $0.field("Limits", \.limits, [.omitEmpty, .omitEmptyOnWire])
     $0.field("TLS", \.tls, [.omitEmpty, .omitEmptyOnWire])
   }

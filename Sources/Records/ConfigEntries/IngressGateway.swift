@@ -22,7 +22,7 @@ public struct IngressGateway: ConfigEntryRecord {
 extension IngressGateway: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 8), read: .service, write: .mesh)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// TLS toward clients outside the mesh.
@@ -78,6 +78,8 @@ public struct IngressListener: Record {
 public struct IngressService: Record {
   /// `*` is every service with the protocol of the listener.
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   public var hosts: [String] = []
   public var tls: GatewayServiceTLSConfig?
   public var requestHeaders: HTTPHeaderModifiers?
@@ -92,6 +94,7 @@ public struct IngressService: Record {
 
   public static let schema = Schema<IngressService>("structs.IngressService") {
     $0.field("Name", \.name)
+    $0.reference(\.namespace)
     $0.field("Hosts", \.hosts, .nullWhenEmpty)
     $0.field("TLS", \.tls, .omitEmpty)
     $0.field("RequestHeaders", \.requestHeaders, .omitEmpty)

@@ -29,9 +29,9 @@ public struct JWTProvider: ConfigEntryRecord {
 }
 
 extension JWTProvider: ConfigEntryDefinition {
-  package static let traits = ConfigEntryTraits(since: (1, 16), read: .mesh, write: .mesh)
+  package static let traits = ConfigEntryTraits(since: (1, 16), read: .mesh, write: .mesh, isNamespaced: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// The source of a provider's keys: local or remote.

@@ -26,9 +26,9 @@ public struct MeshDefaults: ConfigEntryRecord {
 
 extension MeshDefaults: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(
-    since: (1, 10), read: .unrestricted, write: .mesh, onlyName: "mesh", hashesKind: false)
+    since: (1, 10), read: .unrestricted, write: .mesh, onlyName: "mesh", hashesKind: false, isNamespaced: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// Mesh-wide settings of transparent proxies.

@@ -37,7 +37,8 @@ public struct ProxyDefaults: ConfigEntryRecord {
 }
 
 extension ProxyDefaults: ConfigEntryDefinition {
-  package static let traits = ConfigEntryTraits(since: (1, 5), read: .unrestricted, write: .mesh, onlyName: "global")
+  package static let traits = ConfigEntryTraits(
+    since: (1, 5), read: .unrestricted, write: .mesh, onlyName: "global", isNamespaced: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }

@@ -20,9 +20,10 @@ public struct SamenessGroup: ConfigEntryRecord {
 }
 
 extension SamenessGroup: ConfigEntryDefinition {
-  package static let traits = ConfigEntryTraits(since: (1, 16), read: .mesh, write: .mesh, hashesKind: false)
+  package static let traits = ConfigEntryTraits(
+    since: (1, 16), read: .mesh, write: .mesh, hashesKind: false, isNamespaced: false)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// A cluster in a sameness group.

@@ -58,7 +58,7 @@ public struct ServiceDefaults: ConfigEntryRecord {
 extension ServiceDefaults: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 5), read: .service, write: .service)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// Default and per-upstream settings for the upstreams of a service.
@@ -78,6 +78,8 @@ public struct UpstreamConfiguration: Record {
 public struct UpstreamConfig: Record {
   /// The service; "" in the defaults.
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   public var peer = ""
   public var envoyListenerJSON = ""
   public var envoyClusterJSON = ""
@@ -94,6 +96,7 @@ public struct UpstreamConfig: Record {
 
   public static let schema = Schema<UpstreamConfig>("structs.UpstreamConfig") {
     $0.field("Name", \.name, .omitEmpty)
+    $0.reference(\.namespace)
     $0.field("Peer", \.peer)
     $0.field("EnvoyListenerJSON", \.envoyListenerJSON, .omitEmpty)
     $0.field("EnvoyClusterJSON", \.envoyClusterJSON, .omitEmpty)

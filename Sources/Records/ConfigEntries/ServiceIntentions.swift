@@ -20,13 +20,15 @@ public struct ServiceIntentions: ConfigEntryRecord {
 extension ServiceIntentions: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 9), read: .intention, write: .intention)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// The intention for one source.
 public struct SourceIntention: Record {
   /// The service; `*` is any.
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   /// `allow` or `deny`; "" where there are permissions.
   public var action = ""
   public var permissions: [IntentionPermission] = []
@@ -47,6 +49,7 @@ public struct SourceIntention: Record {
 
   public static let schema = Schema<SourceIntention>("structs.SourceIntention") {
     $0.field("Name", \.name)
+    $0.reference(\.namespace)
     $0.field("Action", \.action, .omitEmpty)
     $0.field("Permissions", \.permissions, .omitEmpty)
     $0.field("Precedence", \.precedence)

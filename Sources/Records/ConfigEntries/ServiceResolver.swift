@@ -34,11 +34,11 @@ public struct ServiceResolver: ConfigEntryRecord {
 extension ServiceResolver: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
 
-  package var referencedServices: [String] {
-    var names = [redirect?.service ?? ""]
+  package var referencedServices: [ServiceName] {
+    var names = redirect.map { [service($0.service, in: $0.namespace)] } ?? []
     for failover in failover.values {
-      names.append(failover.service)
-      names += failover.targets.filter(\.peer.isEmpty).map(\.service)
+      names.append(service(failover.service, in: failover.namespace))
+      names += failover.targets.filter(\.peer.isEmpty).map { service($0.service, in: $0.namespace) }
     }
     return names
   }

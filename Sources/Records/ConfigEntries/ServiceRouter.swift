@@ -19,7 +19,9 @@ public struct ServiceRouter: ConfigEntryRecord {
 extension ServiceRouter: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
 
-  package var referencedServices: [String] { routes.compactMap { $0.destination?.service } }
+  package var referencedServices: [ServiceName] {
+    routes.compactMap(\.destination).map { service($0.service, in: $0.namespace) }
+  }
 }
 
 /// One rule of a router.

@@ -18,13 +18,15 @@ public struct TerminatingGateway: ConfigEntryRecord {
 extension TerminatingGateway: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 8), read: .service, write: .mesh)
 
-  package var referencedServices: [String] { [] }
+  package var referencedServices: [ServiceName] { [] }
 }
 
 /// One service outside the mesh.
 public struct LinkedService: Record {
   /// `*` is every service that is not in the mesh.
   public var name = ""
+  /// "" is the namespace of the entry.
+  public var namespace = ""
   public var caFile = ""
   public var certFile = ""
   public var keyFile = ""
@@ -35,6 +37,7 @@ public struct LinkedService: Record {
 
   public static let schema = Schema<LinkedService>("structs.LinkedService") {
     $0.field("Name", \.name, .omitEmpty)
+    $0.reference(\.namespace)
     $0.field("CAFile", \.caFile, .omitEmpty)
     $0.field("CertFile", \.certFile, .omitEmpty)
     $0.field("KeyFile", \.keyFile, .omitEmpty)

@@ -178,6 +178,7 @@ public struct IssuedCertificate: Record {
   public var kindURI = ""
   public var validAfter = Timestamp()
   public var validBefore = Timestamp()
+  public var scope = Scope.default
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -196,6 +197,7 @@ public struct IssuedCertificate: Record {
     $0.field("KindURI", \.kindURI, .omitEmpty)
     $0.field("ValidAfter", \.validAfter)
     $0.field("ValidBefore", \.validBefore)
+    $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

@@ -21,8 +21,12 @@ public struct CompiledDiscoveryChain: Record {
   public var manualVirtualIPs = DiscoveryVirtualIPs()
   /// The virtual IPs of the service's named ports, by name in lower case.
   public var portVirtualIPs: [String: [String]] = [:]
+  /// Whether anything in it is outside the default namespace. Agents without namespaces would look for it in the default.
+  package var namesNamespaces = false
 
   public init() {}
+
+  package var service: ServiceName { ServiceName(serviceName, in: Scope(namespace: namespace)) }
 
   public static let schema = Schema<CompiledDiscoveryChain>("structs.CompiledDiscoveryChain") {
     $0.field("ServiceName", \.serviceName)
@@ -34,6 +38,7 @@ public struct CompiledDiscoveryChain: Record {
     $0.field("Protocol", \.protocol)
     $0.field("ServiceMeta", \.serviceMeta, .omitEmpty)
     $0.field("EnvoyExtensions", \.envoyExtensions, .omitEmpty)
+    $0.field("NamesNamespaces", \.namesNamespaces, [.onlyOnWire, .optIn])
     $0.field("StartNode", \.startNode, .omitEmpty)
     $0.field("Nodes", \.nodes, .omitEmpty)
     $0.field("Targets", \.targets, .omitEmpty)
@@ -191,6 +196,8 @@ public struct DiscoveryTarget: Record {
   public var prioritizeByLocality: LocalityPreference?
 
   public init() {}
+
+  package var serviceName: ServiceName { ServiceName(service, in: Scope(namespace: namespace)) }
 
   public static let schema = Schema<DiscoveryTarget>("structs.DiscoveryTarget") {
     $0.field("ConnectTimeout", \.connectTimeout, .durationText)

@@ -27,8 +27,28 @@ public struct Intention: Record {
   public var hash = Bytes()
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
+  /// Whether `sourceNS` and `destinationNS` count. Programs without namespaces ignore them.
+  package var namesNamespaces = false
 
   public init() {}
+
+  package var source: ServiceName {
+    get { ServiceName(sourceName, in: Scope(namespace: sourceNS)) }
+    set {
+      sourceName = newValue.name
+      sourceNS = newValue.namespace
+      if !newValue.scope.isDefault { namesNamespaces = true }
+    }
+  }
+
+  package var destination: ServiceName {
+    get { ServiceName(destinationName, in: Scope(namespace: destinationNS)) }
+    set {
+      destinationName = newValue.name
+      destinationNS = newValue.namespace
+      if !newValue.scope.isDefault { namesNamespaces = true }
+    }
+  }
 
   public static let schema = Schema<Intention>("structs.Intention") {
     $0.field("CreatedAt", \.createdAt, .omitEmpty)
@@ -43,6 +63,7 @@ public struct Intention: Record {
     $0.field("DestinationPartition", \.destinationPartition, .omitEmpty)
     $0.field("DestinationNS", \.destinationNS)
     $0.field("DestinationName", \.destinationName)
+    $0.field("NamesNamespaces", \.namesNamespaces, [.onlyOnWire, .optIn])
     $0.field("SourceType", \.sourceType)
     $0.field("Action", \.action, .omitEmpty)
     $0.field("Permissions", \.permissions, .omitEmpty)

@@ -40,6 +40,16 @@ package enum UpstreamType: String, Sendable {
 
 extension Upstream {
   package var knownType: UpstreamType? { destinationType.isEmpty ? .service : UpstreamType(rawValue: destinationType) }
+
+  /// - Parameters:
+  ///   - own: the namespace of the proxy.
+  ///   - hasTenancy: if not, `destinationNamespace` is ignored.
+  package func destination(from own: Scope, hasTenancy: Bool = true) -> ServiceName {
+    // The settings for all other upstreams are for those of all namespaces.
+    if destinationName == "*" { return ServiceName(destinationName) }
+    let isOwn = destinationNamespace.isEmpty || !hasTenancy
+    return ServiceName(destinationName, in: isOwn ? own : Scope(namespace: destinationNamespace))
+  }
 }
 
 /// Which mesh gateways carry traffic to another datacenter or peer.

@@ -38,6 +38,13 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     self.init(trustDomain: domain.lowercased(), kind)
   }
 
+  /// Nil unless it is that of a service, and spells the namespace as certificates do.
+  package var service: ServiceName? {
+    guard case .service(let namespace, _, let name) = kind else { return nil }
+    let scope = Scope(namespace: namespace)
+    return scope.namespace == namespace && scope.nameProblem == nil ? ServiceName(name, in: scope) : nil
+  }
+
   public var uri: String {
     let path = kind.path.map { "/" + Self.encoded($0) }.joined()
     return "spiffe://\(trustDomain)\(path)"

@@ -16,6 +16,7 @@ import Synchronization
 /// it.
 final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private let query: Query
+  private let scope: Scope
   private let store: StateStore
   private let minIndex: UInt64
   /// See `QueryOptions`.
@@ -30,11 +31,12 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private var deadline: WaitTimer?
 
   init(
-    _ query: Query, store: StateStore, minIndex: UInt64, heldAccessIndex: UInt64? = nil,
+    _ query: Query, in scope: Scope, store: StateStore, minIndex: UInt64, heldAccessIndex: UInt64? = nil,
     access: RequestAuthorization? = nil, on loop: any EventLoop,
     completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) {
     self.query = query
+    self.scope = scope
     self.store = store
     self.minIndex = minIndex
     self.heldAccessIndex = heldAccessIndex
@@ -59,7 +61,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
       let found: LimitedResult<Query.Reply>
       do throws(ServerError) {
         let reader = try access?.reader()
-        found = try query.answer(snapshot, for: reader)
+        found = try query.answer(snapshot, in: scope, for: reader)
         if max(found.result.index, 1) > minIndex || hasChanged(reader, in: snapshot) {
           return finish(found, of: snapshot)
         }
@@ -95,7 +97,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     guard completion != nil else { return }
     let snapshot = store.current
     do throws(ServerError) {
-      finish(try query.answer(snapshot, for: try access?.reader()), of: snapshot)
+      finish(try query.answer(snapshot, in: scope, for: try access?.reader()), of: snapshot)
     } catch {
       finish(.failure(error))
     }

@@ -89,7 +89,7 @@ final class CommandApplier: StateMachine {
     }
     let origin = transaction.origin(ofCommand: bytes.first ?? 0, term: entry.term)
     let result = transaction.apply(command, index: entry.index, origin: origin)
-    batch.record(command, result, index: entry.index)
+    batch.record(command, result, index: entry.index, in: transaction.enteredScopes)
     command.body.log(result, index: entry.index, to: logger)
     let end = MetricClock.now
     let milliseconds = Double(end &- start) / 1_000_000

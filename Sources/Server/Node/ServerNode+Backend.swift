@@ -119,13 +119,13 @@ extension ServerNode: Backend {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
-    let access = query.isOpen ? nil : requestAccess(options.token)
-    let completion = query.needsRefining ? refining(query, token: options.token, on: loop, completion) : completion
+    let access = query.isOpen ? nil : requestAccess(options.token, in: options.scope)
+    let completion = query.needsRefining ? refining(query, options, on: loop, completion) : completion
     guard options.minIndex == 0 else { return block(query, options, access: access, on: loop, completion) }
     do throws(ServerError) {
       let start = Query.duration == nil ? 0 : MetricClock.now
       let snapshot = store.current
-      let found = try query.answer(snapshot, for: try access?.reader())
+      let found = try query.answer(snapshot, in: options.scope, for: try access?.reader())
       Query.duration?.record(since: start)
       query.count(found.result.value)
       completion(.success(withMetadata(Answer(found, of: snapshot, isFollowed: options.heldAccessIndex != nil))))
@@ -150,7 +150,8 @@ extension ServerNode: Backend {
       completion(isAllowed ? result.map { withMetadata($0) } : .failure(.noLeader))
     }
     let blocking = BlockingQuery(
-      query, store: store, minIndex: options.minIndex, heldAccessIndex: options.heldAccessIndex, access: access,
+      query, in: options.scope, store: store, minIndex: options.minIndex, heldAccessIndex: options.heldAccessIndex,
+      access: access,
       on: loop, completion: woken)
     let timeout = BlockingTime.timeout(options.maxTime)
     if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
@@ -159,13 +160,13 @@ extension ServerNode: Backend {
 
   /// Wraps `completion` so that results are first refined off the event loop.
   private func refining<Query: ReadQuery>(
-    _ query: Query, token: String, on loop: any EventLoop,
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void {
     { [store, overload = settings.overload] result in
       guard case .success(let answer) = result else { return completion(result) }
-      let state = store.current
-      FilterThreads.run(for: [token, Query.method], overload, on: loop, then: completion) {
+      let state = store.current.in(options.scope)
+      FilterThreads.run(for: [options.token, Query.method], overload, on: loop, then: completion) {
         Result { () throws(ServerError) in
           var refined = answer
           refined.value = try query.refine(answer.value, in: state)
@@ -176,9 +177,9 @@ extension ServerNode: Backend {
   }
 
   /// The permissions of a request's token; nil without ACLs.
-  package func requestAccess(_ token: String) -> RequestAuthorization? {
+  package func requestAccess(_ token: String, in scope: Scope) -> RequestAuthorization? {
     guard let tokens, let access else { return nil }
-    return RequestAuthorization(token, access, listsKeysByPolicy: tokens.settings.listsKeysByPolicy)
+    return RequestAuthorization(token, in: scope, access, listsKeysByPolicy: tokens.settings.listsKeysByPolicy)
   }
 
   /// Adds the server's contact with the leader to an answer.
@@ -225,7 +226,7 @@ extension ServerNode: Backend {
   }
 
   package func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     guard isLocal(datacenter) else { return completion(.failure(.noPathToDatacenter(datacenter))) }
@@ -236,7 +237,9 @@ extension ServerNode: Backend {
     whenResolved(token, on: loop) { [self] in
       let start = MetricClock.now
       do throws(ServerError) {
-        execute(request, try request.authorized(writeContext(token: token)), since: start, on: loop, completion)
+        execute(
+          request, in: scope, try request.authorized(writeContext(token: token, in: scope)), since: start, on: loop,
+          completion)
       } catch {
         completion(.failure(error))
       }
@@ -244,7 +247,7 @@ extension ServerNode: Backend {
   }
 
   private func execute<Request: WriteRequest>(
-    _ request: Request, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
+    _ request: Request, in scope: Scope, _ prepared: PreparedWrite<Request.Reply>, since start: UInt64,
     on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     switch prepared {
@@ -252,6 +255,8 @@ extension ServerNode: Backend {
       Request.duration?.record(since: start)
       completion(.success(reply))
     case .command(let command, let reply):
+      let command = command.in(scope)
+      if let refusal = refusal(of: command) { return completion(.failure(.rejected(refusal.description))) }
       let overload = command.body.isEssential ? nil : settings.overload
       let admitted = overload?.admitWrite()
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
@@ -268,10 +273,24 @@ extension ServerNode: Backend {
       begin { [self] result in
         loop.execute {
           switch result {
-          case .success(let prepared): self.execute(request, prepared, since: start, on: loop, completion)
+          case .success(let prepared): self.execute(request, in: scope, prepared, since: start, on: loop, completion)
           case .failure(let error): completion(.failure(error))
           }
         }
+      }
+    }
+  }
+
+  /// Spares the log the commands that their namespace would refuse anyway, and holds it to its rate.
+  private func refusal(of command: Command) -> NamespaceRefusal? {
+    if command.writtenScopes.isEmpty { return nil }
+    let state = store.current
+    return writeRates.withLock { rates in
+      do throws(NamespaceRefusal) {
+        try rates.admit(command, in: state, now: MonotonicClock.now())
+        return nil
+      } catch {
+        return error
       }
     }
   }
@@ -282,23 +301,26 @@ extension ServerNode: Backend {
     switch result {
     case .failure(let error): return .failure(ServerError(error))
     case .success(let applied):
+      let result = applied.result as? CommandResult ?? .done
+      if case .failed(let text) = result, NamespaceRefusal.isDescription(text) { return .failure(.rejected(text)) }
       do throws(ServerError) {
-        return .success(try reply(applied.result as? CommandResult ?? .done))
+        return .success(try reply(result))
       } catch {
         return .failure(error)
       }
     }
   }
 
-  private func writeContext(token: String) -> WriteContext {
+  private func writeContext(token: String, in scope: Scope) -> WriteContext {
     var context = WriteContext(
-      state: store.current, datacenter: settings.datacenter, components: leaderTasks.components)
-    context.access = requestAccess(token)
+      state: store.current.in(scope), datacenter: settings.datacenter, components: leaderTasks.components(in: scope))
+    context.access = requestAccess(token, in: scope)
+    context.hasTenancy = settings.hasTenancy
     if let secondary {
       context.primaryDatacenter = secondary.primary.name
       context.allowsLocalTokens = secondary.allowsLocalTokens
     }
-    context.current = { [store] in store.current }
+    context.current = { [store] in store.current.in(scope) }
     context.allServersKnow = { [members] feature in
       members.outdatedPeers.allSatisfy { feature.isKnown(to: $0.software) }
     }

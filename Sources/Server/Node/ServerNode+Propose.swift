@@ -19,7 +19,7 @@ extension ServerNode {
   func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
     // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
     if members.hasConsulServers, members.outdatedPeers(for: command) == nil {
-      let state = store.current
+      let state = store.current.in(command.scope)
       if let result = command.body.resultWithoutChange(in: state) {
         return completion(.success(Applied(index: state.appliedIndex, result: result)))
       }
@@ -38,9 +38,11 @@ extension RaftNode {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
     do throws(CommandError) {
-      propose(
-        try LoggableCommand(command, origin: members.commandOrigin, in: Subjects.commands).bytes, completion: completion
-      )
+      let loggable = try LoggableCommand(command, origin: members.commandOrigin, in: Subjects.commands)
+      if loggable.usesNamespaces, let outdated = members.outdatedPeers(for: [.namespaces]) {
+        return completion(.failure(.entryTooNew(outdated.description)))
+      }
+      propose(loggable.bytes, completion: completion)
     } catch {
       completion(.failure(.unusableEntry(error.description)))
     }

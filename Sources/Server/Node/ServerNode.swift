@@ -46,6 +46,8 @@ package final class ServerNode: Sendable {
     package var initialConfigEntries: [ConfigEntry] = []
     /// Nil if `auto_config` is disabled.
     package var autoConfiguration: AutoConfigService?
+    /// `tenancy.enabled`
+    package var hasTenancy = false
     /// Nil if cluster peering is disabled.
     package var peering: PeeringSettings? = PeeringSettings()
     /// The `SubjectSettings`, by their types. A subject without an entry uses its defaults.
@@ -79,6 +81,7 @@ package final class ServerNode: Sendable {
   let leadership: Leadership
   let fences = Mutex(WriteFences())
   let hasMesh: Bool
+  let writeRates = Mutex(WriteRates())
   /// Set once this server has caught up with a leader, or was one.
   let hasCaughtUp = Latch()
   package let comparedState: ComparedState

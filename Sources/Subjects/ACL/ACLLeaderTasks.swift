@@ -65,7 +65,7 @@ package final class ACLLeaderTasks: LeaderTask {
 
   /// Reschedules the expiry after a change of tokens.
   package func applied(_ batch: AppliedBatch) {
-    if settings != nil, !batch.commands(AccessControlCommand.self).isEmpty { schedule() }
+    if settings != nil, !batch.commands(AccessControlCommand.self).isEmpty || !batch.namespaces.isEmpty { schedule() }
   }
 
   /// The replication status of this datacenter. Known only to the leader.
@@ -141,7 +141,11 @@ package final class ACLLeaderTasks: LeaderTask {
   private func deletions() -> [Command] {
     let expired = store.current.expiredTokens(at: now(), limit: Self.batchSize)
     // The deletion changes tokens and so triggers the next check.
-    if !expired.isEmpty { return [Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest(expired)))] }
+    if !expired.isEmpty {
+      return Dictionary(grouping: expired, by: \.scope).sorted { $0.key < $1.key }.map { scope, tokens in
+        Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest(tokens.map(\.accessorID)))).in(scope)
+      }
+    }
     schedule()
     return []
   }

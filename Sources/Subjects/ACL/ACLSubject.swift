@@ -1,7 +1,7 @@
 import Model
 package import ProconsulKernel
 package import ProconsulRoutes
-import ProconsulStore
+package import ProconsulStore
 import ProconsulSubjectAPI
 
 /// Tokens, policies, roles, auth methods and binding rules.
@@ -25,33 +25,33 @@ package enum ACLSubject: Subject {
       try writer.add(rows: tables.aclTokens.rows.values)
     } restore: { record, transaction in
       transaction.store(record)
-    },
+    }.namespaced,
     SnapshotSection(SnapshotRecord.aclPolicy, of: ACLPolicy.self, feature: .aclTokens, indexes: [IndexName.aclPolicies])
     { tables, writer in
       try writer.add(rows: tables.aclPolicies.rows.values)
     } restore: { record, transaction in
       transaction.store(record)
-    },
+    }.namespaced,
     SnapshotSection(SnapshotRecord.aclRole, of: ACLRole.self, feature: .aclRoles, indexes: [IndexName.aclRoles]) {
       tables, writer in
       try writer.add(rows: tables.aclRoles.rows.values)
     } restore: { record, transaction in
       transaction.store(record)
-    },
+    }.namespaced,
     SnapshotSection(
       SnapshotRecord.aclBindingRule, of: ACLBindingRule.self, feature: .aclRoles, indexes: [IndexName.aclBindingRules]
     ) { tables, writer in
       try writer.add(rows: tables.aclBindingRules.rows.values)
     } restore: { record, transaction in
       transaction.store(record)
-    },
+    }.namespaced,
     SnapshotSection(
       SnapshotRecord.aclAuthMethod, of: ACLAuthMethod.self, feature: .aclRoles, indexes: [IndexName.aclAuthMethods]
     ) { tables, writer in
       try writer.add(rows: tables.aclAuthMethods.rows.values)
     } restore: { record, transaction in
       transaction.store(record)
-    },
+    }.namespaced,
     SnapshotSection(SnapshotRecord.legacyACL, of: LegacyACL.self, feature: nil) { _, _ in
     } restore: { token, transaction in
       try transaction.restore(token)
@@ -65,11 +65,25 @@ package enum ACLSubject: Subject {
     },
   ]
 
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    while limit > 0, let token = transaction.tables.aclTokens.rows.first {
+      transaction.deleteToken(token.value.accessorID)
+      limit -= 1
+    }
+  }
+
+  /// In the default namespace, `ACLLeaderTasks` runs the replicator.
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
+    if !leader.scope.isDefault, leader.components[AccessControlSettings.self] != nil,
+      let replicator = Replicator(leader)
+    {
+      leader.add(replicator)
+    }
+  }
+
   package static func addLeaderTasks(to leader: inout LeaderContext) {
     let proposals = leader.proposals
-    let replicator = leader.secondary.map {
-      Replicator($0, store: leader.store, loop: leader.loop, logger: leader.logger, propose: proposals.proposeOrDefer)
-    }
+    let replicator = Replicator(leader)
     let settings = leader.components[AccessControlSettings.self]
     leader.add(
       ACLLeaderTasks(

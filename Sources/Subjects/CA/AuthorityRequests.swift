@@ -117,7 +117,8 @@ package struct ConnectCASign: WriteRequest {
     let authority = try context.requireAuthority()
     let request = try LeafSigningRequest(pem: signingRequest)
     let permission = try request.permission
-    try context.require(permission)
+    try context.in(request.scope).require(permission)
+    try request.requireNamespace(in: context.state)
     return .work { completion in authority.sign(request, completion) }
   }
 

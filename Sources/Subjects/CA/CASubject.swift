@@ -57,7 +57,8 @@ private final class CALeaderTask: LeaderTask {
     self.proposals = proposals
     replication = leader.secondary.map { secondary in
       let rounds = ReplicationRounds(
-        secondary, of: "ca-roots", failure: "failed to follow the certificate authority of the primary datacenter",
+        secondary, of: "ca-roots", in: .default,
+        failure: "failed to follow the certificate authority of the primary datacenter",
         logger: leader.logger)
       return (PrimaryLink(secondary: secondary, loop: leader.loop), rounds)
     }

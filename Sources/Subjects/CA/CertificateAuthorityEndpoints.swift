@@ -14,24 +14,25 @@ extension Endpoints {
     Endpoint(
       "/v1/connect/ca/roots", [.metaOnFailure],
       Route(
-        .get, .open, AuthorityEndpoints.roots,
+        .get, .open, in: .datacenter, AuthorityEndpoints.roots,
         doc: .init("Lists the mesh's root certificates, as JSON or PEM.", parameters: ["pem"]))),
     Endpoint(
       "/v1/connect/ca/configuration", [],
       Route(
-        .get, write, AuthorityEndpoints.configuration,
+        .get, write, in: .datacenter, AuthorityEndpoints.configuration,
         doc: .init("Shows the CA configuration, which may contain credentials.", needs: "operator:write")),
       Route(
-        .put, write, AuthorityEndpoints.configure,
+        .put, write, in: .datacenter, AuthorityEndpoints.configure,
         doc: .init("Changes the CA configuration, which may rotate the root.", needs: "operator:write"))),
     Endpoint(
       "/v1/agent/connect/ca/roots", [],
       Route(
-        .get, .open, AuthorityEndpoints.agentRoots, doc: .init("Lists the root certificates from this agent's cache."))),
+        .get, .open, in: .datacenter, AuthorityEndpoints.agentRoots,
+        doc: .init("Lists the root certificates from this agent's cache."))),
     Endpoint(
       "/v1/agent/connect/ca/leaf/", [],
       Route(
-        .get, leaf, AuthorityEndpoints.leaf,
+        .get, leaf, in: .namespace, AuthorityEndpoints.leaf,
         doc: .init("Returns a service's leaf certificate and private key.", suffix: ":service", needs: "service:write"))
     ),
   ]
@@ -76,7 +77,8 @@ enum AuthorityEndpoints {
     let service = request.suffix
     if service.isEmpty { throw .server("The path names no service; use /v1/agent/connect/ca/leaf/SERVICE") }
     let call = api.components.required(LeafCertificates.self).certificate(
-      for: service, token: exchange.token, minIndex: options.minIndex, maxTime: options.maxTime, on: exchange.loop
+      for: ServiceName(service, in: request.scope), token: exchange.token, minIndex: options.minIndex,
+      maxTime: options.maxTime, on: exchange.loop
     ) { result in
       switch result {
       case .failure(let error): exchange.fail(HTTPError(error))

@@ -3,6 +3,7 @@ import ProconsulAuthorization
 package import ProconsulCertificates
 package import ProconsulKernel
 import ProconsulMeshRules
+package import ProconsulStore
 
 /// A parsed and validated CSR for a leaf certificate. Pure.
 package struct LeafSigningRequest: Sendable {
@@ -40,6 +41,17 @@ package struct LeafSigningRequest: Sendable {
       subject: SubjectName([]), names: AlternativeNames(dnsNames: names, uris: [identity.uri]), key: key)
   }
 
+  /// The namespace in which the caller needs `permission`.
+  package var scope: Scope { identity.service?.scope ?? .default }
+
+  /// The identity of a namespace that does not exist would pass for a service of a later one, or of a peer's.
+  package func requireNamespace(in state: StateSnapshot) throws(ServerError) {
+    guard case .service(let namespace, _, _) = identity.kind else { return }
+    guard identity.service != nil, scope.isDefault || (try? state.tables.writableNamespace(scope)) != nil else {
+      throw .invalid("the CSR is for a different namespace, \(namespace): use default, or another that exists")
+    }
+  }
+
   /// The permission that the caller needs.
   var permission: Permission {
     get throws(ServerError) {
@@ -74,19 +86,14 @@ package struct LeafSigningRequest: Sendable {
     guard wanted == datacenter else {
       throw .invalid("the CSR is for a different datacenter, \(wanted): send it there, or use \(datacenter)")
     }
-    if case .service(let namespace, _, let name) = identity.kind { try Self.check(service: name, namespace: namespace) }
+    if case .service(_, _, let name) = identity.kind { try Self.check(service: name) }
     let servers = ServerNames(domain: domain)
     for name in request.names.dnsNames where servers.areCovered(by: name) && !isPeeringName(name, trustDomain) {
       throw .invalid("CSR asks for the name of a server: \(name)")
     }
   }
 
-  /// Service permissions cover only the name. There are no namespaces here, and an identity in a non-default one would mean a
-  /// different service to peers that have them.
-  private static func check(service: String, namespace: String) throws(ServerError) {
-    guard namespace == "default" else {
-      throw .invalid("the CSR is for a different namespace, \(namespace): use default")
-    }
+  private static func check(service: String) throws(ServerError) {
     if service == "*" { throw .invalid("the CSR is for the wildcard \(service): name one service") }
   }
 
@@ -142,6 +149,7 @@ package struct LeafSigningRequest: Sendable {
     case .service(_, _, let name):
       issued.service = name
       issued.serviceURI = uri
+      issued.scope = scope
     case .agent(_, let node):
       issued.agent = node
       issued.agentURI = uri

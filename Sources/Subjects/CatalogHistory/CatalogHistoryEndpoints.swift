@@ -8,21 +8,21 @@ extension Endpoints {
     Endpoint(
       "/v1/catalog/contents", [],
       Route(
-        .get, .servers, CatalogHistoryRoutes.contents,
+        .get, .servers, in: .namespace, CatalogHistoryRoutes.contents,
         doc: .init(
           "Lists all nodes, instances and checks at one index, for the feed to go on from.",
           needs: "node:read, service:read", isAddition: true))),
     Endpoint(
       "/v1/catalog/changes", [],
       Route(
-        .get, .servers, CatalogHistoryRoutes.changes,
+        .get, .servers, in: .namespace, CatalogHistoryRoutes.changes,
         doc: .init(
           "Lists the changes of nodes, instances and checks after `index`, oldest first.",
           needs: "node:read, service:read", parameters: ["history", "limit"], isAddition: true))),
     Endpoint(
       "/v1/catalog/history", [],
       Route(
-        .get, .servers, CatalogHistoryRoutes.timeline,
+        .get, .servers, in: .namespace, CatalogHistoryRoutes.timeline,
         doc: .init(
           "Lists registrations, deregistrations and changes of status, newest first.", needs: "node:read, service:read",
           parameters: ["service", "node", "config-entries", "before", "limit"], isAddition: true))),

@@ -52,7 +52,8 @@ package struct CatalogListContents: CatalogPageQuery {
     var page = CatalogPage(of: history.log(for: .all), in: state)
     page.index = history.newestIndex(in: state)
 
-    for entry in tables.nodes.rows.values(prefix: .of("", closed: true)) {
+    for entry in tables.nodes.rows.values(prefix: .of("", closed: true))
+    where tables.isPresent(on: entry.node.value.key) {
       let node = entry.node.value
       func add(at index: UInt64, _ fill: (inout CatalogChange) -> Void) {
         var change = CatalogChange(.register, on: node.node)
@@ -64,7 +65,7 @@ package struct CatalogListContents: CatalogPageQuery {
       for instance in tables.services.rows.values(prefix: node.key.prefix) {
         add(at: instance.service.value.modifyIndex) { $0.service = instance.service }
       }
-      for check in tables.checks.rows.values(prefix: node.key.prefix) {
+      for check in (state.scope.isDefault ? [] : entry.checks) + tables.checks.rows.values(prefix: node.key.prefix) {
         add(at: check.value.modifyIndex) { $0.check = check }
       }
     }

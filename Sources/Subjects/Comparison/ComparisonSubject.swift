@@ -15,12 +15,12 @@ package enum ComparisonSubject: Subject {
     Endpoint(
       "/v1/operator/state/compare", .essentialReads,
       Route(
-        .put, .servers { _, _ in .operatorWrite }, compare(repairing: false),
+        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, compare(repairing: false),
         doc: .init("Compares the states of the servers now.", needs: "operator:write", isAddition: true))),
     Endpoint(
       "/v1/operator/state/repair", .essentialReads,
       Route(
-        .put, .servers { _, _ in .operatorWrite }, compare(repairing: true),
+        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, compare(repairing: true),
         doc: .init(
           "Compares them, and begins to send a snapshot to the followers that differ from the majority.",
           needs: "operator:write", isAddition: true))),

@@ -33,7 +33,8 @@ final class FederationTasks: LeaderTask {
     self.logger = logger
     self.proposals = proposals
     copies = secondary.map {
-      ReplicationRounds($0, of: "federation-state", failure: "failed to replicate federation states", logger: logger)
+      ReplicationRounds(
+        $0, of: "federation-state", in: .default, failure: "failed to replicate federation states", logger: logger)
     }
   }
 
@@ -108,7 +109,7 @@ final class FederationTasks: LeaderTask {
   /// Waits for a change in the primary and applies it here.
   private func copy(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
     guard let secondary else { return index }
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token.revealed
     options.minIndex = index
     let call = CancellableCall<Answer<[Row<FederationState>]>>()

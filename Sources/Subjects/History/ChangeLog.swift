@@ -46,8 +46,10 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     enforceSizeLimit()
   }
 
-  private mutating func enforceSizeLimit() {
-    while size > rule.sizeLimit, let index = chunks.first?.lastIndex ?? tail.last?.value.index {
+  private mutating func enforceSizeLimit() { shrink(to: rule.sizeLimit) }
+
+  mutating func shrink(to limit: Int) {
+    while size > limit, let index = chunks.first?.lastIndex ?? tail.last?.value.index {
       drop(through: index)
     }
   }

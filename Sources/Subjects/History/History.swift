@@ -41,8 +41,8 @@ package struct History<Change: LoggedChange>: Sendable {
   private var bytesSinceBookmark = 0
   /// The index of the snapshot that the state was restored from.
   private(set) var snapshotIndex: UInt64 = 0
-  /// How often values were purged.
-  package private(set) var purges = 0
+  /// The index at which values were last purged. That of the default namespace counts the purges in all.
+  var lastPurge: UInt64 = 0
 
   init() { logs = [ChangeLog(RetentionRule(), oldestIndex: 0)] }
 
@@ -110,6 +110,16 @@ package struct History<Change: LoggedChange>: Sendable {
     return index > bookmark
   }
 
+  /// Drops the oldest changes until at most this many bytes are left.
+  ///
+  /// - Returns: whether the bookmark has moved.
+  fileprivate mutating func shrink(to limit: Int, newest index: UInt64) -> Bool {
+    let before = size
+    guard before > limit else { return false }
+    for position in logs.indices { logs[position].shrink(to: logs[position].size * limit / before) }
+    return moveBookmark(to: index)
+  }
+
   /// Whether `expire` would change anything.
   package func hasExpiring(now: Timestamp) -> Bool {
     needsBookmark(now: now) || logs.contains { expiredIndex(of: $0, now: now) > $0.oldestIndex }
@@ -136,7 +146,6 @@ package struct History<Change: LoggedChange>: Sendable {
 
   mutating func purge(_ keys: KeySelection, _ emptied: (Change) -> Change) {
     for position in logs.indices { logs[position].replace(keys, by: emptied) }
-    purges += 1
   }
 }
 
@@ -145,7 +154,11 @@ extension Tables {
   ///
   /// - Parameter rules: the first one is for all keys.
   mutating func keepHistory<Change: LoggedChange>(of type: Change.Type, _ rules: [RetentionRule]) {
-    self[Change.history].follow(rules)
+    changeEachNamespace { $0[Change.history].follow(rules) }
+    prepareNewNamespaces(for: type) { tables, index in
+      tables[Change.history] = History([], snapshotIndex: index)
+      tables[Change.history].follow(rules)
+    }
     Change.observeChanges(in: &self)
   }
 }
@@ -157,10 +170,11 @@ extension StateTransaction {
     if tables[Change.history].record(key, at: index, change) { notifyWatchers(of: Change.bookmarkWatch) }
   }
 
-  /// Drops the changes that are older than their rule allows.
-  package mutating func expireHistory<Change: LoggedChange>(of type: Change.Type, now: Timestamp) {
+  /// Drops the changes that are older than their rule allows, and the oldest beyond `sizeLimit` bytes.
+  mutating func expireHistory<Change: LoggedChange>(of type: Change.Type, now: Timestamp, sizeLimit: Int = .max) {
     let state = snapshot()
     let newest = state.tables[Change.history].newestIndex(in: state)
-    if tables[Change.history].expire(now: now, newest: newest) { notifyWatchers(of: Change.bookmarkWatch) }
+    let hasShrunk = tables[Change.history].shrink(to: sizeLimit, newest: newest)
+    if tables[Change.history].expire(now: now, newest: newest) || hasShrunk { notifyWatchers(of: Change.bookmarkWatch) }
   }
 }

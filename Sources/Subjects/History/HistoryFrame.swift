@@ -14,9 +14,11 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
   var through: UInt64 = 0
   /// The position of its `ChangeLog` in the history.
   var log = 0
+  var scope = Scope.default
   var prefix = ""
   var oldestIndex: UInt64 = 0
   var changes: [Row<Change>] = []
+  /// Of its namespace.
   var isLast = false
 
   package init() {}
@@ -28,6 +30,7 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
       $0.field("Version", \.version)
       $0.field("Through", \.through)
       $0.field("Log", \.log)
+      $0.field("Namespace", \.scope, .omitEmptyOnWire)
       $0.field("Prefix", \.prefix)
       $0.field("OldestIndex", \.oldestIndex)
       $0.field("Changes", \.changes)
@@ -35,12 +38,15 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
     }
   }
 
-  static func write(_ history: History<Change>, through index: UInt64, to append: ([UInt8]) throws -> Void) throws {
+  static func write(
+    _ history: History<Change>, of scope: Scope, through index: UInt64, to append: ([UInt8]) throws -> Void
+  ) throws {
     for (position, log) in history.logs.enumerated() {
       var frame = HistoryFrame()
       frame.version = currentVersion
       frame.through = index
       frame.log = position
+      frame.scope = scope
       frame.prefix = log.rule.prefix
       frame.oldestIndex = log.oldestIndex
       var bytes = 0
@@ -63,15 +69,26 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
     return withUnsafeBytes(of: header.bigEndian, Array.init) + body
   }
 
-  /// The changes up to an index; none if the file ends before it.
-  static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [ChangeLog<Change>] {
+  /// The changes of each namespace up to an index; none if the file ends before it.
+  static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [Scope: [ChangeLog<Change>]] {
     let size = try file.size()
     var offset: UInt64 = 0
+    var all: [Scope: [ChangeLog<Change>]] = [:]
+    repeat {
+      guard let (scope, logs) = try readNamespace(file, at: &offset, size: size, upTo: index) else { return [:] }
+      all[scope] = logs
+    } while offset < size
+    return all
+  }
+
+  private static func readNamespace(_ file: any DiskFile, at offset: inout UInt64, size: UInt64, upTo index: UInt64)
+    throws -> (Scope, [ChangeLog<Change>])?
+  {
     var logs: [ChangeLog<Change>] = []
     var newest = (log: 0, index: UInt64(0))
     while true {
       let frame = try HistoryFrame(file, at: &offset, size: size)
-      guard frame.through >= index else { return [] }
+      guard frame.through >= index else { return nil }
       if frame.log == logs.count {
         let rule = RetentionRule(prefix: frame.prefix, sizeLimit: .max)
         logs.append(ChangeLog(rule, oldestIndex: min(frame.oldestIndex, index)))
@@ -87,7 +104,7 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
         newest.index = row.value.index
         logs[frame.log].append(row)
       }
-      if frame.isLast { return logs }
+      if frame.isLast { return (frame.scope, logs) }
     }
   }
 }

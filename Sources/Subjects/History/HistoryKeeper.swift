@@ -22,7 +22,8 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   private let sizeMetric: String
   /// The last applied entry of any kind. It is set after the state, so the state is never behind it.
   private let appliedIndex = Atomic<UInt64>(0)
-  private let seenPurges = Atomic(0)
+  /// The log index up to which values that were purged, or deleted with their namespace, have left the file.
+  private let seenErasure = Atomic<UInt64>(0)
   /// Nil until the file has been read or found useless.
   private let stored = Mutex<StoredChanges?>(nil)
   private let timer = Mutex<RepeatedTask?>(nil)
@@ -53,10 +54,14 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   }
 
   func expire(now: Timestamp) {
-    if store.current.tables[Change.history].hasExpiring(now: now) {
-      store.write { $0.expireHistory(of: Change.self, now: now) }
+    let histories = NamespaceHistories<Change>(store.current.tables)
+    let fairLimit = histories.fairSizeLimit
+    for (scope, history) in histories.all {
+      let limit = scope.isDefault ? .max : fairLimit
+      guard history.size > limit || history.hasExpiring(now: now) else { continue }
+      store.write { $0.within(scope) { $0.expireHistory(of: Change.self, now: now, sizeLimit: limit) } }
     }
-    if stored.withLock({ $0 })?.isDueForRewrite(store.current.tables[Change.history], now: now) == true,
+    if stored.withLock({ $0 })?.isDueForRewrite(NamespaceHistories<Change>(store.current.tables), now: now) == true,
       file?.exists == true
     {
       save()
@@ -66,8 +71,12 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   func applied(through index: UInt64) {
     appliedIndex.store(index, ordering: .releasing)
     stored.withLock { if $0 == nil { $0 = .unknown } }
-    let purges = store.current.tables[Change.history].purges
-    if seenPurges.exchange(purges, ordering: .relaxed) != purges { worker.run { self.save() } }
+    let erasure = Self.lastErasure(in: store.current.tables)
+    if seenErasure.exchange(erasure, ordering: .relaxed) != erasure { worker.run { self.save() } }
+  }
+
+  private static func lastErasure(in tables: Tables) -> UInt64 {
+    max(tables[Change.history].lastPurge, tables.index(of: IndexName.namespaceRemoval))
   }
 
   func snapshotWritten() { save() }
@@ -76,26 +85,26 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   private func save() {
     file?.replace { append in
       let index = appliedIndex.load(ordering: .acquiring)
-      let history = store.current.tables[Change.history]
-      stored.withLock { $0 = StoredChanges(history, at: WallClock.now()) }
-      try HistoryFrame.write(history, through: index, to: append)
+      let histories = NamespaceHistories<Change>(store.current.tables)
+      stored.withLock { $0 = StoredChanges(histories, at: WallClock.now()) }
+      for (scope, history) in histories.all { try HistoryFrame.write(history, of: scope, through: index, to: append) }
     }
   }
 
   /// Adds as much of the snapshot's history as the file has.
   func restore(into tables: inout Tables, snapshotIndex index: UInt64) {
-    let logs = file?.read { try HistoryFrame<Change>.read($0, upTo: index) } ?? []
+    let logs = file?.read { try HistoryFrame<Change>.read($0, upTo: index) } ?? [:]
     // After an operator's restore, the file has the values of a past that is gone.
     if logs.isEmpty { file?.remove() }
-    tables[Change.history] = History(logs, snapshotIndex: index)
+    tables.changeEachNamespace { $0[Change.history] = History(logs[$0.scope] ?? [], snapshotIndex: index) }
     tables.keepHistory(of: Change.self, store.current.tables[Change.history].rules)
-    seenPurges.store(0, ordering: .relaxed)
+    seenErasure.store(Self.lastErasure(in: tables), ordering: .relaxed)
     // Until the state is replaced, a rewrite would store the old history again.
     stored.withLock { $0 = nil }
   }
 
   func recordMetrics(in registry: MetricsRegistry) {
-    registry.gauge(sizeMetric).set(Double(store.current.tables[Change.history].size))
+    registry.gauge(sizeMetric).set(Double(NamespaceHistories<Change>(store.current.tables).size))
   }
 }
 
@@ -112,15 +121,15 @@ private struct StoredChanges {
 
   private init() {}
 
-  init(_ history: History<some LoggedChange>, at time: Timestamp) {
-    oldestIndexes = history.logs.map(\.oldestIndex)
+  init(_ history: NamespaceHistories<some LoggedChange>, at time: Timestamp) {
+    oldestIndexes = history.oldestIndexes
     isEmpty = history.size == 0
     self.time = time
   }
 
   /// A busy cluster drops changes all the time, so rewrites are spaced.
-  func isDueForRewrite(_ history: History<some LoggedChange>, now: Timestamp) -> Bool {
-    guard !isEmpty, oldestIndexes != history.logs.map(\.oldestIndex) else { return false }
+  func isDueForRewrite(_ history: NamespaceHistories<some LoggedChange>, now: Timestamp) -> Bool {
+    guard !isEmpty, oldestIndexes != history.oldestIndexes else { return false }
     let delay = history.rules.map(\.duration).filter { $0 > .zero }.reduce(Self.delayMax, min)
     return time.map { now.since($0) >= delay || now < $0 } ?? true
   }

@@ -2,7 +2,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// A read whose result is a page. What may look at the whole history is deferred, and runs off the event loops.
-package protocol PageQuery: DescribedQuery
+package protocol PageQuery: DescribedQuery, NamespacedQuery
 where Reply == PendingPage<Content.Value>, Response == IndexedReply<Content>, Content.Value: HistoryPage {
   associatedtype Content: IndexedContent
 

@@ -11,34 +11,34 @@ extension Endpoints {
     Endpoint(
       "/v1/kv-changes/", [],
       Route(
-        .get, .servers(KeyHistoryRoutes.listPermission), KeyHistoryRoutes.changes,
+        .get, .servers(KeyHistoryRoutes.listPermission), in: .namespace, KeyHistoryRoutes.changes,
         doc: .init(
           "Lists the changes under a prefix after `index`, oldest first.", suffix: ":prefix", needs: "key:read",
           parameters: ["history", "limit"], isAddition: true))),
     Endpoint(
       "/v1/kv-history/", [],
       Route(
-        .get, .servers(KeyHistoryRoutes.readPermission), KeyHistoryRoutes.versions,
+        .get, .servers(KeyHistoryRoutes.readPermission), in: .namespace, KeyHistoryRoutes.versions,
         doc: .init(
           "Lists the versions of a key, newest first, or reads the one `at` an index.", suffix: ":key",
           needs: "key:read",
           parameters: ["at", "raw", "recurse", "before", "after", "limit", "history", "skip-purged"], isAddition: true)),
       Route(
-        .delete, .servers(KV.deletePermission), KeyHistoryRoutes.purge,
+        .delete, .servers(KV.deletePermission), in: .namespace, KeyHistoryRoutes.purge,
         doc: .init(
           "Removes the former values of a key from the history.", suffix: ":key", needs: "key:write",
           parameters: ["recurse"], isAddition: true))),
     Endpoint(
       "/v1/kv-rollback/", [],
       Route(
-        .put, .servers { _, request in .keyWrite(request.suffix) }, KeyHistoryRoutes.rollBack,
+        .put, .servers { _, request in .keyWrite(request.suffix) }, in: .namespace, KeyHistoryRoutes.rollBack,
         doc: .init(
           "Gives a key, or all under a prefix, the values of an earlier index.", suffix: ":key", needs: "key:write",
           parameters: ["to", "recurse", "cas", "dry-run", "skip-purged"], isAddition: true))),
     Endpoint(
       "/v1/kv-list/", [],
       Route(
-        .get, .servers(KeyHistoryRoutes.listPermission), KeyHistoryRoutes.list,
+        .get, .servers(KeyHistoryRoutes.listPermission), in: .namespace, KeyHistoryRoutes.list,
         doc: .init(
           "Lists one page of the keys under a prefix.", suffix: ":prefix", needs: "key:read",
           parameters: ["limit", "after", "at", "keys", "separator", "history", "skip-purged"], isAddition: true))),

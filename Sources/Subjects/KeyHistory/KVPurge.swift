@@ -6,7 +6,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// Removes the former values of a key, or of all below a prefix, from the history of every server. It is its own log command.
-package struct KVPurge: Record, WriteRequest, RPCWriteRequest {
+package struct KVPurge: Record, RPCWriteRequest, NamespacedWrite {
   package static let method = "KVS.PurgeHistory"
 
   package var datacenter = ""

@@ -6,7 +6,7 @@ package import ProconsulKernel
 import ProconsulStore
 
 /// Gives a key, or all keys below a prefix, the values and flags that they had at an index. The leader logs a transaction.
-package struct KVRollback: DescribedWrite {
+package struct KVRollback: DescribedWrite, NamespacedWrite {
   package static let method = "KVS.Rollback"
   package static let keysMax = 100_000
   /// Of all keys and values.

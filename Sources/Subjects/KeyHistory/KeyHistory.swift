@@ -58,5 +58,6 @@ extension StateTransaction {
     tables.keyHistory.purge(keys) { [time, author] in
       $0.purged(except: rows[exact: $0.change.key], at: time, by: author.accessorID)
     }
+    tables[shared: KeptChange.history].lastPurge = index
   }
 }

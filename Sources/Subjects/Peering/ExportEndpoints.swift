@@ -8,7 +8,7 @@ extension Endpoints {
     Endpoint(
       "/v1/exported-services", [],
       Route(
-        .get, .servers, Exports.list,
+        .get, .servers, in: .datacenter, Exports.list,
         doc: .init("Lists exported services with their consumers.", needs: "mesh:read", parameters: ["filter"])))
   ]
 }

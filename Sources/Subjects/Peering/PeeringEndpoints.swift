@@ -10,25 +10,26 @@ extension Endpoints {
     Endpoint(
       "/v1/peering/token", [],
       Route(
-        .post, .servers { _, _ in .peeringWrite }, Peerings.generateToken,
+        .post, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.generateToken,
         doc: .init("Generates a token with which another cluster can peer with this one.", needs: "peering:write"))),
     Endpoint(
       "/v1/peering/establish", [],
       Route(
-        .post, .servers { _, _ in .peeringWrite }, Peerings.establish,
+        .post, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.establish,
         doc: .init("Peers with the cluster that generated a token.", needs: "peering:write"))),
     Endpoint(
       "/v1/peering/", [],
       Route(
-        .get, .servers { _, _ in .peeringRead }, Peerings.read,
+        .get, .servers { _, _ in .peeringRead }, in: .datacenter, Peerings.read,
         doc: .init("Shows a peering and the state of its stream.", suffix: ":name", needs: "peering:read")),
       Route(
-        .delete, .servers { _, _ in .peeringWrite }, Peerings.delete,
+        .delete, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.delete,
         doc: .init("Ends a peering and removes what was imported from it.", suffix: ":name", needs: "peering:write"))),
     Endpoint(
       "/v1/peerings", [],
       Route(
-        .get, .servers { _, _ in .peeringRead }, Peerings.list, doc: .init("Lists the peerings.", needs: "peering:read")
+        .get, .servers { _, _ in .peeringRead }, in: .datacenter, Peerings.list,
+        doc: .init("Lists the peerings.", needs: "peering:read")
       )
     ),
   ]

@@ -4,7 +4,7 @@ export const container = document.getElementById("app") as HTMLElement;
 
 /** What the agent wrote into the page. */
 const facts = container.dataset as Record<
-  "root" | "first" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard",
+  "root" | "first" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard" | "namespaces",
   string
 >;
 
@@ -18,6 +18,7 @@ function findPrefix(): string {
 export const prefix = findPrefix();
 export const agent = { ...facts, root: prefix + facts.root };
 export const hasACLs = agent.acls === "true";
+export const hasNamespaces = agent.namespaces === "true";
 
 /** Why requests do not reach the agent. */
 export interface Outage {
@@ -28,6 +29,8 @@ export interface Outage {
 
 export const token = remembered("token");
 export const datacenter = new Store(agent.datacenter);
+/** That of the address: `*` for all, and empty if it names none. */
+export const namespace = new Store("");
 export const outage = new Store<Outage | undefined>(undefined);
 /** Since when the datacenter is known to have no leader. */
 export const leaderlessSince = new Store<Date | undefined>(undefined);
@@ -69,10 +72,18 @@ export function url(texts: TemplateStringsArray, ...values: (string | number)[])
 
 export const withQuery = (path: string, query: string): string => `${path}${path.includes("?") ? "&" : "?"}${query}`;
 export const isOwnDatacenter = (): boolean => datacenter.value === agent.datacenter;
+
 /** The path as the browser has to ask for it. */
-export const located = (path: string): string =>
-  prefix +
-  (isOwnDatacenter() || path.includes("/metrics-proxy/") ? path : withQuery(path, url`dc=${datacenter.value}`));
+export function located(path: string): string {
+  if (path.includes("/metrics-proxy/")) return prefix + path;
+  const scoped = !namespace.value || /[?&]ns=/.test(path) ? path : withQuery(path, url`ns=${namespace.value}`);
+  return prefix + (isOwnDatacenter() ? scoped : withQuery(scoped, url`dc=${datacenter.value}`));
+}
+
+/** A name as the current namespace writes it: `NAMESPACE/NAME` if it is of another. */
+export const qualified = (name: string, other?: string): string =>
+  !hasNamespaces || !other || other === namespace.value ? name : `${other}/${name}`;
+
 export const bodyText = (call: Call): string | undefined =>
   typeof call.body === "string" ? call.body : JSON.stringify(call.body);
 export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,4 +1,4 @@
-import { agent, bodyText, Call, datacenter, hasACLs, located } from "./agent";
+import { agent, bodyText, Call, datacenter, hasACLs, located, namespace } from "./agent";
 
 const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
@@ -22,7 +22,9 @@ export function consulLine(call: Call): string | undefined {
   const [command, ...words] = call.cli;
   if (datacenter.value !== agent.datacenter) words.unshift(`-datacenter=${datacenter.value}`);
   const input = words[words.length - 1] === "-" ? `printf %s ${quoted(bodyText(call) ?? "")} | ` : "";
-  return input + ["consul", command, ...words.map(quoted)].join(" ");
+  // Not every command has a flag for it.
+  const setting = ["", "default"].includes(namespace.value) ? "" : `CONSUL_NAMESPACE=${quoted(namespace.value)} `;
+  return input + setting + ["consul", command, ...words.map(quoted)].join(" ");
 }
 
 /** Names as arguments, also those that look like flags. */

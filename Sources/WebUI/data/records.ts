@@ -1,6 +1,7 @@
 // Answers that the agent composes from the records in schema.ts, and what several views derive from records.
 
-import { ACLToken, CatalogNode, HealthCheck, KVEntry, NodeService, UIServiceListing } from "./schema";
+import { qualified } from "./agent";
+import { ACLToken, CatalogNode, HealthCheck, Intention, KVEntry, NodeService, UIServiceListing } from "./schema";
 import { hostPort } from "./text";
 
 export type Health = "passing" | "maintenance" | "warning" | "critical";
@@ -24,6 +25,11 @@ export type ServiceSummary = Omit<UIServiceListing, "ConnectedWithProxy" | "Conn
 
 export const isInMesh = (service: UIServiceListing): boolean =>
   service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
+
+export type IntentionEnds = Pick<Intention, "SourceName" | "DestinationName"> &
+  Partial<Pick<Intention, "SourceNS" | "DestinationNS" | "SourcePeer">>;
+export const sourceOf = (one: IntentionEnds): string => qualified(one.SourceName, one.SourceNS);
+export const destinationOf = (one: IntentionEnds): string => qualified(one.DestinationName, one.DestinationNS);
 
 /** What tokens and roles get their rights from. */
 export type Grants = Partial<

@@ -9,6 +9,9 @@ export interface ACLAuthMethod {
   TokenLocality?: string;
   TokenNameFormat?: string;
   Config: unknown;
+  NamespaceRules?: ACLNamespaceRule[];
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -21,6 +24,8 @@ export interface ACLBindingRule {
   BindType: string;
   BindName: string;
   BindVars?: ACLTemplatedPolicyVariables;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -28,6 +33,11 @@ export interface ACLBindingRule {
 export interface ACLLink {
   ID: string;
   Name: string;
+}
+
+export interface ACLNamespaceRule {
+  Selector?: string;
+  BindNamespace?: string;
 }
 
 export interface ACLNodeIdentity {
@@ -42,6 +52,8 @@ export interface ACLPolicy {
   Rules: string;
   Datacenters?: string[];
   Hash: string | null;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -55,6 +67,8 @@ export interface ACLRole {
   NodeIdentities?: ACLNodeIdentity[];
   TemplatedPolicies?: ACLTemplatedPolicy[];
   Hash: string | null;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -87,10 +101,13 @@ export interface ACLToken {
   TemplatedPolicies?: ACLTemplatedPolicy[];
   Local: boolean;
   AuthMethod?: string;
+  AuthMethodNamespace?: string;
   ExpirationTime?: string;
   ExpirationTTL?: string;
   CreateTime: string;
   Hash: string | null;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -109,6 +126,8 @@ export interface AffectedInstance {
   Service: string;
   Address: string;
   Port: number;
+  Namespace?: string;
+  Partition?: string;
 }
 
 export interface AgentMember {
@@ -246,6 +265,11 @@ export interface Coordinate {
   Height: number;
 }
 
+export interface Defaults {
+  PolicyDefaults: ACLLink[];
+  RoleDefaults: ACLLink[];
+}
+
 export interface Diagnosis {
   Status: string;
   Findings: Finding[];
@@ -323,6 +347,8 @@ export interface ExportedServices {
   Name: string;
   Services?: ExportedService[];
   Meta?: Record<string, string>;
+  Namespace?: string;
+  Partition?: string;
   Hash?: number;
   CreateIndex: number;
   ModifyIndex: number;
@@ -383,6 +409,8 @@ export interface HealthCheck {
   ExposedPort: number;
   Definition: HealthCheckDefinition;
   PeerName?: string;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -430,6 +458,8 @@ export interface InstanceMatch {
   Service: string;
   Address: string;
   PeerName?: string;
+  Namespace?: string;
+  Partition?: string;
   Labels: string[];
 }
 
@@ -511,6 +541,8 @@ export interface KVEntry {
   Flags: number;
   Value: string | null;
   Session?: string;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
   ExpirationTime?: string;
@@ -546,6 +578,34 @@ export interface MeshGatewayConfig {
   Mode?: string;
 }
 
+export interface Namespace {
+  Name: string;
+  Description?: string;
+  ACLs?: Defaults;
+  Meta?: Record<string, string>;
+  Budget?: NamespaceBudget;
+  Usage?: NamespaceUsage;
+  DeletedAt?: string;
+  Partition?: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface NamespaceBudget {
+  Keys?: number;
+  Bytes?: number;
+  Instances?: number;
+  Sessions?: number;
+  WritesPerSecond?: number;
+}
+
+export interface NamespaceUsage {
+  Keys: number;
+  Bytes: number;
+  Instances: number;
+  Sessions: number;
+}
+
 export interface NodeCoordinate {
   Node: string;
   Segment: string;
@@ -570,6 +630,8 @@ export interface NodeService {
   Connect: ServiceConnect;
   Locality?: Locality;
   PeerName: string;
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -685,6 +747,8 @@ export interface ServiceDefinition {
   Proxy?: ConnectProxyConfig;
   Connect?: ServiceConnect;
   Locality?: Locality;
+  Namespace?: string;
+  Partition?: string;
 }
 
 export interface ServicePort {
@@ -705,6 +769,8 @@ export interface ServiceResolver {
   LoadBalancer?: LoadBalancer;
   PrioritizeByLocality?: LocalityPreference;
   Meta?: Record<string, string>;
+  Namespace?: string;
+  Partition?: string;
   Hash?: number;
   CreateIndex: number;
   ModifyIndex: number;
@@ -811,6 +877,8 @@ export interface ServiceSplitter {
   Name: string;
   Splits: ServiceSplit[] | null;
   Meta?: Record<string, string>;
+  Namespace?: string;
+  Partition?: string;
   Hash?: number;
   CreateIndex: number;
   ModifyIndex: number;
@@ -826,6 +894,8 @@ export interface Session {
   NodeChecks: string[];
   ServiceChecks: SessionServiceCheck[] | null;
   Checks?: string[];
+  Namespace?: string;
+  Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
 }
@@ -865,6 +935,8 @@ export interface UINeighbor {
   TransparentProxy: boolean;
   ConnectNative: boolean;
   PeerName?: string;
+  Namespace?: string;
+  Partition?: string;
   Source: string;
   Intention: IntentionSummary;
 }
@@ -884,6 +956,8 @@ export interface UIServiceListing {
   TransparentProxy: boolean;
   ConnectNative: boolean;
   PeerName?: string;
+  Namespace?: string;
+  Partition?: string;
   ConnectedWithProxy: boolean;
   ConnectedWithGateway: boolean;
 }

@@ -1,4 +1,5 @@
 import { useMemo } from "react";
+import { qualified } from "./agent";
 import { casualtiesOf, Casualty, grouped, nodeProblems } from "./causes";
 import { countedHealth, reason, worstFirst } from "./health";
 import { useEach, useLive } from "./live";
@@ -23,7 +24,7 @@ export interface Trouble {
 }
 
 const statePaths = ["critical", "warning"].map((state) => `/v1/health/state/${state}?stale`);
-const checkKey = ({ Node, CheckID }: HealthCheck) => JSON.stringify([Node, CheckID]);
+const checkKey = ({ Node, Namespace, CheckID }: HealthCheck) => JSON.stringify([Node, Namespace, CheckID]);
 
 /** Consul's servers can list failing checks, but not their times or the instances on their nodes. */
 function useProblems(): HealthProblem[] | null | undefined {
@@ -49,7 +50,7 @@ export function useTrouble(): Trouble {
     const nodes = nodeProblems(problems);
     const services = grouped(
       worstFirst(casualtiesOf(problems), ({ health }) => health),
-      ({ instance }) => instance.Service,
+      ({ instance }) => qualified(instance.Service, instance.Namespace),
     );
     const times = new Map(problems.map(({ Check, Since }) => [checkKey(Check), Since]));
     return {
@@ -57,7 +58,7 @@ export function useTrouble(): Trouble {
       isKnown: !!known,
       ofNode: (name) => nodes.get(name),
       ofService(service) {
-        const all = service.PeerName ? undefined : services.get(service.Name);
+        const all = service.PeerName ? undefined : services.get(qualified(service.Name, service.Namespace));
         if (!all) return { health: countedHealth(service), casualties: [] };
         return { health: all[0].health, casualties: all.filter(({ health }) => health === all[0].health) };
       },

@@ -1,22 +1,35 @@
 import { useEffect, useState } from "react";
-import { agent, datacenter, reasonOf, send, token } from "../data/agent";
+import { agent, datacenter, hasNamespaces, namespace, reasonOf, send, token, url } from "../data/agent";
 import { useLive } from "../data/live";
 import { ACLToken } from "../data/schema";
 import { remembered, useStore } from "../data/store";
 import { Dialog } from "../parts/Dialog";
 import { Field, Form } from "../parts/Form";
 import { asksForLogin, Notice } from "../parts/Loaded";
-import { go, mayLeave } from "./route";
+import { go, mayLeave, pageIn } from "./route";
 
 const method = remembered("auth-method");
 const pendingLogin = "proconsul.login";
 export const callbackPath = `${agent.root}oidc/callback`;
 
+/** A method is in the default namespace, unless it is written `NAMESPACE/NAME`. */
+const ofMethod = (path: string): string =>
+  hasNamespaces ? path + url`?ns=${/^(.*)\//.exec(method.value)?.[1] ?? "default"}` : path;
+
+/** A token of a team sees nothing outside its namespace. */
+function goHome(own: ACLToken | null): void {
+  if (!own?.Namespace || ["default", namespace.value].includes(own.Namespace)) return;
+  go(pageIn({ namespace: own.Namespace }, "overview"), true);
+}
+
 async function visitProvider(): Promise<void> {
-  const login = { AuthMethod: method.value, ClientNonce: crypto.getRandomValues(new Uint32Array(4)).join("-") };
+  const login = {
+    AuthMethod: method.value.replace(/^.*\//, ""),
+    ClientNonce: crypto.getRandomValues(new Uint32Array(4)).join("-"),
+  };
   const body = { ...login, RedirectURI: location.origin + callbackPath };
   const { value } = await send<{ AuthURL: string }>(
-    { method: "POST", path: "/v1/acl/oidc/auth-url", body },
+    { method: "POST", path: ofMethod("/v1/acl/oidc/auth-url"), body },
     undefined,
     "",
   );
@@ -34,9 +47,14 @@ async function returnFromProvider(): Promise<void> {
     throw new Error(answer.get("error_description") ?? `The provider said: ${answer.get("error")}`);
   datacenter.set(pending.datacenter);
   const body = { ...pending.login, State: answer.get("state"), Code: answer.get("code") };
-  const { value } = await send<ACLToken>({ method: "POST", path: "/v1/acl/oidc/callback", body }, undefined, "");
+  const { value } = await send<ACLToken>(
+    { method: "POST", path: ofMethod("/v1/acl/oidc/callback"), body },
+    undefined,
+    "",
+  );
   token.set(value?.SecretID ?? "");
   go(pending.back, true);
+  goHome(value);
 }
 
 export function LoginCallback(): JSX.Element {
@@ -54,8 +72,9 @@ function LoginDialog(): JSX.Element {
   const [secret, setSecret] = useState("");
   const close = () => asksForLogin.set(false);
   const logIn = async () => {
-    await send({ path: "/v1/acl/token/self?stale" }, undefined, secret.trim());
+    const { value } = await send<ACLToken>({ path: "/v1/acl/token/self?stale" }, undefined, secret.trim());
     token.set(secret.trim());
+    goHome(value);
     close();
   };
   return (

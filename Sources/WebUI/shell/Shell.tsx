@@ -1,13 +1,14 @@
 import { Component, ReactNode, useEffect, useLayoutEffect } from "react";
-import { agent, datacenter, hasACLs, outage, reasonOf } from "../data/agent";
+import { agent, datacenter, hasACLs, hasNamespaces, namespace, outage, reasonOf } from "../data/agent";
 import { useLive } from "../data/live";
 import { remembered, useStore } from "../data/store";
 import { Notice } from "../parts/Loaded";
 import { Banners } from "./Banners";
 import { Keyboard } from "./Keyboard";
 import { Account, callbackPath, LoginCallback } from "./Login";
+import { NamespaceChoice, NamespaceSwitch } from "./NamespaceSwitch";
 import { places } from "./places";
-import { go, page, usePath } from "./route";
+import { go, page, pageIn, usePath } from "./route";
 
 const theme = remembered("theme", "auto");
 
@@ -26,6 +27,7 @@ export function Shell(): JSX.Element {
   const [name = "", ...path] = usePath();
   const [here, gone, colours] = [useStore(datacenter), useStore(outage), useStore(theme)];
   const datacenters = useLive<string[]>("/v1/catalog/datacenters", "seldom").value ?? [];
+  const scope = useStore(namespace);
   const place = places.find((place) => place.path === name);
   useLayoutEffect(() => void (document.documentElement.dataset.theme = colours), [colours]);
   useEffect(() => {
@@ -47,12 +49,13 @@ export function Shell(): JSX.Element {
         <select
           aria-label="Datacenter"
           value={here}
-          onChange={({ target }) => go(`${agent.root}${encodeURIComponent(target.value)}/${place?.path ?? ""}`)}
+          onChange={({ target }) => go(pageIn({ datacenter: target.value }, place?.path ?? ""))}
         >
           {[...new Set([...datacenters, here])].map((name) => (
             <option key={name}>{name}</option>
           ))}
         </select>
+        {hasNamespaces && <NamespaceSwitch />}
         <a className="button finder" href={page("search")}>
           Search <kbd className="wide-only">Ctrl K</kbd>
         </a>
@@ -81,8 +84,10 @@ export function Shell(): JSX.Element {
       </nav>
       <main className={gone && "stale"}>
         <Banners />
-        <Boundary key={`${here}/${name}`}>
-          {place ? (
+        <Boundary key={`${scope}/${here}/${name}`}>
+          {place && scope === "*" && !place.spansNamespaces?.(path) ? (
+            <NamespaceChoice title={place.title} />
+          ) : place ? (
             <place.View path={path} />
           ) : (
             name && (

@@ -1,5 +1,5 @@
 import { useEffect } from "react";
-import { agent, datacenter } from "../data/agent";
+import { agent, datacenter, hasNamespaces, namespace } from "../data/agent";
 import { Store, useStore } from "../data/store";
 import { fromConsul } from "./bookmarks";
 
@@ -11,18 +11,31 @@ function decoded(part: string): string {
   }
 }
 
+/** As in Consul's interface, a namespace precedes the datacenter, after a `~`. */
+function withoutNamespace(parts: string[]): [namespace: string, rest: string[]] {
+  const place = parts[0] === "_default" ? 1 : 0;
+  return hasNamespaces && parts[place]?.startsWith("~")
+    ? [parts[place].slice(1).toLowerCase(), parts.slice(place + 1)]
+    : ["", parts];
+}
+
+const joined = (scope: string, parts: string[]): string =>
+  agent.root + [...(scope ? [`~${scope}`] : []), ...parts].map(encodeURIComponent).join("/");
+const partsOf = (path: string) => withoutNamespace(path.slice(agent.root.length).split("/").map(decoded));
+
 /** Replaces an address of Consul's interface, whose early releases had the path after `#`. */
 function followBookmark(): void {
   const path = location.pathname.slice(agent.root.length) || location.hash.replace(/^#\/?/, "");
-  const parts = path.split("/").map(decoded);
+  const [scope, parts] = withoutNamespace(path.split("/").map(decoded));
   const own = fromConsul(parts, agent.datacenter);
   if (own.join("/") === parts.join("/") && !location.hash.startsWith("#/")) return;
-  history.replaceState(null, "", agent.root + own.map(encodeURIComponent).join("/") + location.search);
+  history.replaceState(null, "", joined(scope, own) + location.search);
 }
 
 function read(): URL {
-  const [first, second] = location.pathname.slice(agent.root.length).split("/");
-  if (first && !(first === "oidc" && second === "callback")) datacenter.set(decoded(first));
+  const [scope, [first, second]] = partsOf(location.pathname);
+  namespace.set(scope);
+  if (first && !(first === "oidc" && second === "callback")) datacenter.set(first);
   return new URL(location.href);
 }
 
@@ -51,9 +64,10 @@ export function listQuery(): string {
   return String(query) && `?${query}`;
 }
 
-/** The address of a page in the current datacenter. */
-export const page = (...parts: string[]): string =>
-  agent.root + [datacenter.value, ...parts].map(encodeURIComponent).join("/");
+/** The address of a page. Without a namespace or datacenter, it is in the current one. */
+export const pageIn = (place: { namespace?: string; datacenter?: string }, ...parts: string[]): string =>
+  joined(hasNamespaces ? place.namespace || namespace.value : "", [place.datacenter || datacenter.value, ...parts]);
+export const page = (...parts: string[]): string => pageIn({}, ...parts);
 
 export function go(to: string, replaces = false): void {
   if (!mayLeave()) return;
@@ -63,7 +77,7 @@ export function go(to: string, replaces = false): void {
 
 /** The parts of the path after the datacenter. */
 export function usePath(): string[] {
-  return useStore(address).pathname.slice(agent.root.length).split("/").slice(1).map(decoded);
+  return partsOf(useStore(address).pathname)[1].slice(1);
 }
 
 /** State that lives in the address bar. */

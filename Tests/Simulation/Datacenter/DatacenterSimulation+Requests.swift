@@ -44,23 +44,24 @@ extension DatacenterSimulation {
 
   /// - Parameter token: nil is not checked.
   func write<Request: WriteRequest>(
-    _ request: Request, token: String? = nil, _ done: @escaping (Outcome<Request.Reply>) -> Void
+    _ request: Request, in scope: Scope = .default, token: String? = nil,
+    _ done: @escaping (Outcome<Request.Reply>) -> Void
   ) {
     send(done) { [self] server, answer in
       guard answersAsLeader(server) else {
         return answer(.failure(.noLeader))
       }
       do throws(ServerError) {
-        var context = context(of: server.machine)
+        var context = context(of: server.machine).in(scope)
         if let token, let access = server.machine.access, plan.lie != .uncheckedWrites {
-          context.access = RequestAuthorization(token, access)
+          context.access = RequestAuthorization(token, in: scope, access)
         }
         switch try request.authorized(context) {
         case .immediate(let reply): answer(.success(reply))
         case .command(let command, let reply):
           guard let fence = request.fence, plan.lie != .unfencedWrites,
             let stale = server.machine.fences.refusal(of: fence, in: server.machine.leaderTerm)
-          else { return log(command, at: server, reply, answer) }
+          else { return log(command.in(scope), at: server, reply, answer) }
           answer(.success(try reply(.value(stale))))
         // There are no simulated identity providers.
         case .asynchronous: answer(.failure(.invalid("nobody outside the cluster can be asked here")))

@@ -45,6 +45,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     var hasTenants = false
     /// Whether a client writes keys with a TTL.
     var hasExpiringKeys = false
+    /// Whether two teams work in namespaces, one of which is deleted again and again.
+    var hasNamespaces = false
     /// A fault that the checkers have to notice.
     var lie: Lie?
   }
@@ -84,6 +86,10 @@ final class DatacenterSimulation: @unchecked Sendable {
     case forgottenAccessIndex
     /// Two zones are given the same name.
     case mergedZones
+    /// Some writes of a team go into the namespace of the other.
+    case misplacedWrites
+    /// A namespace gets a larger budget than its operator asked for.
+    case generousBudgets
   }
 
   typealias Server = SimulatedServer<SimulatedNode>
@@ -165,6 +171,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     }
     if plan.hasExpiringKeys { clients.append(ExpiringKeyClient(number: clients.count, self)) }
     if plan.hasTenants { clients += tenantClients(from: clients.count) }
+    if plan.hasNamespaces { clients += teamClients(from: clients.count) }
     if hasPool {
       pool = SimulatedPool(servers: cluster.servers.map(\.name), clients: agents, carriage: self, seed: seed ^ 0x5e4f)
     }
@@ -196,7 +203,13 @@ final class DatacenterSimulation: @unchecked Sendable {
         try step()
         guard clock.now >= next else { continue }
         next = clock.now + UInt64.random(in: plan.calm, using: &random) * 1_000_000
-        if pool != nil { try disturbAgents() } else if plan.hasTenants { try disturb() } else { disturbServers() }
+        if pool != nil {
+          try disturbAgents()
+        } else if plan.hasTenants || plan.hasNamespaces {
+          try disturb()
+        } else {
+          disturbServers()
+        }
       }
     } else {
       while cluster.step < plan.steps {
@@ -219,7 +232,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     takeAnswers()
     endAgents()
     if cluster.step % 64 == 0 { changeReader.turn(cluster.running, oversight) }
-    if plan.hasTenants || plan.hasExpiringKeys { timeline.advance() }
+    if plan.hasTenants || plan.hasExpiringKeys || plan.hasNamespaces { timeline.advance() }
     peer?.advance(to: clock.now)
     while let next = agenda.first, next.at <= clock.now {
       agenda.removeFirst()

@@ -15,6 +15,8 @@ final class Oversight: @unchecked Sendable {
   var watchesAnswered = 0
   var expiredKeys = 0
   var views = 0
+  /// Namespaces whose deletion took several commands.
+  var vacated = 0
   private(set) var expiredCount = 0
   /// The highest index returned to any client.
   private(set) var toldIndex: LogIndex = 0

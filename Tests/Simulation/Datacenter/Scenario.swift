@@ -24,6 +24,8 @@ enum Scenario: String, CaseIterable, Sendable {
   /// Agents register instances, tenants watch them through streams and blocking queries while their tokens and policies change,
   /// and keys expire.
   case tenants
+  /// Two teams use the same names in their namespaces. One has a budget, and the other is deleted and created again.
+  case namespaces
 
   func plan(seed: UInt64) -> DatacenterSimulation.Plan {
     var plan = DatacenterSimulation.Plan()
@@ -53,6 +55,12 @@ enum Scenario: String, CaseIterable, Sendable {
       plan.duration = 15_000_000_000
       plan.calm = 50...700
       plan.pause = 20_000_000...300_000_000
+    case .namespaces:
+      plan.founders = seed / 16 % 2 == 0 ? 3 : 5
+      plan.hasNamespaces = true
+      plan.duration = 12_000_000_000
+      plan.calm = 50...700
+      plan.pause = 20_000_000...200_000_000
     case .zones:
       plan.hasZones = true
       plan.spares = 3
@@ -86,6 +94,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case 8: self = .stalls
     case 9: self = .peering
     case 10: self = .tenants
+    case 12: self = .namespaces
     case 14 where seed / 16 % 3 == 0: self = .zones
     default: self = frequent[Int(seed % 4)]
     }
@@ -117,6 +126,7 @@ struct Figures: Sendable, CustomStringConvertible {
   var histories = 0
   var expiredKeys = 0
   var views = 0
+  var vacated = 0
 
   static func += (sum: inout Figures, figures: Figures) {
     sum.seeds += figures.seeds
@@ -136,6 +146,7 @@ struct Figures: Sendable, CustomStringConvertible {
     sum.histories += figures.histories
     sum.expiredKeys += figures.expiredKeys
     sum.views += figures.views
+    sum.vacated += figures.vacated
   }
 
   var description: String {
@@ -143,7 +154,8 @@ struct Figures: Sendable, CustomStringConvertible {
       + "\(watches) watches answered, \(expired) sessions expired, \(snapshots) snapshots installed, "
       + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
       + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer, "
-      + "\(demoted) votes taken away, \(histories) histories transferred, \(expiredKeys) keys expired, \(views) views of tenants"
+      + "\(demoted) votes taken away, \(histories) histories transferred, \(expiredKeys) keys expired, \(views) views of tenants, "
+      + "\(vacated) namespaces emptied in steps"
   }
 }
 
@@ -154,6 +166,6 @@ extension DatacenterSimulation {
       expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
       removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count,
       dials: peer?.dials ?? 0, demoted: judge.demoted, histories: changeReader.inherited,
-      expiredKeys: oversight.expiredKeys, views: oversight.views)
+      expiredKeys: oversight.expiredKeys, views: oversight.views, vacated: oversight.vacated)
   }
 }

@@ -107,6 +107,7 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
       datacenter: "dc1", member: member ?? ClusterMember(name: id, address: "127.0.0.1", port: 8301, tags: [:]),
       logger: Self.quiet)
     if plan.hasZones { settings.autopilot.redundancyZoneTag = DatacenterSimulation.zoneTag }
+    settings.hasTenancy = plan.hasNamespaces
     if plan.hasTenants { settings.accessControl = AccessControlSettings(nodeName: id) }
     let catchUp = CatchUp(on: loop)
     self.catchUp = catchUp
@@ -244,7 +245,8 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   ///   - index: of the answer before.
   ///   - seen: the ModifyIndex in that response; nil for a missing key.
   func watch(_ key: String, from index: UInt64 = 1, seen: UInt64? = nil) {
-    let query = BlockingQuery(KVGet(key: key), store: store, minIndex: index, on: loop) { [weak self] result in
+    let query = BlockingQuery(KVGet(key: key), in: .default, store: store, minIndex: index, on: loop) {
+      [weak self] result in
       guard let self, case .success(let answer) = result else { return }
       watches[key] = nil
       oversight.watchesAnswered += 1
@@ -267,7 +269,9 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   ) {
     followerCount += 1
     let number = followerCount
-    let query = BlockingQuery(KVGet(key: key), store: store, minIndex: missesChanges ? .max : index, on: loop) {
+    let query = BlockingQuery(
+      KVGet(key: key), in: .default, store: store, minIndex: missesChanges ? .max : index, on: loop
+    ) {
       [weak self] result in
       guard let self else { return answer(result) }
       followers[number] = nil

@@ -87,9 +87,15 @@ import Testing
     #expect(figures.views > 0 && figures.expiredKeys > 0 && figures.histories > 0)
   }
 
+  @Test func namespacesStayApartAndDeletionsEnd() throws {
+    let figures = try run(.namespaces, defaultCount: 16)
+    #expect(figures.vacated > 0 && figures.snapshots > 0)
+  }
+
   @Test(arguments: [
     (Scenario.zones, DatacenterSimulation.Lie.mergedZones, "condition not reached"),
     (.tenants, .shortTTLs, "before its time"),
+    (.namespaces, .misplacedWrites, "another team"), (.namespaces, .generousBudgets, "exceeded its budget"),
     (.tenants, .unfencedWrites, "has overtaken"), (.tenants, .uncheckedWrites, "without the permission"),
     (.tenants, .lostEvents, "a tenant sees"), (.tenants, .forgottenAccessIndex, "a blocking query has"),
   ])

@@ -99,7 +99,7 @@ struct RightsWorld {
   }
 
   func options(_ token: String) -> QueryOptions {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     return options
   }

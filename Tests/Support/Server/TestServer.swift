@@ -141,9 +141,11 @@ final class TestServer: Sendable {
 
   // MARK: Calls
 
-  func query<Query: ReadQuery>(_ query: Query, _ options: QueryOptions = QueryOptions()) async throws -> Answer<
-    Query.Reply
-  > {
+  func query<Query: ReadQuery>(_ query: Query, _ options: QueryOptions = QueryOptions(in: .default)) async throws
+    -> Answer<
+      Query.Reply
+    >
+  {
     try await backend.query(query, options, on: loop)
   }
 
@@ -152,7 +154,7 @@ final class TestServer: Sendable {
   }
 
   func value(_ key: String, _ consistency: QueryOptions.Consistency = .leaseBased) async throws -> String? {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.consistency = consistency
     return try await query(KVGet(key: key), options).value.map { String(decoding: $0.value.value.bytes, as: UTF8.self) }
   }
@@ -201,7 +203,7 @@ extension Backend {
   ) async throws -> Request.Reply {
     try await withCheckedThrowingContinuation { continuation in
       loop.execute {
-        self.write(request, datacenter: "", token: token, on: loop) {
+        self.write(request, in: .default, datacenter: "", token: token, on: loop) {
           continuation.resume(with: $0.mapError { $0 as any Error })
         }
       }
@@ -218,7 +220,7 @@ extension Backend {
   /// The whole state, as an operator saves it.
   func archive(token: String = "", on loop: any EventLoop) async throws -> [UInt8] {
     let stream = try await withCheckedThrowingContinuation { continuation in
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.token = token
       saveSnapshot(options, on: loop) { continuation.resume(with: $0.mapError { $0 as any Error }) }
     }.value

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulKubernetes
@@ -35,7 +36,9 @@ struct CatalogPlanTests {
     #expect(wanted([renamed]).instances.isEmpty)
     let next = wanted([renamed], after: wanted([SamplePod()]))
     #expect(
-      next.instances.values.map { "\($0.meshName) \($0.readiness?.isReady ?? true)" } == ["web false", "web false"])
+      next.instances.values.map { "\($0.meshName.label) \($0.readiness?.isReady ?? true)" } == [
+        "web false", "web false",
+      ])
     #expect(Array(next.problems.keys) == ["Pod default/web-1"])
   }
 
@@ -76,7 +79,8 @@ struct CatalogPlanTests {
     ]
     let node = try #require(
       NodeAddress(KubernetesObject(["metadata": ["name": "n1"], "status": ["addresses": addresses]])))
-    let sync = ServiceSync(SyncSettings(), slices: [ServiceEndpoints(KubernetesObject(slice))], nodes: [node])
+    let sync = ServiceSync(
+      SyncSettings(), slices: [ServiceEndpoints(KubernetesObject(slice))], nodes: [node], mirror: nil)
     let synced = wanted([], [sampleService("web", spec)], sync: sync)
     let found = synced.instances.values.map {
       "\($0.service.address):\($0.service.port) \($0.readiness?.isReady ?? false)"

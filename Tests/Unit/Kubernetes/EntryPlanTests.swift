@@ -15,7 +15,8 @@ struct EntryPlanTests {
   }
 
   private func plan(_ objects: [KubernetesObject], _ stored: [ConfigEntry] = [], cluster: String = "c") -> EntryPlan {
-    EntryPlan(resources: objects.compactMap { CustomResource($0, .serviceDefaults) }, stored: stored, cluster: cluster)
+    EntryPlan(
+      resources: objects.compactMap { CustomResource($0, .serviceDefaults, nil) }, stored: stored, cluster: cluster)
   }
 
   @Test(arguments: [
@@ -37,7 +38,7 @@ struct EntryPlanTests {
     (.exportedServices, "default", #"{"services": [{"name": "web", "consumers": [{"peer": "east"}]}]}"#),
   ])
   func specsOfEveryKindAreRead(kind: CustomResourceKind, name: String, spec: String) throws {
-    #expect(try kind.entry(of: object(spec, name: name)).name == (kind == .serviceIntentions ? "*" : name))
+    #expect(try kind.entry(of: object(spec, name: name), nil).name == (kind == .serviceIntentions ? "*" : name))
   }
 
   @Test(arguments: [
@@ -48,7 +49,8 @@ struct EntryPlanTests {
   ])
   func aWrongSpecIsRefusedWithItsReason(kind: CustomResourceKind, spec: String, reason: String) {
     #expect(
-      #expect(throws: ObjectProblem.self) { try kind.entry(of: object(spec)) }?.description.contains(reason) == true)
+      #expect(throws: ObjectProblem.self) { try kind.entry(of: object(spec), nil) }?.description.contains(reason)
+        == true)
   }
 
   @Test func onlyThisClustersEntriesAreDeleted() {
@@ -76,5 +78,28 @@ struct EntryPlanTests {
     let next = plan([object(#"{"protocol": 1, "x": 2}"#)], plan([object("{}")]).writes.map(\.entry))
     #expect(next.writes.isEmpty && next.orphans.isEmpty)
     #expect(next.refusals.map(\.status.reason) == ["InvalidSpec"])
+  }
+}
+
+extension EntryPlanTests {
+  private static let mirror = NamespaceMirror(prefix: "k8s-", installation: "consul", authMethod: "")
+
+  @Test func mirroredResourcesOfOneNameAreSeparateEntries() {
+    let resources = ["a", "b"].compactMap { CustomResource(object("{}", in: $0), .serviceDefaults, Self.mirror) }
+    let plan = EntryPlan(resources: resources, stored: [], cluster: "c")
+    #expect(
+      plan.writes.map(\.resource.entryName.label).sorted() == ["k8s-a/web", "k8s-b/web"] && plan.refusals.isEmpty)
+  }
+
+  @Test(
+    arguments: [
+      ("a", "", "k8s-a/*"), ("a", "k8s-a", "k8s-a/*"), ("a", "k8s-b", nil), ("a", "*", nil), ("consul", "*", "*/*"),
+      ("consul", "k8s-b", "k8s-b/*"),
+    ] as [(String, String, String?)])
+  func onlyTheInstallationWritesIntentionsOfOtherNamespaces(home: String, named: String, label: String?) throws {
+    let spec =
+      #"{"destination": {"name": "*", "namespace": "\#(named)"}, "sources": [{"name": "*", "action": "deny"}]}"#
+    let resource = try #require(CustomResource(object(spec, in: home), .serviceIntentions, Self.mirror))
+    #expect((try? resource.entry.get()).map { _ in resource.entryName.label } == label)
   }
 }

@@ -45,10 +45,19 @@ struct SidecarInjectionTests {
     ("prepared_query:near.db:1", "prepared_query near.db   1"),
   ])
   func upstreamsAreReadInEveryForm(text: String, meaning: String) throws {
-    let it = try #require(try UpstreamSyntax.parse(text))
+    let it = try #require(try UpstreamSyntax.parse(text, hasNamespaces: false))
     #expect(
       "\(it.destinationType) \(it.destinationName) \(it.datacenter) \(it.destinationPeer) \(it.localBindPort)"
         == meaning)
+  }
+
+  @Test(arguments: [
+    ("db:1", "/db "), ("db.team:1", "team/db "), ("db.team:1:dc2", "team/db dc2"),
+    ("db.svc.Team.ns.dc2.dc:1", "team/db dc2"),
+  ])
+  func upstreamsMayNameMirroredNamespaces(text: String, meaning: String) throws {
+    let it = try #require(try UpstreamSyntax.parse(text, hasNamespaces: true))
+    #expect("\(it.destinationNamespace)/\(it.destinationName) \(it.datacenter)" == meaning)
   }
 
   @Test func onlyTheRedirectionHasPrivilegesAndBothStartBeforeThePodsOwn() throws {
@@ -67,7 +76,7 @@ struct SidecarInjectionTests {
     #expect(own["readinessProbe"] == ["httpGet": ["path": "up?deep", "port": 20300]])
     #expect(own["startupProbe"] == ["grpc": ["port": 20301]])
     #expect(own["livenessProbe"] == ["httpGet": ["path": "/probe/8080", "port": 20200], "periodSeconds": 3])
-    let exposed = try PodOptions(pod).exposedPaths.map {
+    let exposed = try PodOptions(pod, hasNamespaces: false).exposedPaths.map {
       "\($0.listenerPort) \($0.protocol) \($0.localPathPort)\($0.path)"
     }
     #expect(exposed == ["20300 http 8080/up", "20301 http2 9090/grpc.health.v1.Health/Check"])

@@ -1,3 +1,5 @@
+import Model
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulKubernetes
@@ -13,8 +15,8 @@ struct VirtualIPLedgerTests {
       (["web": ["10.0.0.2"]], ["web": ["10.0.0.2"]]),
       (["web": ["10.0.0.1"], "api": ["10.0.0.3"]], ["api": ["10.0.0.3"]]),
       ([:], ["web": []]),
-    ] as [([String: [String]], [String: [String]])])
-  func onlyDifferencesAreWritten(wanted: [String: [String]], changes: [String: [String]]) {
+    ] as [([ServiceName: [String]], [ServiceName: [String]])])
+  func onlyDifferencesAreWritten(wanted: [ServiceName: [String]], changes: [ServiceName: [String]]) {
     #expect(ledger.changes(toReach: wanted) == changes)
   }
 

@@ -54,7 +54,7 @@ private final class CacheBench {
     _ mode: CacheMode, _ question: String = "q", index: UInt64 = 0, wait: Int = 60, token: String = "",
     _ change: (inout CacheFreshness) -> Void = { _ in }
   ) -> Reading {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.minIndex = index
     options.maxTime = .seconds(Int(wait))
     options.token = token

@@ -1,10 +1,11 @@
 """The examples of the tutorial and the guides work as they are printed. `pages.py` says how to write them."""
+import contextlib
 import os
 import subprocess
 import sys
 
 import pytest
-from harness import PROJECT, Agent, program
+from harness import PROJECT, Agent, program, wait_until
 
 from .pages import Example, Shell, examples
 from .tools import blocks
@@ -39,6 +40,14 @@ def test_the_examples_of_a_guide_print_what_it_shows(shell, binary, guide):
     page = f"docs/guides/{guide}.md"
     fragments = [f"-hcl={block}" for block in blocks(page, "hcl")]
     with Agent(binary, name="n1", arguments=fragments, tuned=False):
+        shell.follow(page)
+
+
+@pytest.mark.duration(10)
+def test_the_guide_to_namespaces_leads_two_teams_to_an_intention(shell, binary):
+    page = "docs/guides/namespaces.md"
+    with contextlib.closing(Agent(binary, name="n1", arguments=[f"-hcl={blocks(page, 'hcl')[0]}"], tuned=False).start()) as agent:
+        wait_until("a leader", lambda: agent.ask("/v1/status/leader"))
         shell.follow(page)
 
 

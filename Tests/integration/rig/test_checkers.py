@@ -69,6 +69,9 @@ def attempt(time, is_granted):
 RESTORE = [op(RIG, "save", 2), op(RIG, "restore", 5)]
 # For each record, the guarantee that it breaks.
 RECORDS = {
+    "another team's value": ([op("namespaces", "read", 1, ["blue c.1"], namespace="red", mode="stale")], "namespaces stay apart"),
+    "a write after a deletion": (
+        [op("namespaces", "delete", 1, namespace="n"), op("namespaces", "write", 2, namespace="n")], "a deleted namespace stays empty"),
     "a lost write": ([write(1, "x"), read(2, None)], "keys are linearizable"),
     "a write without an answer that comes late": ([write(1, "x", outcome=Outcome.UNKNOWN), read(2, None), read(3, "x")], None),
     "a refused write that is read": ([write(1, "x", outcome=Outcome.REFUSED), read(3, "x")], "keys are linearizable"),

@@ -16,6 +16,10 @@ tls: true
 gossipEncryption: true
 # Whether the servers may create their Secrets: docs/reference/kubernetes.md.
 createSecrets: true
+# Gives each Kubernetes namespace a namespace at the servers: docs/reference/kubernetes.md.
+mirrorNamespaces:
+  enabled: false
+  prefix: ""
 
 server:
   replicas: 3

@@ -47,7 +47,8 @@ struct RuntimeBuilder {
       disableRemoteExec: reader.bool("disable_remote_exec"), disableUpdateCheck: reader.bool("disable_update_check"),
       disableAnonymousSignature: reader.bool("disable_anonymous_signature"), enableDebug: reader.bool("enable_debug"),
       translateWANAddresses: reader.bool("translate_wan_addrs"), experiments: reader.strings("experiments"),
-      peeringEnabled: reader.bool("peering.enabled"), readReplica: reader.bool("read_replica"), ports: ports,
+      peeringEnabled: reader.bool("peering.enabled"), hasTenancy: reader.bool("tenancy.enabled"),
+      readReplica: reader.bool("read_replica"), ports: ports,
       addresses: addresses, unixSockets: .init(reader), join: .init(&reader), gossipLAN: .init(&reader, "gossip_lan"),
       gossipWAN: .init(&reader, "gossip_wan"), coordinates: .init(&reader), encryption: .init(reader),
       raft: .init(&reader),
@@ -109,8 +110,17 @@ struct RuntimeBuilder {
         reader.problem(Self.problem(error, "service[\(members["name"]?.string ?? "")]"))
       }
     }
-    for service in result { try Self.validate(service) }
+    for service in result {
+      try Self.validate(service)
+      try validate(service.scope, of: "service \"\(service.name)\"")
+    }
     return result
+  }
+
+  private func validate(_ scope: Scope, of definition: String) throws(ConfigurationError) {
+    if scope.isDefault { return }
+    guard reader.bool("tenancy.enabled") else { throw .invalid("\(definition): a namespace needs tenancy.enabled") }
+    if let problem = scope.nameProblem { throw .invalid("\(definition): \(problem)") }
   }
 
   private static func validate(_ service: ServiceDefinition) throws(ConfigurationError) {
@@ -136,6 +146,7 @@ struct RuntimeBuilder {
         throw .invalid("check \"\(check.type.name)\": \(problem)")
       }
     }
+    for check in result { try validate(check.scope, of: "check \"\(check.type.name)\"") }
     return result
   }
 

@@ -23,6 +23,7 @@ extension RuntimeConfiguration {
     package var allowStale: Bool
     package var maxStale: GoDuration
     package var nodeTTL: GoDuration
+    package var prefersNamespace: Bool
     /// By service name; `*` is any, `web-*` a prefix.
     package var serviceTTL: [String: GoDuration]
     package var enableTruncate: Bool
@@ -46,6 +47,7 @@ extension RuntimeConfiguration {
       allowStale = reader.bool("dns_config.allow_stale")
       maxStale = reader.duration("dns_config.max_stale")
       nodeTTL = reader.duration("dns_config.node_ttl")
+      prefersNamespace = reader.bool("dns_config.prefer_namespace")
       serviceTTL = reader.durationMap("dns_config.service_ttl")
       enableTruncate = reader.bool("dns_config.enable_truncate")
       onlyPassing = reader.bool("dns_config.only_passing")

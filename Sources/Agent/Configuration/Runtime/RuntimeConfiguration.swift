@@ -52,6 +52,7 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var translateWANAddresses: Bool
   package var experiments: [String]
   package var peeringEnabled: Bool
+  package var hasTenancy: Bool
   package var readReplica: Bool
 
   // MARK: Components

@@ -286,9 +286,6 @@ extension SettingTable {
     Setting("segments", .blocks(segment), "Network segments of the servers. Not supported."),
     Setting("partition", .string, default: "", traits: [.enterprise], "Admin partition of the agent."),
     Setting(
-      "dns_config.prefer_namespace", .bool, default: false, traits: [.enterprise],
-      "Interprets the label before `service` as a namespace."),
-    Setting(
       "snapshot_agent", .object, inert: .unnecessary("only `consul snapshot agent` reads it"),
       "Options of the snapshot agent."),
     Setting("license_path", .string, default: "", traits: [.enterprise], "Licence file."),

@@ -132,6 +132,9 @@ extension SettingTable {
       "dns_config.max_stale", .duration, default: "87600h", reload: .dns, debug: "DNSMaxStale",
       "Maximum age of stale answers; older ones are fetched from the leader."),
     Setting(
+      "dns_config.prefer_namespace", .bool, default: false, reload: .dns,
+      "With namespaces, reads a lone label after `service` as a namespace instead of a datacenter."),
+    Setting(
       "dns_config.node_ttl", .duration, default: "0s", reload: .dns, debug: "DNSNodeTTL",
       "TTL of node lookups."),
     Setting(

@@ -4,7 +4,6 @@ enum EnterpriseSettings {
   private static let names: [(shown: String, paths: [String])] = [
     ("acl.msp_disable_bootstrap", ["acl.msp_disable_bootstrap"]),
     ("acl.tokens.managed_service_provider", ["acl.tokens.managed_service_provider"]),
-    ("dns_config.prefer_namespace", ["dns_config.prefer_namespace"]),
     ("partition", ["partition"]),
     ("audit", ["audit.enabled", "audit.rpc_enabled"]),
     ("license_path", ["license_path"]),

@@ -34,6 +34,8 @@ package struct BackendCatalog: DNSCatalog {
     _ lookup: CatalogLookup, _ options: CatalogReadOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (CatalogAnswer) -> Void
   ) {
+    var options = options
+    options.scope = lookup.scope
     switch lookup {
     case .node(let name, let place):
       var query = CatalogNodeServices(node: name)
@@ -56,7 +58,7 @@ package struct BackendCatalog: DNSCatalog {
       askCached(query, lookup.place.datacenter, options, loop, completion) { .instances($0) }
     case .virtualAddress(let service, let place):
       findVirtualAddress(of: service, place, options, loop, completion)
-    case .allVirtualAddresses(let service):
+    case .allVirtualAddresses(let service, _):
       // Proxies take the addresses from the discovery chain, too.
       ask(DiscoveryChainGet(service), "", options, loop, completion) { compiled in
         switch compiled {
@@ -184,7 +186,7 @@ package struct BackendCatalog: DNSCatalog {
   }
 
   private func readOptions(_ datacenter: String, _ read: CatalogReadOptions, isStale: Bool) -> QueryOptions {
-    var options = QueryOptions()
+    var options = QueryOptions(in: read.scope)
     // The name was looked up in lower case.
     if !datacenter.isEmpty {
       options.datacenter = backend.datacenters.first { $0.lowercased() == datacenter } ?? datacenter
@@ -225,5 +227,16 @@ extension Duration {
     let seconds = UInt64(clamping: components.seconds)
     let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1000)
     return overflow ? .max : whole &+ UInt64(clamping: components.attoseconds / 1_000_000_000_000_000)
+  }
+}
+
+extension CatalogLookup {
+  fileprivate var scope: Scope {
+    switch self {
+    case .service(let lookup): lookup.place.scope
+    case .virtualAddress(_, let place): place.scope
+    case .allVirtualAddresses(_, let scope): scope
+    case .node, .preparedQuery, .reverse, .place: .default
+    }
   }
 }

@@ -22,7 +22,7 @@ package enum CatalogLookup: Hashable, Sendable {
   /// The virtual IP of a mesh service.
   case virtualAddress(service: String, CatalogPlace)
   /// All virtual IPs that the servers have assigned to a local service and to its ports.
-  case allVirtualAddresses(service: String)
+  case allVirtualAddresses(service: String, scope: Scope = .default)
   /// The result of a prepared query, by name or id. `client` is the client's address, for queries "near" it.
   case preparedQuery(name: String, datacenter: String, client: DNSAddress?)
   /// The node with this address, or else the services with it.
@@ -63,6 +63,7 @@ package struct CatalogPlace: Hashable, Sendable {
   package var datacenter: String
   /// The peer from which the entries were imported; "" for none.
   package var peer: String
+  package var scope = Scope.default
 
   package init(datacenter: String = "", peer: String = "") {
     self.datacenter = datacenter
@@ -80,6 +81,7 @@ package struct CatalogReadOptions: Hashable, Sendable {
   package var cacheMaxAge: Duration
   /// The caller's own token; nil for the agent's.
   package var token: String?
+  var scope = Scope.default
 
   init(_ settings: DNSSettings) {
     allowStale = settings.allowStale

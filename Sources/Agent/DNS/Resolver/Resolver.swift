@@ -88,7 +88,11 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
       resolveZone(zone, question)
       return .noError
     }
-    guard let name = ZoneName(question.name, within: zone.domain) else { return .nameError }
+    guard
+      let name = ZoneName(
+        question.name, within: zone.domain, namespaces: configuration.settings.namespaceLabels,
+        usual: configuration.readOptions.scope)
+    else { return .nameError }
     let code: DNSResponseCode =
       switch name {
       case .node(let name, let place): resolveNode(name, place, question, depth: depth)

@@ -1,4 +1,5 @@
 import Basics
+import Model
 
 /// Preprocessed settings: names in wire format, TTLs in seconds. Immutable; a reload replaces it.
 final class ResolverConfiguration: Sendable {
@@ -32,8 +33,8 @@ final class ResolverConfiguration: Sendable {
     self.recursors = recursors
   }
 
-  /// The same settings, for a caller with a token of its own.
-  init(_ other: ResolverConfiguration, token: String) {
+  /// The same settings, for a caller with a token or a namespace of its own.
+  init(_ other: ResolverConfiguration, token: String?, in scope: Scope) {
     settings = other.settings
     primary = other.primary
     zones = other.zones
@@ -42,6 +43,7 @@ final class ResolverConfiguration: Sendable {
     recursors = other.recursors
     var options = other.readOptions
     options.token = token
+    options.scope = scope
     readOptions = options
   }
 

@@ -1,3 +1,5 @@
+import Model
+
 /// A parsed name in the zone: `[tag.]<service>.service[.<datacenter>]` and the other forms.
 enum ZoneName: Equatable {
   case node(String, CatalogPlace)
@@ -14,8 +16,30 @@ enum ZoneName: Equatable {
 
   /// Parses the labels before the domain.
   /// - Returns: nil if the name is not valid in the zone.
-  init?(_ name: DNSName, within domain: DNSName) {
-    let labels = Self.labels(of: name, before: domain)
+  init?(_ name: DNSName, within domain: DNSName, namespaces: NamespaceLabels = .refused, usual: Scope = .default) {
+    var labels = Self.labels(of: name, before: domain)
+    guard let scope = namespaces.takeScope(from: &labels, usual: usual) else { return nil }
+    self.init(labels)
+    if !scope.isDefault { select(scope) }
+  }
+
+  /// Nodes, addresses and prepared queries are the same in all namespaces.
+  private mutating func select(_ scope: Scope) {
+    switch self {
+    case .service(var lookup):
+      lookup.place.scope = scope
+      self = .service(lookup)
+    case .servicePort(var lookup, let port):
+      lookup.place.scope = scope
+      self = .servicePort(lookup, port: port)
+    case .virtual(let service, var place, let port):
+      place.scope = scope
+      self = .virtual(service, place, port: port)
+    case .node, .preparedQuery, .address, .parent: break
+    }
+  }
+
+  private init?(_ labels: [String]) {
     // The address form ignores the rest: the label contains the whole address.
     if labels.count > 1, labels[1] == "addr" {
       guard let address = DNSAddress(hexadecimalLabel: labels[0].utf8) else { return nil }
@@ -138,8 +162,7 @@ enum ZoneName: Equatable {
 }
 
 extension CatalogPlace {
-  /// Parses the labels after the keyword: none, `<datacenter>`, `<datacenter>.dc` or `<peer>.peer`. Namespaces, partitions and
-  /// sameness groups are not supported.
+  /// Parses the labels after the keyword: none, `<datacenter>`, `<datacenter>.dc` or `<peer>.peer`.
   fileprivate init?(labels: ArraySlice<String>, alonePeer: Bool) {
     guard let first = labels.first, let last = labels.last else {
       self = .local

@@ -1,5 +1,6 @@
 import Basics
 import Logging
+import Model
 import NIOCore
 import Synchronization
 
@@ -70,7 +71,7 @@ final class QueryEngine {
   ///   - delivery: returns the receiver of a late response; called only for `.later`.
   func handle(
     _ bytes: UnsafeRawBufferPointer, over transport: DNSTransport, from client: @autoclosure () -> DNSAddress?,
-    token: String? = nil, delivery: () -> Delivery
+    token: String? = nil, in scope: Scope = .default, delivery: () -> Delivery
   ) -> Outcome {
     let start = environment.observer == nil ? nil : ContinuousClock.now
     switch DNSRequest(bytes) {
@@ -81,7 +82,9 @@ final class QueryEngine {
       return .ready
     case .query(let query):
       var configuration = environment.configuration
-      if let token { configuration = ResolverConfiguration(configuration, token: token) }
+      if token != nil || !scope.isDefault {
+        configuration = ResolverConfiguration(configuration, token: token, in: scope)
+      }
       if let version = query.extension?.version, version > 0 {
         draft.removeAll()
         write(draft, .badVersion, [], WaitingQuery.Subject(query, transport), configuration)

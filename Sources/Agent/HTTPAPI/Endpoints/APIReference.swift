@@ -15,6 +15,7 @@ enum APIReference {
     ("Events", ["/v1/event/"]),
     ("Network coordinates", ["/v1/coordinate/"]),
     ("Access control", ["/v1/acl/"]),
+    ("Namespaces", ["/v1/namespace"]),
     ("Config entries", ["/v1/config", "/v1/discovery-chain/", "/v1/exported-services"]),
     ("Service mesh", ["/v1/connect/", "/v1/agent/connect/"]),
     ("Cluster peering", ["/v1/peering"]),
@@ -42,7 +43,8 @@ enum APIReference {
     | [Caching](../guides/watches.md#sparing-the-servers) | On routes that list `cached`, that parameter lets the agent respond from its cache, subject to `Cache-Control`. |
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
-    | Selecting data | \(SelectingParameters.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. So does a namespace or partition in a parameter or header, and any but `default` in a body. |
+    | Selecting data | \(SelectingParameters.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. |
+    | [Namespaces](../guides/namespaces.md) | With `tenancy.enabled`, routes that list `ns` work in the namespace of the body, of `?ns=`, of `X-Consul-Namespace`, or else of the token. `ns=*` reads all that the token may. Other routes ignore it. Without that setting, a namespace or partition in a parameter or header gets status 400, and so does any but `default` in a body. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |
     """
 
@@ -67,7 +69,13 @@ enum APIReference {
   private static func row(_ route: Route, path: String) -> String {
     let doc = route.documentation
     let name = "`\(route.method.name) \(path)\(doc.suffix)`" + (doc.isAddition ? " †" : "")
-    let parameters = doc.parameters.map { "`\($0)`" }.joined(separator: ", ")
+    let scope: [String] =
+      switch route.level {
+      case .datacenter: []
+      case .namespace: ["ns"]
+      case .namespaceOrAll: ["ns", "ns=*"]
+      }
+    let parameters = (doc.parameters + scope).map { "`\($0)`" }.joined(separator: ", ")
     return "| \(name) | \(doc.summary) | \(doc.needs.isEmpty ? "none" : doc.needs) | \(parameters) |"
   }
 }

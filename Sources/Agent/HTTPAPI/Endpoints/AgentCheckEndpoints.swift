@@ -11,41 +11,41 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/checks", [],
       Route(
-        .get, .handler, AgentChecks.list,
+        .get, .handler, in: .namespaceOrAll, AgentChecks.list,
         doc: .init(
           "Lists the checks registered with this agent.", needs: "service:read or node:read", parameters: ["filter"]))),
     Endpoint(
       "/v1/agent/check/register", [],
       Route(
-        .put, .handler, AgentChecks.register,
+        .put, .handler, in: .namespace, AgentChecks.register,
         doc: .init("Registers a check with this agent.", needs: "service:write or node:write"))),
     Endpoint(
       "/v1/agent/check/deregister/", .removes,
       Route(
-        .put, .handler, AgentChecks.deregister,
+        .put, .handler, in: .namespace, AgentChecks.deregister,
         doc: .init("Removes a check from this agent.", suffix: ":id", needs: "service:write or node:write"))),
     Endpoint(
       "/v1/agent/check/pass/", .essentialUpdates,
       Route(
-        .put, .handler, AgentChecks.report(.passing),
+        .put, .handler, in: .namespace, AgentChecks.report(.passing),
         doc: .init(
           "Sets a TTL check to passing.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
       "/v1/agent/check/warn/", .essentialUpdates,
       Route(
-        .put, .handler, AgentChecks.report(.warning),
+        .put, .handler, in: .namespace, AgentChecks.report(.warning),
         doc: .init(
           "Sets a TTL check to warning.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
       "/v1/agent/check/fail/", .essentialUpdates,
       Route(
-        .put, .handler, AgentChecks.report(.critical),
+        .put, .handler, in: .namespace, AgentChecks.report(.critical),
         doc: .init(
           "Sets a TTL check to critical.", suffix: ":id", needs: "service:write or node:write", parameters: ["note"]))),
     Endpoint(
       "/v1/agent/check/update/", .essentialUpdates,
       Route(
-        .put, .handler, AgentChecks.update,
+        .put, .handler, in: .namespace, AgentChecks.update,
         doc: .init(
           "Sets the status and output of a TTL check from the body.", suffix: ":id",
           needs: "service:write or node:write"))),
@@ -54,19 +54,25 @@ extension Endpoints {
 
 enum AgentChecks {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let all = api.local.checks()
-    let visible = Visible(all, exchange.permissions) { check in
-      check.serviceName.isEmpty ? [.nodeRead(check.node)] : [.serviceRead(check.serviceName)]
+    var all = exchange.localAgents.map { (checks: $0.agent.checks(), permissions: $0.permissions) }
+    if !exchange.localAgents.contains(where: \.agent.scope.isDefault) {
+      all.insert((api.local.checks().filter(\.serviceID.isEmpty), exchange.permissions.in(.default)), at: 0)
     }
+    let visible = Visible(
+      all.map {
+        Visible($0.checks, $0.permissions) {
+          $0.serviceName.isEmpty ? [.nodeRead($0.node)] : [.serviceRead($0.serviceName)]
+        }
+      })
     // Like Consul, do not validate the filter if there are no checks.
-    let filter = all.isEmpty ? FilterParameter<HealthCheck>() : try FilterParameter(request)
+    let filter = all.allSatisfy(\.checks.isEmpty) ? FilterParameter<HealthCheck>() : try FilterParameter(request)
     filter.select(from: visible.elements, for: exchange) { found in
       var head = ResponseHead()
       head.isFiltered = visible.isFiltered
       exchange.json(head) { writer in
         writer.beginObject()
         for check in found {
-          writer.member(check.checkID)
+          writer.member(exchange.key(check.checkID, in: check.scope))
           check.encodeJSON(&writer)
         }
         writer.endObject()
@@ -76,22 +82,23 @@ enum AgentChecks {
 
   static func register(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let definition = try request.decode(CheckDefinition.self, DecodingContext(.registration, refusesUnknown: true))
+    let local = definition.serviceID.isEmpty ? api.local : exchange.local
     let registration: CheckRegistration
     let permissions: [Permission]
     do throws(LocalAgentError) {
-      registration = try api.local.registration(definition)
-      permissions = try api.local.permissions(for: registration)
+      registration = try local.registration(definition)
+      permissions = try local.permissions(for: registration)
     } catch {
       throw HTTPError(error)
     }
     for permission in permissions { try exchange.permissions.require(permission) }
-    api.local.register(registration, token: exchange.token, on: exchange.loop) { exchange.done($0) }
+    local.register(registration, token: exchange.token, on: exchange.loop) { exchange.done($0) }
   }
 
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
     try requirePermission(api, id, exchange)
-    api.local.deregisterCheck(id, on: exchange.loop) { exchange.done($0) }
+    local(for: id, exchange).deregisterCheck(id, on: exchange.loop) { exchange.done($0) }
   }
 
   /// The handler for `pass`, `warn` and `fail`.
@@ -114,7 +121,9 @@ enum AgentChecks {
   ) throws(HTTPError) {
     try requirePermission(api, request.suffix, exchange)
     do throws(LocalAgentError) {
-      try api.local.updateTTL(check: request.suffix, status: status, output: output, on: exchange.loop) {
+      try local(for: request.suffix, exchange).updateTTL(
+        check: request.suffix, status: status, output: output, on: exchange.loop
+      ) {
         exchange.empty()
       }
     } catch {
@@ -122,9 +131,17 @@ enum AgentChecks {
     }
   }
 
+  /// A client may name its namespace with every request, also for a check of the node.
+  private static func local(for id: String, _ exchange: Exchange) -> LocalAgent {
+    let own = exchange.local
+    return own.check(id) == nil && exchange.api.local.check(id)?.serviceID.isEmpty == true ? exchange.api.local : own
+  }
+
   private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
-    do throws(LocalAgentError) { permission = try api.local.permission(forCheck: id) } catch { throw HTTPError(error) }
+    do throws(LocalAgentError) { permission = try local(for: id, exchange).permission(forCheck: id) } catch {
+      throw HTTPError(error)
+    }
     try exchange.permissions.require(permission)
   }
 }

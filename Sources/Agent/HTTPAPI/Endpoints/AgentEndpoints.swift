@@ -18,94 +18,98 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/self", [],
       Route(
-        .get, agentRead, Agent.describe,
+        .get, agentRead, in: .datacenter, Agent.describe,
         doc: .init("Shows this agent's configuration, membership and statistics.", needs: "agent:read"))),
-    Endpoint("/v1/agent/version", [], Route(.get, .open, Agent.version, doc: .init("Shows the version and build."))),
+    Endpoint(
+      "/v1/agent/version", [],
+      Route(.get, .open, in: .datacenter, Agent.version, doc: .init("Shows the version and build."))),
     Endpoint(
       "/v1/agent/host", [],
       Route(
-        .get, operatorRead, Agent.host,
+        .get, operatorRead, in: .datacenter, Agent.host,
         doc: .init("Shows the host's CPU, memory, disk and operating system.", needs: "operator:read"))),
     Endpoint(
       "/v1/agent/requests", .essentialReads,
       Route(
-        .get, agentRead, Operations.requests,
+        .get, agentRead, in: .datacenter, Operations.requests,
         doc: .init("Shows the busiest clients and recent slow requests.", needs: "agent:read", isAddition: true))),
     Endpoint(
       "/v1/agent/metrics", [],
       Route(
-        .get, agentRead, Agent.metrics,
+        .get, agentRead, in: .datacenter, Agent.metrics,
         doc: .init(
           "Returns metrics as JSON, or with `format=prometheus` for Prometheus.", needs: "agent:read",
           parameters: ["format"]))),
     Endpoint(
       "/v1/agent/metrics/stream", [],
       Route(
-        .get, agentRead, Agent.streamMetrics,
+        .get, agentRead, in: .datacenter, Agent.streamMetrics,
         doc: .init("Streams the metrics of each interval as a line of JSON.", needs: "agent:read"))),
     Endpoint(
       "/v1/agent/connect/proxies", [],
       Route(
-        .get, agentRead, Agent.proxies,
+        .get, agentRead, in: .namespaceOrAll, Agent.proxies,
         doc: .init(
           "Lists the proxies that get their configuration from this agent.", needs: "agent:read",
           parameters: ["filter"], isAddition: true))),
     Endpoint(
       "/v1/agent/connect/proxy/", [],
       Route(
-        .get, .handler, ProxySnapshots.read,
+        .get, .handler, in: .namespace, ProxySnapshots.read,
         doc: .init(
           "Returns a built-in proxy's configuration, including its private key.", suffix: ":id/snapshot",
           needs: "service:write", parameters: ["hash", "changes", "report", "node-name"], isAddition: true)),
       Route(
-        .post, .handler, ProxySnapshots.read,
+        .post, .handler, in: .namespace, ProxySnapshots.read,
         doc: .init(
           "Returns the configuration for an unregistered proxy that the body describes.", suffix: ":id/snapshot",
           needs: "service:write", parameters: ["hash", "changes", "report"], isAddition: true))),
     Endpoint(
       "/v1/agent/monitor", [],
       Route(
-        .get, agentRead, AgentMonitor.follow,
+        .get, agentRead, in: .datacenter, AgentMonitor.follow,
         doc: .init("Streams the agent's log.", needs: "agent:read", parameters: ["loglevel", "logjson"]))),
     Endpoint(
       "/v1/agent/members", [],
       Route(
-        .get, .handler, Agent.members,
+        .get, .handler, in: .datacenter, Agent.members,
         doc: .init(
           "Lists the members of the LAN or WAN gossip pool.", needs: "node:read",
           parameters: ["wan", "segment", "filter"]))),
     Endpoint(
       "/v1/agent/join/", [],
       Route(
-        .put, agentWrite, Agent.join,
+        .put, agentWrite, in: .datacenter, Agent.join,
         doc: .init(
           "Joins the gossip pool of the agent at an address.", suffix: ":address", needs: "agent:write",
           parameters: ["wan"]))),
     Endpoint(
       "/v1/agent/leave", [],
       Route(
-        .put, agentWrite, Agent.leave,
+        .put, agentWrite, in: .datacenter, Agent.leave,
         doc: .init("Leaves the cluster gracefully and stops the agent.", needs: "agent:write"))),
     Endpoint(
       "/v1/agent/force-leave/", [],
       Route(
-        .put, operatorWrite, Agent.forceLeave,
+        .put, operatorWrite, in: .datacenter, Agent.forceLeave,
         doc: .init(
           "Marks a failed member as left; `prune` removes it entirely.", suffix: ":node", needs: "operator:write",
           parameters: ["wan", "prune"]))),
     Endpoint(
       "/v1/agent/reload", [],
-      Route(.put, agentWrite, Agent.reload, doc: .init("Reloads the configuration.", needs: "agent:write"))),
+      Route(
+        .put, agentWrite, in: .datacenter, Agent.reload, doc: .init("Reloads the configuration.", needs: "agent:write"))
+    ),
     Endpoint(
       "/v1/agent/maintenance", [],
       Route(
-        .put, .requires { api, _ in .nodeWrite(api.nodeName) }, Agent.maintenance,
+        .put, .requires { api, _ in .nodeWrite(api.nodeName) }, in: .datacenter, Agent.maintenance,
         doc: .init(
           "Turns maintenance mode on or off for this node.", needs: "node:write", parameters: ["enable", "reason"]))),
     Endpoint(
       "/v1/agent/token/", [],
       Route(
-        .put, agentWrite, Agent.setToken,
+        .put, agentWrite, in: .datacenter, Agent.setToken,
         doc: .init("Sets one of the agent's own tokens.", suffix: ":kind", needs: "agent:write"))),
   ]
 }
@@ -135,7 +139,10 @@ enum Agent {
 
   static func proxies(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<ConnectedProxy>(request)
-    filter.select(from: api.control.proxies, for: exchange) { found in
+    let proxies = api.control.proxies.filter {
+      $0.scope == request.scope || request.scope == .allNamespaces
+    }.filter { !exchange.permissions.in($0.scope).isOutsider }
+    filter.select(from: proxies, for: exchange) { found in
       exchange.json { $0.array(found) { $1.encodeJSON(&$0) } }
     }
   }

@@ -11,14 +11,14 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/health/service/id/", [],
       Route(
-        .get, .handler, AgentHealth.byID,
+        .get, .handler, in: .namespace, AgentHealth.byID,
         doc: .init(
           "Reports a local instance's health as status 200, 429 or 503.", suffix: ":id", needs: "service:read",
           parameters: ["format"]))),
     Endpoint(
       "/v1/agent/health/service/name/", [],
       Route(
-        .get, .handler, AgentHealth.byName,
+        .get, .handler, in: .namespace, AgentHealth.byName,
         doc: .init(
           "Reports the worst health among a service's local instances as status 200, 429 or 503.", suffix: ":service",
           needs: "service:read", parameters: ["format"]))),
@@ -31,7 +31,7 @@ enum AgentHealth {
     if id.isEmpty { throw .server("Missing serviceID") }
     let permissions = exchange.permissions
     let isText = isText(request)
-    guard let health = api.local.health(serviceID: id) else {
+    guard let health = exchange.local.health(serviceID: id) else {
       return notFound("ServiceId \(id) not found", isText: isText, exchange) { writer in
         writer.beginObject()
         writer.member("AggregatedStatus")
@@ -53,7 +53,7 @@ enum AgentHealth {
     if name.isEmpty { throw .server("Missing service Name") }
     try exchange.permissions.require(.serviceRead(name))
     let isText = isText(request)
-    let found = api.local.health(serviceName: name)
+    let found = exchange.local.health(serviceName: name)
     guard let worst = found.map(\.status).max() else {
       return notFound("ServiceName \(name) Not Found", isText: isText, exchange) {
         $0.beginArray()

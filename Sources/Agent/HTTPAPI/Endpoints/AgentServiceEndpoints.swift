@@ -12,31 +12,31 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/services", [],
       Route(
-        .get, .handler, AgentServices.list,
+        .get, .handler, in: .namespaceOrAll, AgentServices.list,
         doc: .init("Lists the services registered with this agent.", needs: "service:read", parameters: ["filter"]))),
     Endpoint(
       "/v1/agent/service/", [],
       Route(
-        .get, .handler, AgentServices.one,
+        .get, .handler, in: .namespace, AgentServices.one,
         doc: .init(
           "Shows a local instance; with `hash`, blocks until it changes.", suffix: ":id", needs: "service:read",
           parameters: ["hash"]))),
     Endpoint(
       "/v1/agent/service/register", [],
       Route(
-        .put, .handler, AgentServices.register,
+        .put, .handler, in: .namespace, AgentServices.register,
         doc: .init(
           "Registers a service and its checks with this agent.", needs: "service:write",
           parameters: ["replace-existing-checks"]))),
     Endpoint(
       "/v1/agent/service/deregister/", .removes,
       Route(
-        .put, .handler, AgentServices.deregister,
+        .put, .handler, in: .namespace, AgentServices.deregister,
         doc: .init("Removes a service and its checks from this agent.", suffix: ":id", needs: "service:write"))),
     Endpoint(
       "/v1/agent/service/maintenance/", [],
       Route(
-        .put, .handler, AgentServices.maintenance,
+        .put, .handler, in: .namespace, AgentServices.maintenance,
         doc: .init(
           "Turns maintenance mode on or off for a local instance.", suffix: ":id", needs: "service:write",
           parameters: ["enable", "reason"]))),
@@ -46,7 +46,8 @@ extension Endpoints {
 enum AgentServices {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<NodeService>(request)
-    let visible = Visible(api.local.services(), exchange.permissions) { [.serviceRead($0.service)] }
+    let visible = Visible(
+      exchange.localAgents.map { Visible($0.agent.services(), $0.permissions) { [.serviceRead($0.service)] } })
     filter.select(from: visible.elements, for: exchange) { found in
       let datacenter = api.local.datacenter
       var head = ResponseHead()
@@ -54,7 +55,7 @@ enum AgentServices {
       exchange.json(head) { writer in
         writer.beginObject()
         for service in found {
-          writer.member(service.id)
+          writer.member(exchange.key(service.id, in: service.scope))
           AgentService(service, datacenter: datacenter).encodeJSON(&writer)
         }
         writer.endObject()
@@ -66,7 +67,7 @@ enum AgentServices {
   static func one(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
     let datacenter = api.local.datacenter
-    let waiting = api.local.service(
+    let waiting = exchange.local.service(
       id, hash: request.query["hash"] ?? "", wait: .nanoseconds(request.options.maxTime.nanoseconds), on: exchange.loop
     ) { found in
       guard let found else { return exchange.fail(.notFound("unknown service ID: \(id)")) }
@@ -83,21 +84,27 @@ enum AgentServices {
     }
     guard exchange.isOpen else { return }
     exchange.pending = waiting
-    if let name = api.local.service(id)?.service { exchange.needs(.serviceRead(name)) }
+    if let name = exchange.local.service(id)?.service { exchange.needs(.serviceRead(name)) }
   }
 
   static func register(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let definition = try request.decode(
-      ServiceDefinition.self, DecodingContext(.registration, refusesUnknown: true))
+    var definition = try request.decode(ServiceDefinition.self, DecodingContext(.registration, refusesUnknown: true))
+    definition.scope = request.scope
     let registration: ServiceRegistration
     do throws(LocalAgentError) {
-      registration = try api.local.registration(definition)
+      registration = try exchange.local.registration(definition)
     } catch {
       throw HTTPError(error)
     }
-    for permission in api.local.permissions(for: registration) { try exchange.permissions.require(permission) }
+    for permission in exchange.local.permissions(for: registration) { try exchange.permissions.require(permission) }
     let replaces = request.query["replace-existing-checks"].map { $0.isEmpty || GoBool($0)?.isTrue == true } ?? false
-    api.local.register(registration, token: exchange.token, replacesChecks: replaces, on: exchange.loop) {
+    let local: LocalAgent
+    do throws(LocalAgentError) {
+      local = try api.local.registering(in: request.scope)
+    } catch {
+      throw HTTPError(error)
+    }
+    local.register(registration, token: exchange.token, replacesChecks: replaces, on: exchange.loop) {
       exchange.done($0)
     }
   }
@@ -105,7 +112,7 @@ enum AgentServices {
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
     try requirePermission(api, id, exchange)
-    api.local.deregisterService(id, on: exchange.loop) { exchange.done($0) }
+    exchange.local.deregisterService(id, on: exchange.loop) { exchange.done($0) }
   }
 
   static func maintenance(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -113,14 +120,14 @@ enum AgentServices {
     if id.isEmpty { throw HTTPError(LocalAgentError.serviceIDMissing) }
     let enabled = try request.enableParameter()
     try requirePermission(api, id, exchange)
-    api.local.setServiceMaintenance(
+    exchange.local.setServiceMaintenance(
       id, enabled, reason: request.query["reason"] ?? "", token: exchange.token, on: exchange.loop
     ) { exchange.done($0) }
   }
 
   private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
-    do throws(LocalAgentError) { permission = try api.local.permission(forService: id) } catch {
+    do throws(LocalAgentError) { permission = try exchange.local.permission(forService: id) } catch {
       throw HTTPError(error)
     }
     try exchange.permissions.require(permission)

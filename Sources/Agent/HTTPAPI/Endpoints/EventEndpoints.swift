@@ -13,14 +13,14 @@ extension Endpoints {
     Endpoint(
       "/v1/event/fire/", [],
       Route(
-        .put, .handler, UserEventEndpoints.fire,
+        .put, .handler, in: .datacenter, UserEventEndpoints.fire,
         doc: .init(
           "Broadcasts a user event with the body as its payload.", suffix: ":name", needs: "event:write",
           parameters: ["node", "service", "tag"]))),
     Endpoint(
       "/v1/event/list", [],
       Route(
-        .get, .handler, UserEventEndpoints.list,
+        .get, .handler, in: .datacenter, UserEventEndpoints.list,
         doc: .init(
           "Lists the recent events that this agent received.", needs: "event:read",
           parameters: ["name", "node", "service", "tag"]))),

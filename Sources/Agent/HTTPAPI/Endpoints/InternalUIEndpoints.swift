@@ -15,18 +15,18 @@ extension Endpoints {
     Endpoint(
       "/v1/internal/ui/nodes", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.nodes,
+        .get, .servers, in: .namespaceOrAll, InternalUI.nodes,
         doc: .init("Lists nodes with their services and checks.", needs: "node:read", parameters: ["peer", "filter"]))),
     Endpoint(
       "/v1/internal/ui/node/", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.node,
+        .get, .servers, in: .namespaceOrAll, InternalUI.node,
         doc: .init(
           "Shows a node with its services and checks.", suffix: ":node", needs: "node:read", parameters: ["peer"]))),
     Endpoint(
       "/v1/internal/ui/services", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.services,
+        .get, .servers, in: .namespaceOrAll, InternalUI.services,
         doc: .init(
           "Lists services with a summary of their health.", needs: "service:read and node:read",
           parameters: ["peer", "filter"])
@@ -34,63 +34,63 @@ extension Endpoints {
     Endpoint(
       "/v1/internal/ui/service-topology/", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.topology,
+        .get, .servers, in: .namespace, InternalUI.topology,
         doc: .init(
           "Shows a service's upstreams and downstreams.", suffix: ":service", needs: "service:read",
           parameters: ["kind"]))),
     Endpoint(
       "/v1/internal/ui/gateway-services-nodes/", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.gatewayServices,
+        .get, .servers, in: .namespace, InternalUI.gatewayServices,
         doc: .init("Summarizes the services behind a gateway.", suffix: ":gateway", needs: "service:read"))),
     Endpoint(
       "/v1/internal/ui/gateway-intentions/", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.gatewayIntentions,
+        .get, .servers, in: .namespace, InternalUI.gatewayIntentions,
         doc: .init("Lists the intentions for the services behind a gateway.", suffix: ":gateway", needs: "service:read")
       )),
     Endpoint(
       "/v1/internal/ui/metrics-proxy/", .passesQueryOn,
       Route(
-        .get, .requires { _, _ in .serviceReadAll }, MetricsProxy.forward,
+        .get, .requires { _, _ in .serviceReadAll }, in: .datacenter, MetricsProxy.forward,
         doc: .init(
           "Forwards a query to the configured metrics server.", suffix: ":path",
           needs: "service:read and node:read on all names"))),
     Endpoint(
       "/v1/internal/ui/catalog-overview", [],
       Route(
-        .get, .requires { _, _ in .operatorRead }, InternalUI.overview,
+        .get, .requires { _, _ in .operatorRead }, in: .namespaceOrAll, InternalUI.overview,
         doc: .init(
           "Counts checks by status for each node, service and check name, as far as the token may read them.",
           needs: "operator:read"))),
     Endpoint(
       "/v1/internal/ui/exported-services", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.exportedServices,
+        .get, .servers, in: .datacenter, InternalUI.exportedServices,
         doc: .init(
           "Lists exported services for the web interface.", needs: "service:read, or mesh:read without a peer",
           parameters: ["peer"]))),
     Endpoint(
       "/v1/internal/federation-states", .metaOnFailure,
       Route(
-        .get, .servers, FederationEndpoints.list,
+        .get, .servers, in: .datacenter, FederationEndpoints.list,
         doc: .init("Lists what each datacenter has published about its mesh gateways.", needs: "operator:read"))),
     Endpoint(
       "/v1/internal/federation-state/", .metaOnFailure,
       Route(
-        .get, .servers, FederationEndpoints.read,
+        .get, .servers, in: .datacenter, FederationEndpoints.read,
         doc: .init(
           "Shows what one datacenter has published about its mesh gateways.", suffix: ":datacenter",
           needs: "operator:read"))),
     Endpoint(
       "/v1/internal/federation-states/mesh-gateways", .metaOnFailure,
       Route(
-        .get, .servers, InternalUI.meshGateways,
+        .get, .servers, in: .datacenter, InternalUI.meshGateways,
         doc: .init("Lists the mesh gateways of every datacenter.", needs: "service:read and node:read"))),
     Endpoint(
       "/v1/internal/service-virtual-ip", [],
       Route(
-        .put, .servers { _, _ in .meshWrite }, VirtualAddresses.assign,
+        .put, .servers { _, _ in .meshWrite }, in: .namespace, VirtualAddresses.assign,
         doc: .init("Assigns virtual IP addresses to a service.", needs: "mesh:write"))),
   ]
 }

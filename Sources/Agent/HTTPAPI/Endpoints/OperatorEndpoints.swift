@@ -20,77 +20,77 @@ extension Endpoints {
     Endpoint(
       "/v1/operator/raft/configuration", .essentialReads,
       Route(
-        .get, read, Operations.raftConfiguration,
+        .get, read, in: .datacenter, Operations.raftConfiguration,
         doc: .init("Lists the servers in the Raft configuration.", needs: "operator:read"))),
     Endpoint(
       "/v1/operator/raft/peer", .essentialReads,
       Route(
-        .delete, write, Operations.removePeer,
+        .delete, write, in: .datacenter, Operations.removePeer,
         doc: .init(
           "Removes a server from the Raft configuration.", needs: "operator:write", parameters: ["id", "address"]))),
     Endpoint(
       "/v1/operator/raft/transfer-leader", .essentialReads,
       Route(
-        .post, write, Operations.transferLeader,
+        .post, write, in: .datacenter, Operations.transferLeader,
         doc: .init("Transfers leadership to another server.", needs: "operator:write", parameters: ["id"]))),
     Endpoint(
       "/v1/operator/features", .essentialReads,
       Route(
-        .get, read, Operations.featureGates,
+        .get, read, in: .datacenter, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", needs: "operator:read"))),
     Endpoint(
       "/v1/operator/feature/", .essentialReads,
       Route(
-        .get, read, Operations.featureGates,
+        .get, read, in: .datacenter, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:read")),
       Route(
-        .put, write, Operations.featureGates,
+        .put, write, in: .datacenter, Operations.featureGates,
         doc: .init("Returns 501: there are no feature gates.", suffix: ":name", needs: "operator:write"))),
     Endpoint(
       "/v1/operator/autopilot/configuration", .essentialReads,
       Route(
-        .get, serversRead, AutopilotEndpoints.configuration,
+        .get, serversRead, in: .datacenter, AutopilotEndpoints.configuration,
         doc: .init("Shows the autopilot configuration.", needs: "operator:read")),
       Route(
-        .put, serversWrite, AutopilotEndpoints.configure,
+        .put, serversWrite, in: .datacenter, AutopilotEndpoints.configure,
         doc: .init("Replaces the autopilot configuration.", needs: "operator:write", parameters: ["cas"]))),
     Endpoint(
       "/v1/operator/autopilot/health", .essentialReads,
       Route(
-        .get, read, AutopilotEndpoints.health,
+        .get, read, in: .datacenter, AutopilotEndpoints.health,
         doc: .init("Shows the health of the servers, with status 429 if they are unhealthy.", needs: "operator:read"))),
     Endpoint(
       "/v1/operator/autopilot/state", .essentialReads,
       Route(
-        .get, read, AutopilotEndpoints.state,
+        .get, read, in: .datacenter, AutopilotEndpoints.state,
         doc: .init("Shows autopilot's full view of the servers.", needs: "operator:read"))),
     Endpoint(
       "/v1/operator/keyring", .essentialReads,
       Route(
-        .get, keyringRead, KeyringEndpoints.list,
+        .get, keyringRead, in: .datacenter, KeyringEndpoints.list,
         doc: .init(
           "Lists the gossip encryption keys and how many members have each.", needs: "keyring:read",
           parameters: ["relay-factor", "local-only"])),
       Route(
-        .post, keyringWrite, KeyringEndpoints.install,
+        .post, keyringWrite, in: .datacenter, KeyringEndpoints.install,
         doc: .init("Installs a gossip key on all members.", needs: "keyring:write", parameters: ["relay-factor"])),
       Route(
-        .put, keyringWrite, KeyringEndpoints.use,
+        .put, keyringWrite, in: .datacenter, KeyringEndpoints.use,
         doc: .init(
           "Makes an installed gossip key the primary one.", needs: "keyring:write", parameters: ["relay-factor"])),
       Route(
-        .delete, keyringWrite, KeyringEndpoints.remove,
+        .delete, keyringWrite, in: .datacenter, KeyringEndpoints.remove,
         doc: .init("Removes a gossip key from all members.", needs: "keyring:write", parameters: ["relay-factor"]))),
     Endpoint(
       "/v1/operator/diagnose", .essentialReads,
       Route(
-        .get, read, Operations.diagnose,
+        .get, read, in: .datacenter, Operations.diagnose,
         doc: .init(
           "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
       "/v1/operator/usage", [.consistency, .metaOnFailure, .essentialReads],
       Route(
-        .get, serversRead, Operations.usage,
+        .get, serversRead, in: .datacenter, Operations.usage,
         doc: .init(
           "Counts nodes, services and instances; with `global`, in every datacenter.", needs: "operator:read",
           parameters: ["global"]))),

@@ -14,15 +14,16 @@ enum ProxySnapshots {
     let path = request.suffix
     guard path.hasSuffix("/snapshot") else { throw .notFound("unknown path: \(path)") }
     let id = String(path.dropLast("/snapshot".count))
-    var question = Question(wanted: ProxySnapshotRequest(id: id, token: exchange.token), request)
+    var question = Question(wanted: ProxySnapshotRequest(id: id, in: request.scope, token: exchange.token), request)
     if let node = request.query["node-name"] {
       guard request.method == .get else { throw .badRequest("node-name is for a registered proxy: use GET") }
       return try question.lookUp(on: node, api, exchange)
     }
     // An unregistered proxy sends its own definition. It learns no more than it would by registering.
-    let unregistered = request.method == .post ? try request.decode(NodeService.self) : nil
+    var unregistered = request.method == .post ? try request.decode(NodeService.self) : nil
+    unregistered?.scope = request.scope
     if let problem = unregistered.flatMap({ $0.problemText ?? PartLimits.problem($0) }) { throw .badRequest(problem) }
-    guard let service = unregistered ?? api.local.service(id) else { throw .notFound("unknown service ID: \(id)") }
+    guard let service = unregistered ?? exchange.local.service(id) else { throw .notFound("unknown service ID: \(id)") }
     question.wanted.unregistered = unregistered
     try question.answer(about: service, api, exchange)
   }
@@ -44,7 +45,7 @@ enum ProxySnapshots {
     func lookUp(on node: String, _ api: API, _ exchange: Exchange) throws(HTTPError) {
       guard api.control.isServer else { throw .badRequest("only servers serve proxies by node-name; ask a server") }
       if node.isEmpty { throw .badRequest("node-name is empty") }
-      var reading = QueryOptions()
+      var reading = QueryOptions(in: wanted.scope)
       reading.token = exchange.token
       reading.consistency = .stale
       exchange.read(CatalogNodeServices(node: node), reading) { found in

@@ -14,16 +14,17 @@ extension Endpoints {
     Endpoint(
       "/v1/snapshot", [],
       Route(
-        .get, management, Snapshots.save, doc: .init("Downloads a snapshot of the servers' state.", needs: "acl:write")),
+        .get, management, in: .datacenter, Snapshots.save,
+        doc: .init("Downloads a snapshot of the servers' state.", needs: "acl:write")),
       Route(
-        .put, management, bodyLimit: .snapshot, Snapshots.restore,
+        .put, management, in: .datacenter, bodyLimit: .snapshot, Snapshots.restore,
         doc: .init("Replaces the servers' state with the snapshot in the body.", needs: "acl:write")))
   ]
 }
 
 enum Snapshots {
   static func save(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.datacenter = request.datacenter
     options.token = exchange.token
     if request.query.has("stale") { options.consistency = .stale }

@@ -10,10 +10,11 @@ extension Endpoints {
     Endpoint(
       "/v1/status/leader", .essentialReads,
       Route(
-        .get, .open, Status.leader, doc: .init("Returns the leader's address, or an empty string if there is none."))),
+        .get, .open, in: .datacenter, Status.leader,
+        doc: .init("Returns the leader's address, or an empty string if there is none."))),
     Endpoint(
       "/v1/status/peers", .essentialReads,
-      Route(.get, .open, Status.peers, doc: .init("Lists the addresses of the Raft peers."))),
+      Route(.get, .open, in: .datacenter, Status.peers, doc: .init("Lists the addresses of the Raft peers."))),
   ]
 }
 

@@ -30,6 +30,8 @@ struct AdmittedRequest {
   let endpoint: Int
   let route: Route
   var observer: RequestObserver?
+  /// The namespace in its parameters or headers.
+  var askedScope: Scope?
 }
 
 /// Routes each request and enforces the rules that apply to all endpoints.
@@ -70,6 +72,9 @@ final class Gate: Sendable {
         return .respond(redirect(head, memory, to: cleaned))
       }
       switch router.match(path) {
+      case .endpoint(let index, _)
+      where !api.hasTenancy && router.endpoints[index].traits.contains(.needsTenancy):
+        return .respond(StartPage(api).respond(head, memory))
       case .endpoint(let index, let suffix):
         let rest = UnsafeRawBufferPointer(rebasing: path[suffix...])
         return admit(request, memory, index, path: path, suffix: rest)
@@ -128,15 +133,19 @@ final class Gate: Sendable {
     if !head.method.isSafe, !api.settings.allowWriteFrom.isEmpty, !isAllowedToWrite(request.client.address) {
       return .respond(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
     }
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
+    var askedScope: Scope?
     if !endpoint.traits.contains(.outsideAPI) {
-      if let refusal = Namespaces.refusal(query, head, memory) { return .respond(DirectResponse(refusal)) }
+      if !api.hasTenancy, let refusal = Namespaces.refusal(query, head, memory) {
+        return .respond(DirectResponse(refusal))
+      }
       if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn),
         let refusal = SelectingParameters.refusal(query, on: route)
       {
         return .respond(DirectResponse(refusal))
       }
       do throws(HTTPError) {
+        if api.hasTenancy { askedScope = try Namespaces.asked(query, head, memory) }
         options = try QueryOptions(
           query, cacheControl: head.header("cache-control", in: memory)?.text(in: memory),
           allowsDiscoveryStale: endpoint.traits.contains(.consistency), api.settings)
@@ -148,7 +157,7 @@ final class Gate: Sendable {
       AdmittedRequest(
         request: Request(
           incoming: request, query: query, options: options, suffix: PercentEncoding.decode(suffix) ?? ""),
-        endpoint: index, route: route))
+        endpoint: index, route: route, askedScope: askedScope))
   }
 
   private func isAllowedToWrite(_ client: String) -> Bool {
@@ -198,9 +207,10 @@ final class Gate: Sendable {
   // MARK: with the body
 
   func exchange(
-    for admitted: AdmittedRequest, _ response: ResponseWriter, _ resources: LoopResources
+    for admitted: inout AdmittedRequest, _ response: ResponseWriter, _ resources: LoopResources
   ) throws(HTTPError) -> Exchange {
     let token = admitted.request.token ?? api.settings.defaultToken()
+    if api.hasTenancy { try chooseScope(of: &admitted, token: token) }
     let resolvedToken = resolvedToken(of: token, for: admitted)
     var isChecked = true
     var serversAuthorize = false
@@ -226,6 +236,42 @@ final class Gate: Sendable {
       duration: admitted.route.duration, calls: calls[admitted.endpoint])
   }
 
+  /// Takes the first namespace that is given: in the body, in the parameters or headers, or by the token.
+  private func chooseScope(of admitted: inout AdmittedRequest, token: String) throws(HTTPError) {
+    let level = admitted.route.level
+    if level == .datacenter { return }
+    var named = admitted.askedScope
+    // The value of a key is no record, and each operation of a transaction names its own.
+    if admitted.route.bodyLimit == .standard, admitted.request.body.readableBytes > 0,
+      let body = try? admitted.request.json(), body.object != nil
+    {
+      named = try Namespaces.asked(inBody: body) ?? named
+    }
+    var scope = named ?? .default
+    if infersScope(admitted) {
+      let failsLikeRead = router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure)
+      let resolved = ResolvedToken(
+        resolver: api.resolver, token: token, in: .default, unknownToken: admitted.route.unknownToken,
+        failsLikeRead: failsLikeRead)
+      let permissions = try resolved.permissions()
+      scope = named ?? permissions.authorizer.ownScope
+      admitted.request.options.mayStream = !permissions.isOutsider
+    }
+
+    if scope == .allNamespaces, level != .namespaceOrAll {
+      throw .badRequest("This route is about one namespace; name it instead of *")
+    }
+    admitted.request.options.scope = scope
+    if !scope.isDefault { admitted.observer?.audited?.chose(scope) }
+    admitted.request.namesScope = named != nil
+    admitted.request.acceptsNamespaces = true
+  }
+
+  private func infersScope(_ admitted: AdmittedRequest) -> Bool {
+    if case .open = admitted.route.authorization { return false }
+    return api.hasTenancy && !api.isOpen && admitted.route.level != .datacenter
+  }
+
   /// The request's token, if this agent authorizes the route.
   private func resolvedToken(of token: String, for admitted: AdmittedRequest) -> ResolvedToken? {
     if api.isOpen { return nil }
@@ -234,7 +280,7 @@ final class Gate: Sendable {
     case .requires, .handler: break
     }
     return ResolvedToken(
-      resolver: api.resolver, token: token, unknownToken: admitted.route.unknownToken,
+      resolver: api.resolver, token: token, in: admitted.request.scope, unknownToken: admitted.route.unknownToken,
       failsLikeRead: router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure))
   }
 
@@ -242,7 +288,7 @@ final class Gate: Sendable {
   func unresolvedToken(of admitted: AdmittedRequest) -> String? {
     if api.isOpen { return nil }
     switch admitted.route.authorization {
-    case .open, .servers: return nil
+    case .open, .servers: guard infersScope(admitted) else { return nil }
     case .requires, .handler: break
     }
     let token = admitted.request.token ?? api.settings.defaultToken()
@@ -252,10 +298,15 @@ final class Gate: Sendable {
   /// The one point through which every request reaches its endpoint.
   func run(_ admitted: inout AdmittedRequest, _ exchange: Exchange) {
     do throws(HTTPError) {
-      if case .requires(let permission) = admitted.route.authorization {
-        if let permission = permission(api, admitted.request) {
-          if let refusal = exchange.permissions.refusal(of: permission) { return exchange.failRead(refusal) }
-          exchange.needs(permission)
+      if case .requires(let permission) = admitted.route.authorization,
+        let permission = permission(api, admitted.request)
+      {
+        let isAcross = admitted.request.scope == .allNamespaces
+        // The servers check this one in each namespace. Any other is needed in the default.
+        if !isAcross || permission != .aclRead {
+          let permissions = isAcross ? exchange.permissions.in(.default) : exchange.permissions
+          if let refusal = permissions.refusal(of: permission) { return exchange.failRead(refusal) }
+          if !isAcross { exchange.needs(permission) }
         }
       }
       try admitted.route.handler(api, &admitted.request, exchange)

@@ -101,7 +101,7 @@ final class APIHandler: RequestHandler {
   private func run(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
     let exchange: Exchange
     do throws(HTTPError) {
-      exchange = try gate.exchange(for: admitted, response, resources)
+      exchange = try gate.exchange(for: &admitted, response, resources)
     } catch {
       return send(DirectResponse(error), response)
     }
@@ -151,7 +151,8 @@ extension HTTPServer {
     let gate = Gate(api: api)
     let sharedBodies = SharedBodies()
     self.init(group: group, limits: { api.settings.limits }, timeouts: api.settings.timeouts, report: report) { loop in
-      APIHandler(gate, LoopResources(loop: loop, sharedBodies: sharedBodies))
+      APIHandler(
+        gate, LoopResources(loop: loop, sharedBodies: sharedBodies, showsDefaultScope: api.hasTenancy))
     }
   }
 }

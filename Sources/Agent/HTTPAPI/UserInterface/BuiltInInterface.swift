@@ -41,7 +41,7 @@ enum BuiltInInterface {
       "version": api.control.version.human, "acls": String(settings.aclEnabled),
       "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
       "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,
-      "dashboard": settings.ui.serviceDashboard,
+      "dashboard": settings.ui.serviceDashboard, "namespaces": String(settings.hasTenancy),
     ]
     let attributes = facts.map { " data-\($0.key)=\"\(Redirect.escaped($0.value))\"" }.joined()
     return document(

@@ -70,7 +70,7 @@ struct ParsedDraft: Record {
         warnings = parsed.warnings
         if parsed.rules.isEmpty { warnings.append("There is no rule, so this policy grants nothing") }
       case .configEntry:
-        let entry = try ConfigEntry(body: HCL.parse(text).plain, blocks: true)
+        let entry = try ConfigEntry(body: HCL.parse(text).plain, blocks: true, acceptsNamespaces: true)
         json = entry.record.json
         warnings = entry.caveats
       }

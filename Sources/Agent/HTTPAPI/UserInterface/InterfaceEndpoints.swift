@@ -12,46 +12,46 @@ extension Endpoints {
     Endpoint(
       "/v1/internal/ui/problems", [],
       Route(
-        .get, .servers, InterfaceViews.problems,
+        .get, .servers, in: .namespaceOrAll, InterfaceViews.problems,
         doc: .init(
           "Lists the checks that do not pass, since when, and the instances that they affect.",
           needs: "node:read, service:read", isAddition: true))),
     Endpoint(
       "/v1/internal/ui/catalog-doctor", [],
       Route(
-        .get, .servers, InterfaceViews.doctor,
+        .get, .servers, in: .namespaceOrAll, InterfaceViews.doctor,
         doc: .init("Lists the findings of `consul catalog doctor`.", needs: "node:read, service:read", isAddition: true)
       )),
     Endpoint(
       "/v1/internal/ui/instances", [],
       Route(
-        .get, .servers, InterfaceViews.search,
+        .get, .servers, in: .namespaceOrAll, InterfaceViews.search,
         doc: .init(
           "Finds up to 50 instances by name, ID, address, tag or metadata.", needs: "service:read and node:read",
           parameters: ["search"], isAddition: true))),
     Endpoint(
       "/v1/internal/ui/callers", [],
       Route(
-        .get, .servers, InterfaceViews.callers,
+        .get, .servers, in: .namespace, InterfaceViews.callers,
         doc: .init(
           "Lists the mesh's services and gateways with their upstreams.", needs: "service:read and node:read",
           isAddition: true))),
     Endpoint(
       "/v1/internal/ui/parse/", [],
       Route(
-        .post, .open, DraftChecks.parse,
+        .post, .open, in: .datacenter, DraftChecks.parse,
         doc: .init(
           "Parses the body as `hcl`, `rules` or a `config-entry`, and stores nothing.", suffix: ":syntax",
           isAddition: true))),
     Endpoint(
       "/v1/internal/ui/match-permissions", [],
       Route(
-        .post, .open, DraftChecks.matchPermissions,
+        .post, .open, in: .datacenter, DraftChecks.matchPermissions,
         doc: .init("Finds the first of the body's intention permissions that applies to a request.", isAddition: true))),
     Endpoint(
       "/v1/internal/ui/tap/", [],
       Route(
-        .get, .requires { _, request in .serviceWrite(request.suffix) }, TrafficTap.follow,
+        .get, .requires { _, request in .serviceWrite(request.suffix) }, in: .namespace, TrafficTap.follow,
         doc: .init(
           "Streams the requests of a service's built-in sidecars for 30 seconds.", suffix: ":service",
           needs: "service:write", isAddition: true))),

@@ -33,7 +33,7 @@ package struct TrafficTap: Sendable {
     let service = request.suffix
     var query = HealthServiceNodes(service: service)
     query.connect = true
-    var options = QueryOptions()
+    var options = QueryOptions(in: request.scope)
     options.token = exchange.token
     exchange.read(query, options) { [options] found in
       let sidecars = found.value.filter { $0.service.value.kind == ServiceKind.connectProxy }
@@ -48,10 +48,13 @@ package struct TrafficTap: Sendable {
     as service: String, _ options: QueryOptions, _ exchange: Exchange,
     _ proceed: @escaping @Sendable (ProxyIdentity) -> Void
   ) {
-    exchange.read(ConnectCARoots(), options) { roots in
+    var everywhere = options
+    everywhere.scope = .default
+    exchange.read(ConnectCARoots(), everywhere) { roots in
       let leaves = exchange.api.components.required(LeafCertificates.self)
       exchange.follow(
-        leaves.certificate(for: service, token: options.token, on: exchange.loop) { result in
+        leaves.certificate(for: ServiceName(service, in: options.scope), token: options.token, on: exchange.loop) {
+          result in
           switch result {
           case .failure(let error): exchange.fail(HTTPError(error))
           case .success(let leaf):

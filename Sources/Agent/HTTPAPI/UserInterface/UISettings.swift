@@ -44,8 +44,8 @@ extension Endpoints {
     return [
       Endpoint(
         settings.uiPath, .outsideAPI,
-        Route(.get, .open, serve, doc: .init("Serves the web interface.")),
-        Route(.head, .open, serve, doc: .init("Serves the web interface.")))
+        Route(.get, .open, in: .datacenter, serve, doc: .init("Serves the web interface.")),
+        Route(.head, .open, in: .datacenter, serve, doc: .init("Serves the web interface.")))
     ]
   }
 }

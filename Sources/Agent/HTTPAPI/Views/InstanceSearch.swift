@@ -27,7 +27,7 @@ struct InstanceSearch {
     guard words.allSatisfy({ word in texts.contains { Self.occurs(word, in: $0) } }) else { return nil }
     return InstanceMatch(
       node: instance.node.value.node, id: service.id, service: service.service, address: address,
-      peer: instance.node.value.peerName,
+      peer: instance.node.value.peerName, scope: service.scope,
       labels: labels.filter { label in words.contains { Self.occurs($0, in: label) } })
   }
 
@@ -54,6 +54,7 @@ struct InstanceMatch: Record {
   /// With its port.
   var address = ""
   var peer = ""
+  var scope = Scope.default
   /// The tags and the metadata (`key=value`) that match.
   var labels: [String] = []
 
@@ -63,6 +64,7 @@ struct InstanceMatch: Record {
     $0.field("Service", \.service)
     $0.field("Address", \.address)
     $0.field("PeerName", \.peer, .omitEmpty)
+    $0.scope(\.scope)
     $0.field("Labels", \.labels)
   }
 }

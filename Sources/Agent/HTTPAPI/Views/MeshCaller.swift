@@ -19,7 +19,11 @@ struct MeshCaller: Record {
       upstream.destinationName = listed.destinationName
       upstream.destinationPeer = listed.destinationPeer
       upstream.datacenter = listed.datacenter
-      let key = [name, upstream.destinationType, listed.destinationName, listed.destinationPeer, listed.datacenter]
+      upstream.destinationNamespace = listed.destinationNamespace
+      let key = [
+        name, upstream.destinationType, listed.destinationNamespace, listed.destinationName, listed.destinationPeer,
+        listed.datacenter,
+      ]
       if seen.insert(key).inserted { callers[name, default: MeshCaller(name: name)].upstreams.append(upstream) }
     }
     for instance in instances where instance.node.value.peerName.isEmpty {
@@ -36,6 +40,7 @@ struct MeshCaller: Record {
     for link in links where link.gatewayKind != ServiceKind.terminatingGateway {
       var upstream = Upstream()
       upstream.destinationName = link.service.name
+      if link.service.scope != link.gateway.scope { upstream.destinationNamespace = link.service.namespace }
       add(upstream, to: link.gateway.name)
     }
     return callers.values.sorted { bytewiseLess($0.name, $1.name) }

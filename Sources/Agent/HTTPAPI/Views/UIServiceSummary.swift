@@ -19,6 +19,7 @@ struct UIServiceSummary: Record {
   var transparentProxy = false
   var connectNative = false
   var peerName = ""
+  var scope = Scope.default
 
   init() {}
 
@@ -37,21 +38,24 @@ struct UIServiceSummary: Record {
     $0.field("TransparentProxy", \.transparentProxy)
     $0.field("ConnectNative", \.connectNative)
     $0.field("PeerName", \.peerName, .omitEmpty)
+    $0.scope(\.scope)
   }
 
   /// One summary per service, sorted by name. A node's checks count once for each service on it; a proxy's checks also
   /// count for its destination service.
   static func summaries(of instances: [ServiceInstance], datacenter: String) -> [UIServiceSummary] {
-    var builders: [String: Builder] = [:]
+    var builders: [ServiceName: Builder] = [:]
     for instance in instances {
       // Read fields in place: copying each record would dominate the run time.
-      let own = instance.service.value.service
+      let own = ServiceName(instance.service.value.service, in: instance.service.value.scope)
       builders[own, default: Builder(name: own, datacenter: datacenter)].add(instance)
       guard let name = instance.proxiedService else { continue }
       builders[name, default: Builder(name: name, datacenter: datacenter)].add(proxy: instance)
     }
-    return builders.values.map(\.finished).filter { $0.instanceCount > 0 }.sorted { bytewiseLess($0.name, $1.name) }
+    return builders.values.map(\.finished).filter { $0.instanceCount > 0 }.sorted { $0.service.precedes($1.service) }
   }
+
+  var service: ServiceName { ServiceName(name, in: scope) }
 
   /// Summaries of the services behind a gateway. Those without instances have no datacenter.
   ///
@@ -59,20 +63,24 @@ struct UIServiceSummary: Record {
   static func summaries(of linked: [LinkedInstance], zone: String) -> [UIServiceSummary] {
     let instances = linked.compactMap(\.instance)
     let found = summaries(of: instances, datacenter: instances.first?.node.value.datacenter ?? "")
-    let known = Set(found.map(\.name))
-    let absent = Set(linked.compactMap(\.link?.service.name)).subtracting(known).map { name in
+    let known = Set(found.map(\.service))
+    let absent = Set(linked.compactMap(\.link?.service)).subtracting(known).map { name in
       var summary = UIServiceSummary()
-      summary.name = name
+      summary.name = name.name
+      summary.scope = name.scope
       return summary
     }
-    var addresses: [String: Set<String>] = [:]
+    var addresses: [ServiceName: Set<String>] = [:]
     for link in linked.compactMap(\.link) where link.port != 0 {
-      let hosts = link.hosts.isEmpty ? ["\(link.service.name).ingress.\(zone)"] : link.hosts
-      addresses[link.service.name, default: []].formUnion(hosts.map { $0.contains(":") ? $0 : "\($0):\(link.port)" })
+      let hosts =
+        link.hosts.isEmpty
+        ? ["\(link.service.name).ingress.\(link.service.scope.isDefault ? "" : "\(link.service.scope).")\(zone)"]
+        : link.hosts
+      addresses[link.service, default: []].formUnion(hosts.map { $0.contains(":") ? $0 : "\($0):\(link.port)" })
     }
-    return (found + absent).sorted { bytewiseLess($0.name, $1.name) }.map { summary in
+    return (found + absent).sorted { $0.service.precedes($1.service) }.map { summary in
       var summary = summary
-      summary.gatewayConfig.addresses = addresses[summary.name]?.sorted(by: bytewiseLess) ?? []
+      summary.gatewayConfig.addresses = addresses[summary.service]?.sorted(by: bytewiseLess) ?? []
       return summary
     }
   }
@@ -93,8 +101,9 @@ struct UIServiceSummary: Record {
 
     var name: String { summary.name }
 
-    init(name: String, datacenter: String) {
-      summary.name = name
+    init(name: ServiceName, datacenter: String) {
+      summary.name = name.name
+      summary.scope = name.scope
       summary.datacenter = datacenter
     }
 
@@ -142,8 +151,9 @@ struct UIServiceSummary: Record {
 
 extension ServiceInstance {
   /// The destination service, if this is a sidecar proxy.
-  fileprivate var proxiedService: String? {
-    service.value.kind == ServiceKind.connectProxy ? service.value.proxy.value.destinationServiceName : nil
+  fileprivate var proxiedService: ServiceName? {
+    service.value.kind == ServiceKind.connectProxy
+      ? ServiceName(service.value.proxy.value.destinationServiceName, in: service.value.scope) : nil
   }
 }
 
@@ -179,15 +189,15 @@ struct UIServiceListing: Record {
     of instances: [ServiceInstance], _ links: [GatewayService], in datacenter: String, peer: String
   ) -> [UIServiceListing] {
     let proxied = Set(instances.compactMap { $0.proxiedService })
-    let linked = Dictionary(grouping: links, by: \.gateway.name).mapValues { Set($0.map(\.service.name)).count }
-    let behindGateways = Set(links.map(\.service.name))
+    let linked = Dictionary(grouping: links, by: \.gateway).mapValues { Set($0.map(\.service)).count }
+    let behindGateways = Set(links.map(\.service))
     return UIServiceSummary.summaries(of: instances, datacenter: datacenter).map { summary in
       var listing = UIServiceListing()
       listing.summary = summary
       listing.summary.peerName = peer
-      listing.summary.gatewayConfig.associatedServiceCount = linked[summary.name] ?? 0
-      listing.connectedWithProxy = proxied.contains(summary.name)
-      listing.connectedWithGateway = behindGateways.contains(summary.name)
+      listing.summary.gatewayConfig.associatedServiceCount = linked[summary.service] ?? 0
+      listing.connectedWithProxy = proxied.contains(summary.service)
+      listing.connectedWithGateway = behindGateways.contains(summary.service)
       return listing
     }
   }

@@ -88,7 +88,7 @@ extension LocalAgent: AliasSource {
       }
       watch.offer(view, version: version)
     } else {
-      watch.followServers(backend, on: loop) { [weak self] in self?.tokens.node ?? "" }
+      watch.followServers(backend, in: scope, on: loop) { [weak self] in self?.tokens.node ?? "" }
     }
     return watch
   }

@@ -6,11 +6,13 @@ import ProconsulKernel
 
 extension AliasWatch {
   /// Feeds an alias check that follows another node, with blocking queries for its checks.
-  func followServers(_ backend: any Backend, on loop: any EventLoop, token: @escaping @Sendable () -> String) {
+  func followServers(
+    _ backend: any Backend, in scope: Scope, on loop: any EventLoop, token: @escaping @Sendable () -> String
+  ) {
     let node = target.node
-    let checks = RepeatedQuery(HealthNodeChecks(node: node), backend: backend, on: loop, token: token) {
+    let checks = RepeatedQuery(HealthNodeChecks(node: node), in: scope, backend: backend, on: loop, token: token) {
       [self] checks, done in
-      var options = QueryOptions(token: token())
+      var options = QueryOptions(in: scope, token: token())
       options.consistency = .stale
       backend.query(CatalogNodeServices(node: node), options, on: loop) { [self] result in
         guard case .success(let found) = result else { return done(false) }

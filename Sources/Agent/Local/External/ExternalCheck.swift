@@ -6,6 +6,7 @@ struct ExternalCheck: Sendable, Equatable {
   struct ID: Hashable, Sendable {
     var node: String
     var check: String
+    var scope = Scope.default
   }
 
   enum Work: Sendable, Equatable {
@@ -30,7 +31,7 @@ struct ExternalCheck: Sendable, Equatable {
   var stored: HealthCheck
   var work: Work
 
-  var id: ID { ID(node: stored.node.folded, check: stored.checkID) }
+  var id: ID { ID(node: stored.node.folded, check: stored.checkID, scope: stored.scope) }
 
   /// The checks that one agent runs, and the ping checks that it has to remove.
   ///
@@ -43,8 +44,8 @@ struct ExternalCheck: Sendable, Equatable {
     var obsolete: [HealthCheck] = []
     for node in nodes.lazy.map(\.value) where owner(of: node.node, among: agents) == agent {
       let own = checksByNode[node.node.folded] ?? []
-      assigned += own.filter { $0.checkID != pingID }.compactMap(ExternalCheck.init)
-      let ping = own.first { $0.checkID == pingID }
+      assigned += own.filter { $0.checkID != pingID || !$0.scope.isDefault }.compactMap(ExternalCheck.init)
+      let ping = own.first { $0.checkID == pingID && $0.scope.isDefault }
       if node.meta[pingMark] == "true" {
         assigned.append(ExternalCheck(stored: ping ?? newPing(of: node), work: .ping(host: node.address)))
       } else if let ping {

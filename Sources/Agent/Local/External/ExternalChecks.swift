@@ -11,6 +11,8 @@ import Synchronization
 package final class ExternalChecks: Sendable {
   package struct Settings: Sendable {
     var pingInterval: GoDuration
+    /// `Scope.allNamespaces` on an agent that has them.
+    package var scope = Scope.default
     var token: @Sendable () -> String
     var agents: @Sendable () -> [String]
 
@@ -74,8 +76,8 @@ package final class ExternalChecks: Sendable {
   package func start() {
     let external = NodeSelection(nodeMeta: [ExternalCheck.nodeMark: "true"])
     let queries = [
-      follow(CatalogNodes(selection: external), into: { $0.nodes = $1 }),
-      follow(HealthChecksInState(status: "any", selection: external), into: { $0.checks = $1 }),
+      follow(CatalogNodes(selection: external), in: .default, into: { $0.nodes = $1 }),
+      follow(HealthChecksInState(status: "any", selection: external), in: settings.scope, into: { $0.checks = $1 }),
     ]
     let timer = loop.scheduleRepeatedTask(initialDelay: Self.pollInterval, delay: Self.pollInterval) { [self] _ in
       if settings.agents() != state.withLock({ $0.agents }) { reconcile() }
@@ -95,10 +97,11 @@ package final class ExternalChecks: Sendable {
   }
 
   private func follow<Query: ReadQuery>(
-    _ query: Query, into store: @escaping @Sendable (inout State, Query.Reply) -> Void
+    _ query: Query, in scope: Scope, into store: @escaping @Sendable (inout State, Query.Reply) -> Void
   ) -> any PendingQuery {
     let repeated = RepeatedQuery(
-      query, backend: backend, on: loop, backoff: Backoff(from: .seconds(1), upTo: .seconds(10)), token: settings.token
+      query, in: scope, backend: backend, on: loop, backoff: Backoff(from: .seconds(1), upTo: .seconds(10)),
+      token: settings.token
     ) { [self] answer, done in
       state.withLock { store(&$0, answer.value) }
       reconcile()
@@ -176,7 +179,9 @@ package final class ExternalChecks: Sendable {
   private func write(_ verb: CatalogVerb, _ check: HealthCheck) {
     var operation = TxnOp()
     operation.check = Boxed(TxnCheckOp(verb, check))
-    backend.write(TxnApply([operation]), datacenter: backend.datacenter, token: settings.token(), on: loop) { [self] in
+    backend.write(
+      TxnApply([operation]), in: .default, datacenter: backend.datacenter, token: settings.token(), on: loop
+    ) { [self] in
       switch $0 {
       case .failure(let error): warn(error.description, check)
       case .success(let outcome):
@@ -195,7 +200,9 @@ package final class ExternalChecks: Sendable {
     environment.logger.info(
       "deregistering an external service that has been critical for too long",
       metadata: ["node": "\(check.node)", "service": "\(check.serviceID)"])
-    backend.write(CatalogDeregister(request), datacenter: backend.datacenter, token: settings.token(), on: loop) {
+    backend.write(
+      CatalogDeregister(request), in: check.scope, datacenter: backend.datacenter, token: settings.token(), on: loop
+    ) {
       [self] in
       if case .failure(let error) = $0 { warn(error.description, check) }
     }

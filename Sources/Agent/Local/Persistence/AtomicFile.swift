@@ -38,12 +38,12 @@ enum AtomicFile {
     }
   }
 
-  /// The sorted names of the regular files in a directory; empty if the directory does not exist.
+  /// The sorted names of the regular files, or of another kind, in a directory; empty if the directory does not exist.
   ///
   /// - Throws: only if resources ran out, which must not look like an empty directory.
-  static func names(in directory: String) throws(SystemError) -> [String] {
+  static func names(in directory: String, of kind: FileStatus.Kind = .regular) throws(SystemError) -> [String] {
     do {
-      return try FileSystem.names(in: directory).filter { FileSystem.kind(of: "\(directory)/\($0)") == .regular }
+      return try FileSystem.names(in: directory).filter { FileSystem.kind(of: "\(directory)/\($0)") == kind }
     } catch {
       if error.isShortage { throw error }
       return []

@@ -19,6 +19,9 @@ package struct SidecarRegistration: Sendable, Equatable {
     throws(LocalAgentError)
   {
     guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
+    guard definition.scope.isDefault || definition.scope == parent.scope else {
+      throw .sidecarInvalid("a sidecar is in the namespace of its service")
+    }
     isManaged = managed != nil
     var sidecar = NodeService(Self.complete(definition, for: parent, isDualStack: isDualStack))
     sidecar.connect = Boxed()
@@ -36,6 +39,7 @@ package struct SidecarRegistration: Sendable, Equatable {
   {
     var definition = definition
     definition.id = sidecarID(of: parent.id)
+    definition.scope = parent.scope
     if definition.name.isEmpty { definition.name = sidecarID(of: parent.service) }
     if definition.kind.isEmpty { definition.kind = ServiceKind.connectProxy }
     if definition.tags.isEmpty { definition.tags = parent.tags }

@@ -20,6 +20,8 @@ struct LocalService: Sendable, Equatable {
   var configuration: ServiceConfiguration?
   /// The definition has new or changed tags that are not synced to the catalog yet.
   var hasNewTags = false
+  /// Why its namespace did not take the last registration, if it did not.
+  var refusal: String?
   /// The hash of `service`, see `ContentHash`.
   var contentHash = ""
   var sync = SyncMark()
@@ -31,7 +33,6 @@ struct LocalService: Sendable, Equatable {
     self.managedProxy = managedProxy
     definedTags = service.tags
     definedProxy = service.proxy
-    configurationQuery = service.configurationQuery
   }
 
   /// Whether the catalog's tags take precedence over the agent's.

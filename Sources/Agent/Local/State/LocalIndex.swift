@@ -70,6 +70,8 @@ struct LocalIndex: Sendable {
 struct IDGroups<Key: Hashable & Sendable>: Sendable {
   private var groups: [Key: Set<String>] = [:]
 
+  var keys: some Collection<Key> { groups.keys }
+
   subscript(key: Key) -> Set<String> { groups[key] ?? [] }
 
   /// Moves an id from one group to another; nil for none.

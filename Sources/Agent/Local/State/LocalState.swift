@@ -9,6 +9,10 @@ struct LocalState: Sendable {
   private(set) var services: [String: LocalService] = [:]
   private(set) var checks: [String: LocalCheck] = [:]
   var node: LocalNode
+  let scope: Scope
+  let hasTenancy: Bool
+  /// Outside the default namespace, the checks of the node. They are not synced from here.
+  private var inheritedNodeChecks: [HealthCheck] = []
   /// The catalog is assumed to have `node`.
   var isNodeInSync = false
   /// At least one full sync has taken place.
@@ -27,7 +31,11 @@ struct LocalState: Sendable {
     var needsSync = false
   }
 
-  init(node: LocalNode) { self.node = node }
+  init(node: LocalNode, scope: Scope = .default, hasTenancy: Bool = false) {
+    self.hasTenancy = hasTenancy
+    self.node = node
+    self.scope = scope
+  }
 
   // MARK: Reading
 
@@ -63,10 +71,14 @@ struct LocalState: Sendable {
 
   func checksAffecting(_ serviceID: String) -> [HealthCheck] {
     let own = serviceID.isEmpty ? [] : checks(of: serviceID)
-    return (own + checks(of: "")).map(\.check)
+    return (own + checks(of: "")).map(\.check) + inheritedNodeChecks
   }
 
   // MARK: Changes
+
+  mutating func inherit(nodeChecks: [HealthCheck]) {
+    if nodeChecks != exchange(&inheritedNodeChecks, with: nodeChecks) { changes.services.insert("") }
+  }
 
   /// Returns and resets the changes since the last call.
   mutating func takeChanges() -> Changes {
@@ -116,14 +128,16 @@ struct LocalState: Sendable {
     configuration: ServiceConfiguration? = nil
   ) {
     var service = service
+    service.scope = scope
     let old = services[service.id]
     if let old, old.service.service == service.service, old.service.defaultPort == service.defaultPort {
       service.adoptVirtualAddress(from: old.service)
     }
     var entry = LocalService(service: service, token: token, origin: origin, managedProxy: managedProxy)
+    entry.configurationQuery = service.configurationQuery(hasTenancy: hasTenancy)
     if let query = entry.configurationQuery {
       entry.configuration = followedConfiguration(of: service.id, query) ?? configuration ?? old?.configuration
-      if let central = entry.configuration { service.merge(central) }
+      if let central = entry.configuration { service.merge(central, hasTenancy: hasTenancy) }
     }
     if let old {
       entry.hasNewTags = old.hasNewTags || old.definedTags != service.tags && old.service.tags != service.tags
@@ -147,6 +161,7 @@ struct LocalState: Sendable {
     _ check: HealthCheck, definition: CheckType?, token: String, origin: CheckOrigin, now: UInt64
   ) throws(LocalAgentError) {
     var check = check
+    check.scope = scope
     if !check.serviceID.isEmpty {
       guard let service = service(check.serviceID) else { throw .noSuchService(id: check.serviceID) }
       check.serviceName = service.service.service

@@ -103,6 +103,7 @@ final class AntiEntropy: Sendable {
   }
 
   private func compareAll(periodic: Bool) {
+    host.willCompare()
     let isUncertain = state.withLock { state in
       state.counters.comparisons += 1
       return exchange(&state.hasUncertainWrite, with: false)
@@ -148,7 +149,7 @@ final class AntiEntropy: Sendable {
   /// Reads the catalog while no write is in progress, since the result would be outdated immediately.
   private func view(_ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void) {
     pauseDeliveries { [self] in
-      catalog.view(node: host.node.name, token: host.tokens.node, on: loop) { [self] result in
+      catalog.view(node: host.node.name, in: host.scope, token: host.tokens.node, on: loop) { [self] result in
         if case .success = result { serversAnswered() }
         state.withLock { $0.deliveries.isPaused = false }
         completion(result)
@@ -190,9 +191,11 @@ final class AntiEntropy: Sendable {
       settled(isSettled)
       for attempt in next { attempt() }
     }
-    send(write.request, token: write.token) { [self] result in
+    // The node does not depend on whether the namespace exists.
+    let scope = action == .updateNode ? .default : host.scope
+    send(write.request, in: scope, token: write.token) { [self] result in
       if case .failure(let error) = result, error.leavesFallback, let fallback = write.fallback {
-        send(fallback, token: write.fallbackToken ?? write.token) { [logger] result in
+        send(fallback, in: scope, token: write.fallbackToken ?? write.token) { [logger] result in
           if case .success = result, let id = write.serviceWithoutCode {
             logger.warning(
               "the catalog has a proxy without its Envoy extensions and JSON options: its token lacks mesh:write",
@@ -207,12 +210,12 @@ final class AntiEntropy: Sendable {
   }
 
   private func send(
-    _ request: SyncWrite.Request, token: String,
+    _ request: SyncWrite.Request, in scope: Scope, token: String,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) {
     switch request {
-    case .register(let request): catalog.register(request, token: token, on: loop, completion)
-    case .deregister(let request): catalog.deregister(request, token: token, on: loop, completion)
+    case .register(let request): catalog.register(request, in: scope, token: token, on: loop, completion)
+    case .deregister(let request): catalog.deregister(request, in: scope, token: token, on: loop, completion)
     }
   }
 
@@ -233,6 +236,11 @@ final class AntiEntropy: Sendable {
       denied(action, reason: refusal.reason)
     case .failure(.tokenNotFound), .failure(.notBootstrapped):
       denied(action, reason: MatchedPhrase.aclNotFound)
+    case .failure(.rejected(let text))
+    where NamespaceRefusal.isDescription(text) && !text.hasPrefix(MatchedPhrase.overWriteRate):
+      logger.warning("the namespace refuses a change", metadata: ["action": "\(action)", "reason": "\(text)"])
+      if case .registerService(let id, _) = action { host.changeState { $0.withService(id) { $0.refusal = text } } }
+      signal(.denied)
     case .failure(let error):
       logger.warning("failed to sync changes", metadata: ["action": "\(action)", "error": "\(error)"])
       state.withLock { state in
@@ -301,6 +309,7 @@ final class AntiEntropy: Sendable {
 /// The local agent as seen by synchronisation.
 protocol SyncHost: AnyObject, Sendable {
   var node: LocalNode { get }
+  var scope: Scope { get }
   var tokens: AgentTokens { get }
   var pendingActions: [SyncAction] { get }
   func pendingActions(of subjects: [SyncSubject]) -> [SyncAction]
@@ -311,6 +320,8 @@ protocol SyncHost: AnyObject, Sendable {
   /// Whether the catalog had another node with this one's name at the last full sync.
   var isNodeForeign: Bool { get }
   func changeState(_ body: (inout LocalState) -> Void)
+  /// A full sync begins.
+  func willCompare()
   /// The request for an action; nil if it is no longer needed.
   func write(for action: SyncAction) -> SyncWrite?
 }

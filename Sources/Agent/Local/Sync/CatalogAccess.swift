@@ -6,15 +6,15 @@ import ProconsulKernel
 /// The catalog operations that synchronisation needs. Completions run on `loop`.
 protocol CatalogAccess: Sendable {
   func view(
-    node: String, token: String, on loop: any EventLoop,
+    node: String, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void)
 
   func register(
-    _ request: RegisterRequest, token: String, on loop: any EventLoop,
+    _ request: RegisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void)
 
   func deregister(
-    _ request: DeregisterRequest, token: String, on loop: any EventLoop,
+    _ request: DeregisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void)
 }
 
@@ -29,10 +29,10 @@ struct BackendCatalog: CatalogAccess {
   }
 
   func view(
-    node: String, token: String, on loop: any EventLoop,
+    node: String, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void
   ) {
-    let options = QueryOptions(token: token)
+    let options = QueryOptions(in: scope, token: token)
     backend.query(CatalogNodeServices(node: node), options, on: loop) { services in
       switch services {
       case .failure(let error): completion(.failure(error))
@@ -40,7 +40,7 @@ struct BackendCatalog: CatalogAccess {
         backend.query(HealthNodeChecks(node: node), options, on: loop) { checks in
           // The servers treat an unknown name as a prefix of a node id.
           let found = services.value.flatMap { $0.node.value.node.isSameName(as: node) ? $0 : nil }
-          completion(checks.map { Self.view(found, checks: $0.value) })
+          completion(checks.map { Self.view(found, checks: $0.value.filter { $0.value.scope == scope }) })
         }
       }
     }
@@ -52,23 +52,23 @@ struct BackendCatalog: CatalogAccess {
   }
 
   func register(
-    _ request: RegisterRequest, token: String, on loop: any EventLoop,
+    _ request: RegisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) {
-    writer.write(CatalogRegister(request), token: token, on: loop, completion)
+    writer.write(CatalogRegister(request), in: scope, token: token, on: loop, completion)
   }
 
   func deregister(
-    _ request: DeregisterRequest, token: String, on loop: any EventLoop,
+    _ request: DeregisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) {
-    writer.write(CatalogDeregister(request), token: token, on: loop, completion)
+    writer.write(CatalogDeregister(request), in: scope, token: token, on: loop, completion)
   }
 }
 
 extension QueryOptions {
-  init(token: String) {
-    self.init()
+  init(in scope: Scope, token: String) {
+    self.init(in: scope)
     self.token = token
   }
 }

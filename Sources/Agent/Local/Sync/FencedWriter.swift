@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -6,7 +7,7 @@ import Synchronization
 /// Carries a write to the leader of the agent's datacenter.
 protocol CatalogWriter: Sendable {
   func write<Write: NodeWrite>(
-    _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+    _ request: Fenced<Write>, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void)
 }
 
@@ -14,9 +15,9 @@ struct BackendWriter: CatalogWriter {
   let backend: any Backend
 
   func write<Write: NodeWrite>(
-    _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+    _ request: Fenced<Write>, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void
-  ) { backend.write(request, datacenter: backend.datacenter, token: token, on: loop, completion) }
+  ) { backend.write(request, in: scope, datacenter: backend.datacenter, token: token, on: loop, completion) }
 }
 
 /// Sends the agent's writes under an epoch, and gives the epoch up when the outcome of a write is unknown. The leader then refuses
@@ -40,12 +41,12 @@ final class FencedWriter: Sendable {
   init(_ servers: any CatalogWriter) { self.servers = servers }
 
   func write<Write: NodeWrite>(
-    _ write: Write, token: String, attempt: Int = 1, isFenced: Bool = true, on loop: any EventLoop,
+    _ write: Write, in scope: Scope, token: String, attempt: Int = 1, isFenced: Bool = true, on loop: any EventLoop,
     _ completion: @escaping Completion
   ) {
     let sent = epoch.withLock { $0 }
     let request = Fenced(write, epoch: isFenced ? sent.number : nil)
-    servers.write(request, token: token, on: loop) { [self] result in
+    servers.write(request, in: scope, token: token, on: loop) { [self] result in
       switch result {
       case .success(let receipt) where receipt.retryWithEpoch == 0: completion(.success(true))
       case .success(let receipt):
@@ -53,10 +54,10 @@ final class FencedWriter: Sendable {
         guard attempt < Self.attemptsMax else {
           return completion(.failure(.rejected("the leader keeps refusing the epoch of this agent's writes")))
         }
-        self.write(write, token: token, attempt: attempt + 1, on: loop, completion)
+        self.write(write, in: scope, token: token, attempt: attempt + 1, on: loop, completion)
       // During an upgrade, the server that forwards the write may not know the field.
       case .failure(.rejected(let text)) where isFenced && text.contains(Fenced<Write>.epochField):
-        self.write(write, token: token, attempt: attempt, isFenced: false, on: loop, completion)
+        self.write(write, in: scope, token: token, attempt: attempt, isFenced: false, on: loop, completion)
       case .failure(let error):
         if error.leavesWriteUncertain { epoch.withLock { $0 = Epoch(number: 0, version: $0.version + 1) } }
         completion(.failure(error))
@@ -73,7 +74,8 @@ extension ServerError {
   /// Whether the write may still be carried out. Broken connections and timeouts are among the rejections.
   var leavesWriteUncertain: Bool {
     switch self {
-    case .rejected, .storage, .shuttingDown: true
+    case .rejected(let text): !NamespaceRefusal.isDescription(text)
+    case .storage, .shuttingDown: true
     default: false
     }
   }

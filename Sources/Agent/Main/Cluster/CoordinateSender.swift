@@ -31,7 +31,8 @@ struct CoordinateSender: Sendable {
       var update = NodeCoordinate()
       update.node = nodeName
       update.coord = coordinate
-      backend.write(CoordinateUpdate(update), datacenter: datacenter, token: token(), on: loop) { result in
+      backend.write(CoordinateUpdate(update), in: .default, datacenter: datacenter, token: token(), on: loop) {
+        result in
         if case .failure(let error) = result {
           logger.debug("Coordinate update error", metadata: ["error": "\(error)"])
         }

@@ -60,8 +60,10 @@ extension FirstHand {
   fileprivate init(_ local: LocalAgent, _ table: MemberTable) {
     self.init()
     nodeName = local.nodeName
-    serviceIDs = Set(local.services().map(\.id.folded))
-    checks = local.checks()
+    for agent in local.inAllNamespaces {
+      serviceIDs[agent.scope] = Set(agent.services().map(\.id.folded))
+      checks += agent.checks()
+    }
     for member in table.members() {
       members[member.name.folded] = member.status == .alive || members[member.name.folded] == true
     }

@@ -161,7 +161,7 @@ package final class Agent: Sendable {
     localSettings.clusterSize = { [members] in members.count }
     local = LocalAgent(
       localSettings, backend: cluster.backend, on: loop, logger: LogOutput.logger("agent"),
-      checks: { [group, security] aliases in
+      checks: { [configuration, group, security] aliases in
         CheckEnvironment(configuration, security: security, aliases: aliases, group: group)
       })
     pools = GossipPools(
@@ -241,7 +241,7 @@ package final class Agent: Sendable {
     let isCertified = configuration.autoEncrypt.tls || configuration.autoConfig.enabled
     guard configuration.connect.enabled, configuration.isServer || isCertified else { return }
     cluster.observeServers { [cache, credentials, loop = group.next()] in
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.token = credentials.agent
       cache.query(ConnectCARoots(), options, on: loop) { _ in }
     }
@@ -249,12 +249,13 @@ package final class Agent: Sendable {
 
   private func startExternalChecks(_ options: RuntimeConfiguration.ExternalChecks) {
     guard options.enabled, let environment = local.checkEnvironment else { return }
-    let settings = ExternalChecks.Settings(
+    var settings = ExternalChecks.Settings(
       pingInterval: options.pingInterval,
       token: { [credentials] in options.token.isEmpty ? credentials.agent : options.token.revealed },
       agents: { [members] in
         members.members().filter { $0.status == .alive && $0.tags[ClusterMember.externalChecksTag] != nil }.map(\.name)
       })
+    if cluster.backend.hasTenancy { settings.scope = .allNamespaces }
     let checks = ExternalChecks(settings, backend: cluster.backend, environment: environment)
     state.withLock { $0.externalChecks = checks }
     checks.start()

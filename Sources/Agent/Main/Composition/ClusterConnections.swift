@@ -130,7 +130,10 @@ struct ClusterConnections: Sendable {
     operators = OperatorService(backend, connections: backend.streams)
     operators.register(in: &grpc)
     GRPCMethods(backend, audit: configuration.audit.rpcEnabled ? audit : nil).register(in: &grpc)
-    PublicWrites(backend, resolver: server.access, audit: configuration.audit.rpcEnabled ? audit : nil).register(
+    PublicWrites(
+      backend, resolver: server.access, audit: configuration.audit.rpcEnabled ? audit : nil,
+      hasTenancy: configuration.hasTenancy
+    ).register(
       in: &grpc)
     peerStreams = PeerStreamService(backend, audit: audit)
     if configuration.enableStreaming {
@@ -195,6 +198,7 @@ struct ClusterConnections: Sendable {
     settings.localAddress = localAddress(configuration)
     settings.callTimeout = .nanoseconds(configuration.limits.rpcClientTimeout.nanoseconds)
     settings.upgrade = upgrade
+    settings.hasTenancy = configuration.hasTenancy
     if !configuration.isServer {
       settings.rate = configuration.limits.rpcRate
       settings.burst = configuration.limits.rpcMaxBurst

@@ -42,6 +42,7 @@ enum ServerSetup {
     settings.comparison.file = dataDirectory.map { SuspensionFile(dataDirectory: $0) }
     settings.overload = overload
     settings.peering = peering
+    settings.hasTenancy = configuration.hasTenancy
     settings.coordinates.period = configuration.raft.coordinateUpdatePeriod
     settings.coordinates.batchSize = configuration.raft.coordinateUpdateBatchSize
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches

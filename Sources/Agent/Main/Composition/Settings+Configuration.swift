@@ -28,6 +28,7 @@ extension LocalAgentSettings {
     self.init(node: LocalNode(configuration, nodeID: nodeID))
     datacenter = configuration.datacenter
     isDualStack = configuration.isDualStack
+    hasTenancy = configuration.hasTenancy
     self.dataDirectory = dataDirectory
     checkUpdateInterval = configuration.checkSettings.updateInterval
     discardsCheckOutput = configuration.checkSettings.discardOutput
@@ -139,6 +140,7 @@ extension HTTPSettings {
     allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
     downPolicy = configuration.acl.downPolicy
     enableKeyListPolicy = configuration.acl.enableKeyListPolicy
+    hasTenancy = configuration.hasTenancy
   }
 }
 
@@ -161,6 +163,7 @@ extension DNSSettings {
     nodeName = configuration.nodeName
     datacenter = configuration.datacenter
     isDualStack = configuration.isDualStack
+    if configuration.hasTenancy { namespaceLabels = configuration.dns.prefersNamespace ? .preferred : .understood }
     domain = dns.domain
     alternativeDomain = dns.altDomain.isEmpty ? nil : dns.altDomain
     recursors = dns.recursors

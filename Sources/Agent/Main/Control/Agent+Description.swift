@@ -84,11 +84,11 @@ extension Agent {
   }
 
   private var agentStatistics: [(String, String)] {
-    let checks = local.checks()
+    let checks = local.inAllNamespaces.flatMap { $0.checks() }
     let ttls = checks.filter { $0.type == "ttl" }.count
     return [
       ("check_monitors", String(checks.filter { $0.type == "script" }.count)), ("check_ttls", String(ttls)),
-      ("checks", String(checks.count)), ("services", String(local.services().count)),
+      ("checks", String(checks.count)), ("services", String(local.inAllNamespaces.flatMap { $0.services() }.count)),
     ]
   }
 

@@ -46,7 +46,7 @@ extension Agent {
 
   /// Without a leader the query would be held, and the other findings matter more.
   private func peerings(token: String, on loop: any EventLoop) async -> [Peering] {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     let answer = loop.makePromise(of: [Peering].self)
     let pending = cluster.backend.query(PeeringList(), options, on: loop) { result in

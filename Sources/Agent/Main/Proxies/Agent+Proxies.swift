@@ -73,7 +73,7 @@ extension Agent {
       responder = { question, loop, completion in
         dns.answer(
           question.message, isDatagram: question.isDatagram, from: question.client,
-          token: question.token.isEmpty ? nil : question.token, on: loop, completion)
+          token: question.token.isEmpty ? nil : question.token, in: question.scope, on: loop, completion)
       }
     }
     return PublicServices(
@@ -116,6 +116,7 @@ extension ControlPlane.Settings {
     datacenter = configuration.datacenter
     nodeName = configuration.nodeName
     isDualStack = configuration.isDualStack
+    hasTenancy = configuration.hasTenancy
     domain = configuration.domainName
     allowsByDefault = configuration.allowsIntentionsByDefault
     servesCatalog = configuration.isServer
@@ -175,7 +176,11 @@ private struct AgentRegistrations: LocalRegistrations {
     settings = ControlPlane.Settings(configuration)
   }
 
-  func observe(_ id: String, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void) -> any PendingQuery {
-    local.observe(service: id) { found in changed(found.map { settings.registration(of: $0.service, on: node) }) }
+  func observe(_ id: String, in scope: Scope, _ changed: @escaping @Sendable (ProxyRegistration?) -> Void)
+    -> any PendingQuery
+  {
+    local.observe(service: id, in: scope) { found in
+      changed(found.map { settings.registration(of: $0.service, on: node) })
+    }
   }
 }

@@ -17,7 +17,7 @@ actor ManagedProxies {
   private let local: LocalAgent
   private let configuration: RuntimeConfiguration
   private let logger = LogOutput.logger("agent.proxy")
-  private var running: [String: (token: String, task: Task<Void, Never>)] = [:]
+  private var running: [ServiceName: (token: String, task: Task<Void, Never>)] = [:]
   private var follower: Task<Void, Never>?
 
   init(_ local: LocalAgent, _ configuration: RuntimeConfiguration) {
@@ -60,9 +60,9 @@ actor ManagedProxies {
     }
   }
 
-  private func supervise(_ id: String, token: String) async {
+  private func supervise(_ id: ServiceName, token: String) async {
     func refuse(_ reason: String) {
-      logger.error("not starting a managed proxy", metadata: ["proxy": "\(id)", "reason": "\(reason)"])
+      logger.error("not starting a managed proxy", metadata: ["proxy": "\(id.label)", "reason": "\(reason)"])
     }
     guard !CurrentProcess.isRoot || configuration.connect.allowManagedProxyAsRoot else {
       return refuse("the agent runs as root, and connect.proxy.allow_managed_root is not set")
@@ -81,7 +81,7 @@ actor ManagedProxies {
       pause = earlyExits == 0 ? .zero : backoff.delay(after: earlyExits)
       logger.warning(
         "a managed proxy has exited",
-        metadata: ["proxy": "\(id)", "status": "\(outcome)", "retry_in": "\(GoDuration(pause))"])
+        metadata: ["proxy": "\(id.label)", "status": "\(outcome)", "retry_in": "\(GoDuration(pause))"])
     }
   }
 
@@ -99,15 +99,16 @@ actor ManagedProxies {
   }
 
   /// - Returns: how the process exited.
-  private nonisolated func run(_ id: String, token: String, _ access: ClientConfiguration) async -> String {
-    var words = ["connect", "proxy", "-proxy-id=\(id)", "-managed", "-log-level=\(configuration.logging.level)"]
+  private nonisolated func run(_ id: ServiceName, token: String, _ access: ClientConfiguration) async -> String {
+    var words = ["connect", "proxy", "-proxy-id=\(id.name)", "-managed", "-log-level=\(configuration.logging.level)"]
+    if configuration.hasTenancy { words.append("-namespace=\(id.scope)") }
     if configuration.logging.json { words.append("-log-json") }
     words += ownPlaces.map { "-reserved=\($0)" }
     if !configuration.dataDirectory.isEmpty {
       let folder = configuration.dataDirectory + "/proxies"
       try? FileSystem.ensureDirectory(folder, permissions: 0o700)
       words.append("-reserved=\(folder)")
-      words.append("-handover-socket=\(folder)/\(StructureHash(id).text)")
+      words.append("-handover-socket=\(folder)/\(StructureHash(id.label).text)")
     }
     let address =
       switch access.address.endpoint {

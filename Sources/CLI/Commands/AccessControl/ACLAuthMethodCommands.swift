@@ -38,6 +38,11 @@ enum ACLAuthMethodCommands {
     "kubernetes-ca-cert", "CA certificate (PEM) of the Kubernetes API; @FILE reads it from a file. [kubernetes]")
   private static let kubernetesToken = Flag.string(
     "kubernetes-service-account-jwt", "Service account JWT with access to the TokenReview API. [kubernetes]")
+  private static let namespaceSelector = Flag.string(
+    "namespace-rule-selector",
+    "Filter expression for the logins that -namespace-rule-bind-namespace applies to; by default all.")
+  private static let boundNamespace = Flag.string(
+    "namespace-rule-bind-namespace", "Namespace of the tokens created by a login, such as ${value.team}.")
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing auth method instead of merging the flags into it.")
 
@@ -45,7 +50,7 @@ enum ACLAuthMethodCommands {
   private static let contents = [
     name.any, description.any, displayName.any, maxTokenTTL.any, tokenLocality.any, tokenNameFormat.any, config.any,
     kubernetesHost.any,
-    kubernetesCA.any, kubernetesToken.any,
+    kubernetesCA.any, kubernetesToken.any, namespaceSelector.any, boundNamespace.any,
   ]
 
   private static func show(_ method: ACLAuthMethod, _ invocation: Invocation) throws {
@@ -86,6 +91,10 @@ enum ACLAuthMethodCommands {
     if let text = invocation[tokenLocality] { method.tokenLocality = text }
     if let text = invocation[tokenNameFormat] { method.tokenNameFormat = text }
     if invocation[maxTokenTTL] > .zero { method.maxTokenTTL = invocation[maxTokenTTL] }
+    var rule = ACLNamespaceRule()
+    rule.selector = invocation[namespaceSelector]
+    rule.bindNamespace = invocation[boundNamespace]
+    if !rule.isEmptyValue { method.namespaceRules = [rule] }
   }
 
   /// The settings of the type `kubernetes`, which have their own flags.

@@ -10,11 +10,16 @@ enum ACLAuthMethodFormat {
 
   static func text(_ method: ACLAuthMethod, showsMeta: Bool) -> String {
     var lines = ["Name:          \(method.name)", "Type:          \(method.type)"]
+    lines += ACLFormat.namespace(method.scope, width: 15)
     if !method.displayName.isEmpty { lines.append("DisplayName:   \(method.displayName)") }
     lines.append("Description:   \(method.description)")
     if method.maxTokenTTL != .zero { lines.append("MaxTokenTTL:   \(method.maxTokenTTL)") }
     if !method.tokenLocality.isEmpty { lines.append("TokenLocality: \(method.tokenLocality)") }
     if !method.tokenNameFormat.isEmpty { lines.append("TokenNameFormat: \(method.tokenNameFormat)") }
+    if !method.namespaceRules.isEmpty { lines.append("NamespaceRules:") }
+    for rule in method.namespaceRules {
+      lines += ["   Selector:      \(rule.selector)", "   BindNamespace: \(rule.bindNamespace)"]
+    }
     if showsMeta { lines += indexes(method.createIndex, method.modifyIndex, width: 14) }
     return Lines.block(lines + ["Config:"]) + indented(.object(method.config.members))
   }
@@ -23,6 +28,7 @@ enum ACLAuthMethodFormat {
     Lines.block(
       methods.flatMap { method in
         var lines = ["\(method.name):", "   Type:         \(method.type)"]
+        lines += ACLFormat.namespace(method.scope, indent: "   ")
         if !method.displayName.isEmpty { lines.append("   DisplayName:  \(method.displayName)") }
         lines.append("   Description:  \(method.description)")
         if showsMeta { lines += indexes(method.createIndex, method.modifyIndex, indent: "   ") }

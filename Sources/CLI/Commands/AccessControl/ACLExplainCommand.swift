@@ -19,7 +19,8 @@ extension ACLCommands {
             $ consul acl explain 'key:write on "app/port"'
             $ consul acl explain -request "PUT /v1/kv/app/port"
         """,
-      clientFlags: ClientFlags.query, flags: [ACLFormat.flag.any, explainAccessor.any, explainRequest.any]
+      clientFlags: ClientFlags.query,
+      flags: ClientFlags.tenancy + [ACLFormat.flag.any, explainAccessor.any, explainRequest.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
       let words = rightWords(invocation.arguments)
@@ -61,6 +62,7 @@ extension ACLCommands {
   private static func text(_ response: Dynamic) -> String {
     func text(_ value: Dynamic, _ name: String) -> String { value[name]?.string ?? "" }
     var lines = ["Token:     \(text(response, "AccessorID"))"]
+    if let namespace = response["Namespace"]?.string { lines.append("Namespace: \(namespace)") }
     for check in response["Checks"]?.array ?? [] {
       let name = text(check, "Segment")
       lines += [

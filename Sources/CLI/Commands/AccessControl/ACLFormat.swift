@@ -58,6 +58,11 @@ enum ACLFormat: Sendable {
     return lines
   }
 
+  /// Nothing for the default namespace.
+  static func namespace(_ scope: Scope, indent: String = "", width: Int = 14) -> [String] {
+    scope.isDefault ? [] : [indent + "Namespace:" + String(repeating: " ", count: width - 10) + scope.namespace]
+  }
+
   private static func datacenters(_ names: [String]) -> String { names.isEmpty ? "all" : names.joined(separator: ", ") }
 
   private static func links(_ title: String, _ links: [ACLLink], indent: String = "") -> [String] {
@@ -71,6 +76,7 @@ enum ACLFormat: Sendable {
       "ID:           \(policy.id)", "Name:         \(policy.name)", "Description:  \(policy.description)",
       "Datacenters:  \(policy.datacenters.joined(separator: ", "))",
     ]
+    lines.insert(contentsOf: namespace(policy.scope), at: 2)
     if showsMeta { lines += meta(policy.hash, policy.createIndex, policy.modifyIndex) }
     return Lines.block(lines) + "Rules:\n" + policy.rules
   }
@@ -89,6 +95,7 @@ enum ACLFormat: Sendable {
           "\(policy.name):", "   ID:           \(policy.id)", "   Description:  \(policy.description)",
           "   Datacenters:  \(policy.datacenters.joined(separator: ", "))",
         ]
+        lines.insert(contentsOf: namespace(policy.scope, indent: "   "), at: 2)
         if showsMeta { lines += meta(policy.hash, policy.createIndex, policy.modifyIndex, indent: "   ") }
         return lines
       })
@@ -98,6 +105,7 @@ enum ACLFormat: Sendable {
 
   static func text(_ role: ACLRole, showsMeta: Bool) -> String {
     var lines = ["ID:           \(role.id)", "Name:         \(role.name)", "Description:  \(role.description)"]
+    lines.insert(contentsOf: namespace(role.scope), at: 2)
     if showsMeta { lines += meta(role.hash, role.createIndex, role.modifyIndex) }
     lines += links("Policies", role.policies)
     lines += identities(role.serviceIdentities, role.nodeIdentities, role.templatedPolicies)
@@ -108,6 +116,7 @@ enum ACLFormat: Sendable {
     Lines.block(
       roles.flatMap { role in
         var lines = ["\(role.name):", "   ID:           \(role.id)", "   Description:  \(role.description)"]
+        lines.insert(contentsOf: namespace(role.scope, indent: "   "), at: 2)
         if showsMeta { lines += meta(role.hash, role.createIndex, role.modifyIndex, indent: "   ") }
         lines += links("Policies", role.policies, indent: "   ")
         lines += identities(role.serviceIdentities, role.nodeIdentities, role.templatedPolicies, indent: "   ")
@@ -135,8 +144,11 @@ enum ACLFormat: Sendable {
       "AccessorID:       \(token.accessorID)", "SecretID:         \(token.secretID.revealed)",
       "Description:      \(token.description)", "Local:            \(token.local)",
     ]
+    lines.insert(contentsOf: namespace(token.scope, width: 18), at: 2)
     if !token.name.isEmpty { lines.append("Name:             \(token.name)") }
-    if !token.authMethod.isEmpty { lines.append("Auth Method:      \(token.authMethod) (Namespace: )") }
+    if !token.authMethod.isEmpty {
+      lines.append("Auth Method:      \(token.authMethod) (Namespace: \(token.authMethodNamespace))")
+    }
     lines.append("Create Time:      \(time(token.createTime))")
     if let end = token.expirationTime { lines.append("Expiration Time:  \(time(end))") }
     return lines

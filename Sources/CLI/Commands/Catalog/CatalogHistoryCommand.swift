@@ -24,7 +24,7 @@ enum CatalogHistoryCommand {
             $ consul catalog history -node=worker-3 -config-entries
         """,
       clientFlags: ClientFlags.query,
-      flags: [before.any, configEntries.any, format.any, limit.any, node.any]
+      flags: ClientFlags.tenancy + [before.any, configEntries.any, format.any, limit.any, node.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
       guard ["pretty", "json"].contains(invocation[format]) else { throw ReportFormat.unknown(invocation[format]) }

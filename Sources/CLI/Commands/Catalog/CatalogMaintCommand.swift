@@ -22,7 +22,7 @@ enum CatalogMaintCommand {
         Without -enable and -disable it lists what is in central maintenance.
         """,
       clientFlags: ClientFlags.query,
-      flags: [disable.any, enable.any, node.any, reason.any, service.any],
+      flags: ClientFlags.tenancy + [disable.any, enable.any, node.any, reason.any, service.any],
       run: run)
   }
 

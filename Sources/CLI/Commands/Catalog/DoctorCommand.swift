@@ -20,7 +20,7 @@ enum DoctorCommand {
         -clean never touches servers, external nodes, or what a running agent has registered. It ends the sessions of the
         nodes that it removes. An agent that comes back registers its services again.
         """,
-      clientFlags: ClientFlags.connection, flags: [clean.any, ReportFormat.flag.any]
+      clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [clean.any, ReportFormat.flag.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)

@@ -53,8 +53,9 @@ enum ConfigCommands {
       guard invocation.arguments.count == 1, let path = invocation.arguments.first else {
         throw CommandFailure("Expected one argument: the file with the config entry, or - for standard input")
       }
-      let (entry, notes) = try storable(ConfigEntryFile.load(path, invocation))
-      let client = try invocation.client()
+      let file = try ConfigEntryFile.load(path, invocation)
+      let (entry, notes) = storable(file.entry)
+      let client = try invocation.client(namespace: file.namespace)
       let title = "\(entry.kind.rawValue)/\(entry.name)"
       let expected = invocation[cas] ? invocation[modifyIndex] : nil
       let isWritten = try await explaining("Error writing config entry \(title)") {
@@ -110,7 +111,8 @@ enum ConfigCommands {
       let entries = try await explaining("Error listing config entries for kind \(kind.goQuoted)") { [options] in
         try await client.configEntries.list(kind, options)
       }
-      for entry in entries { invocation.console.out("\(entry.name)") }
+      let isAcross = client.configuration.namespace == "*"
+      for entry in entries { invocation.console.out("\(isAcross ? entry.record.service.label : entry.name)") }
       return 0
     }
   }
@@ -126,13 +128,13 @@ enum ConfigCommands {
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [kind.any, name.any, filename.any, cas.any, modifyIndex.any]
     ) { invocation in
-      let (kind, name) = try target(invocation)
+      let (kind, name, namespace) = try target(invocation)
       let index = invocation[modifyIndex]
       if invocation[cas], index == 0 {
         throw CommandFailure("-cas needs the entry's current index: pass it as -modify-index")
       }
       if !invocation[cas], index > 0 { throw CommandFailure("-modify-index is only checked with -cas: add -cas") }
-      let client = try invocation.client()
+      let client = try invocation.client(namespace: namespace)
       let expected = invocation[cas] ? index : nil
       let isDeleted = try await explaining("Error deleting config entry \(kind)/\(name)") {
         try await client.configEntries.delete(kind, name, ifIndex: expected)
@@ -143,15 +145,15 @@ enum ConfigCommands {
     }
   }
 
-  private static func target(_ invocation: Invocation) throws -> (kind: String, name: String) {
+  private static func target(_ invocation: Invocation) throws -> (kind: String, name: String, namespace: String?) {
     guard !invocation[filename].isEmpty else {
       if invocation[kind].isEmpty { throw CommandFailure("Missing -kind and -name, or -filename") }
-      return (invocation[kind], try requiredName(invocation))
+      return (invocation[kind], try requiredName(invocation), nil)
     }
     if !invocation[kind].isEmpty || !invocation[name].isEmpty {
       throw CommandFailure("-filename already names the entry: remove -kind and -name")
     }
-    let entry = try ConfigEntryFile.load(invocation[filename], invocation)
-    return (entry.kind.rawValue, entry.name)
+    let (entry, namespace) = try ConfigEntryFile.load(invocation[filename], invocation)
+    return (entry.kind.rawValue, entry.name, namespace)
   }
 }

@@ -6,14 +6,19 @@ import ProconsulMeshRules
 /// Reads config entries from HCL or JSON files.
 enum ConfigEntryFile {
   /// - Parameter path: `-` is standard input.
-  static func load(_ path: String, _ invocation: Invocation) throws -> ConfigEntry {
+  /// - Returns: also the namespace, if the file names one.
+  static func load(_ path: String, _ invocation: Invocation) throws -> (entry: ConfigEntry, namespace: String?) {
     let bytes: [UInt8]
     do {
       bytes = try invocation.text(of: path == "-" ? path : "@" + path)
     } catch {
       throw CommandFailure("Failed to load data: Failed to read file: \(error)")
     }
-    return try decode(bytes)
+    let entry = try decode(bytes)
+    let members = (try? HCL.parse(bytes))?.plain.object ?? DynamicObject()
+    return (
+      entry, members.contains { $0.key.isSameName(as: "Namespace") && $0.value != "" } ? entry.scope.namespace : nil
+    )
   }
 
   static func decode(_ bytes: [UInt8]) throws -> ConfigEntry {
@@ -25,7 +30,7 @@ enum ConfigEntryFile {
       throw CommandFailure(failure + failure + error.description)
     }
     do throws(ConfigEntryError) {
-      return try ConfigEntry(body: document.plain, blocks: true)
+      return try ConfigEntry(body: document.plain, blocks: true, acceptsNamespaces: true)
     } catch {
       let lines = error.description.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
       throw CommandFailure(

@@ -15,7 +15,7 @@ enum ProxiesCommand {
 
             $ consul connect proxies -filter 'Service == "web"'
         """,
-      clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any, filter.any]
+      clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [ReportFormat.flag.any, filter.any]
     ) { invocation in
       let isJSON = try ReportFormat.isJSON(invocation)
       let client = try invocation.client()

@@ -58,7 +58,9 @@ enum IntentionCommands {
         try await client.intentions.list(invocation.queryOptions)
       }
       if intentions.isEmpty { throw CommandFailure("There are no intentions.", code: 2) }
-      let rows = intentions.map { [$0.id, $0.sourceName, $0.action, $0.destinationName, String($0.precedence)] }
+      let rows = intentions.map {
+        [$0.id, $0.shownEnds.source, $0.action, $0.shownEnds.destination, String($0.precedence)]
+      }
       invocation.console.out(Columns.render([["ID", "Source", "Action", "Destination", "Precedence"]] + rows))
       return 0
     }
@@ -111,7 +113,7 @@ enum IntentionCommands {
   }
 
   static func text(of intention: Intention) -> String {
-    var rows = [["Source:", intention.sourceName], ["Destination:", intention.destinationName]]
+    var rows = [["Source:", intention.shownEnds.source], ["Destination:", intention.shownEnds.destination]]
     if !intention.action.isEmpty { rows.append(["Action:", intention.action]) }
     if !intention.id.isEmpty { rows.append(["ID:", intention.id]) }
     if !intention.description.isEmpty { rows.append(["Description:", intention.description]) }
@@ -174,10 +176,19 @@ enum IntentionCommands {
 }
 
 extension Intention {
+  /// With their namespaces, unless both are in the default or name none.
+  var shownEnds: (source: String, destination: String) {
+    if source.scope.isDefault, destination.scope.isDefault { return (sourceName, destinationName) }
+    return (
+      sourceNS.isEmpty ? sourceName : "\(sourceNS)/\(sourceName)",
+      destinationNS.isEmpty ? destinationName : "\(destinationNS)/\(destinationName)"
+    )
+  }
+
   /// `web => db (allow)`
   var summary: String {
     let detail =
       permissions.isEmpty ? action : "\(permissions.count) permission\(permissions.count == 1 ? "" : "s")"
-    return "\(sourceName) => \(destinationName) (\(detail))"
+    return "\(shownEnds.source) => \(shownEnds.destination) (\(detail))"
   }
 }

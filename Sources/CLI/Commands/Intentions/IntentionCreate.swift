@@ -24,8 +24,8 @@ enum IntentionCreate {
       if invocation[allow], invocation[deny] {
         throw CommandFailure("-allow and -deny conflict: pass only one")
       }
-      let intentions = try intentions(invocation)
       let client = try invocation.client()
+      let intentions = try await withNamespaces(intentions(invocation), client)
       for intention in intentions {
         if invocation[replace], try await replaced(intention, client) { continue }
         _ = try await explaining("Error creating intention \(intention.summary.goQuoted)") {
@@ -34,7 +34,11 @@ enum IntentionCreate {
         invocation.console.out("Created: \(intention.summary)")
       }
       await invocation.warn(
-        ofUnknownServices: intentions.flatMap { [$0.destinationName] + ($0.sourcePeer.isEmpty ? [$0.sourceName] : []) })
+        ofUnknownServices: intentions.flatMap { intention in
+          // Names are looked up in the command's namespace.
+          guard intention.source.scope.isDefault, intention.destination.scope.isDefault else { return [String]() }
+          return [intention.destinationName] + (intention.sourcePeer.isEmpty ? [intention.sourceName] : [])
+        })
       return 0
     }
   }
@@ -47,17 +51,42 @@ enum IntentionCreate {
     var intention = Intention()
     intention.sourceName = invocation.arguments[0]
     intention.destinationName = invocation.arguments[1]
+    intention.sourceNS = ""
+    intention.destinationNS = ""
     intention.sourceType = "consul"
     intention.action = invocation[deny] ? Intention.deny : Intention.allow
     intention.meta = StringMap(invocation[meta].map { (key: $0.key, value: $0.value) })
     return [intention]
   }
 
+  /// Reads names as `[[PARTITION/]NAMESPACE/]SERVICE`. To an agent without namespaces, a slash is part of the name.
+  private static func withNamespaces(_ intentions: [Intention], _ client: ConsulClient) async throws -> [Intention] {
+    guard intentions.contains(where: { ($0.sourceName + $0.destinationName).contains("/") }),
+      try await client.send(APIRequest("GET", "/v1/namespaces")).status != 404
+    else { return intentions }
+    func split(_ name: inout String, _ namespace: inout String, _ partition: inout String) {
+      var parts = name.split(separator: "/", maxSplits: 2).map(String.init)
+      name = parts.popLast() ?? name
+      namespace = parts.popLast() ?? namespace
+      partition = parts.popLast() ?? partition
+    }
+    return intentions.map { intention in
+      var intention = intention
+      split(&intention.sourceName, &intention.sourceNS, &intention.sourcePartition)
+      split(&intention.destinationName, &intention.destinationNS, &intention.destinationPartition)
+      return intention
+    }
+  }
+
   private static func load(_ path: String) throws -> Intention {
     do {
       let text = try FileReader.readText(path)
       do {
-        return try Intention(json: text, DecodingContext(.api, refusesUnknown: true))
+        var intention = try Intention(json: text, DecodingContext(.api, refusesUnknown: true))
+        let names = (try Dynamic(json: text).object ?? DynamicObject()).map(\.key.folded)
+        if !names.contains("sourcens") { intention.sourceNS = "" }
+        if !names.contains("destinationns") { intention.destinationNS = "" }
+        return intention
       } catch let error as JSONError {
         throw CommandFailure(error.description(in: text))
       }
@@ -69,8 +98,7 @@ enum IntentionCreate {
   /// Replaces the intention with the same source and destination.
   /// - Returns: whether there was one.
   private static func replaced(_ intention: Intention, _ client: ConsulClient) async throws -> Bool {
-    let source = intention.sourceName
-    let destination = intention.destinationName
+    let (source, destination) = intention.shownEnds
     let failure =
       "Error replacing intention with source \(source.goQuoted) and destination \(destination.goQuoted)"
     return try await explaining(failure) {

@@ -36,7 +36,7 @@ extension KVCommands {
             $ consul kv history -recurse redis/
         """,
       clientFlags: ClientFlags.query,
-      flags: [before.any, format.any, limit.any, recurse.any]
+      flags: ClientFlags.tenancy + [before.any, format.any, limit.any, recurse.any]
     ) { invocation in
       let key = try selectedKey(invocation)
       guard ["pretty", "json"].contains(invocation[format]) else {
@@ -92,7 +92,7 @@ extension KVCommands {
             $ consul kv diff -recurse -from=844 -to=910 redis/
         """,
       clientFlags: ClientFlags.query,
-      flags: [from.any, recurse.any, until.any]
+      flags: ClientFlags.tenancy + [from.any, recurse.any, until.any]
     ) { invocation in
       let key = try selectedKey(invocation)
       let earlier = try required(from, invocation)
@@ -142,7 +142,7 @@ extension KVCommands {
             $ consul kv rollback -recurse -to=844 -unchanged-since=910 redis/
         """,
       clientFlags: ClientFlags.query,
-      flags: [dryRun.any, recurse.any, skipPurged.any, target.any, unchangedSince.any]
+      flags: ClientFlags.tenancy + [dryRun.any, recurse.any, skipPurged.any, target.any, unchangedSince.any]
     ) { invocation in
       let key = try selectedKey(invocation)
       let index = try required(target, invocation)
@@ -178,7 +178,7 @@ extension KVCommands {
             $ consul kv purge db/password
         """,
       clientFlags: ClientFlags.query,
-      flags: [recurse.any]
+      flags: ClientFlags.tenancy + [recurse.any]
     ) { invocation in
       let key = try selectedKey(invocation)
       let kv = try invocation.client().kv

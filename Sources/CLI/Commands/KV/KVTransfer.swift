@@ -55,8 +55,13 @@ extension KVCommands {
       } catch {
         throw CommandFailure("Error! Failed to read file: \(error)")
       }
-      let kv = try invocation.client().kv
+      let client = try invocation.client()
+      var others: [String: ConsulClient] = [:]
       for pair in try KVTransfer.pairs(in: data, below: invocation[prefix]) {
+        // The flag moves an export into another namespace.
+        let namespace = invocation[ClientFlags.namespace] == nil ? pair.namespace : nil
+        if let namespace, others[namespace] == nil { others[namespace] = try invocation.client(namespace: namespace) }
+        let kv = (namespace.flatMap { others[$0] } ?? client).kv
         let written = try await explaining("Error! Failed writing data for key \(pair.key)") { try await kv.put(pair) }
         guard written else { throw CommandFailure("Error! Did not write to \(pair.key)") }
         invocation.console.out("Imported: \(pair.key)")
@@ -81,6 +86,10 @@ enum KVTransfer {
       writer.integer(pair.flags)
       writer.member("value")
       writer.string(Base64.encode(pair.value))
+      if let namespace = pair.namespace {
+        writer.member("namespace")
+        writer.string(namespace)
+      }
       writer.endObject()
     }
     return String(wire: prettyJSON(writer.bytes, indent: "\t")).trimmed
@@ -163,7 +172,10 @@ private struct TransferredEntry: Record {
       throw failure("unknown field \(other.key.goQuoted) and no value")
     }
     switch Base64.decode(entry.value ?? "") {
-    case .success(let value): return KVPair(key: key, value: value, flags: entry.flags)
+    case .success(let value):
+      var pair = KVPair(key: key, value: value, flags: entry.flags)
+      pair.namespace = named("namespace")?.string.flatMap { Scope(namespace: $0).isDefault ? nil : $0 }
+      return pair
     case .failure(let error): throw CommandFailure("Error base 64 decoding value for key \(key): \(error)")
     }
   }

@@ -35,15 +35,19 @@ enum ControllerCommand {
       clientFlags: ClientFlags.connection,
       flags: AgentlessFlags.all + [
         name.any, podName.any, cluster.any, lifetime.any, image.any, pullPolicy.any, resources.any, transparent.any,
-        syncs.any, syncsAll.any, addsNamespace.any, KubernetesCommands.namespaces.any, KubernetesCommands.level.any,
+        syncs.any, syncsAll.any, addsNamespace.any, KubernetesCommands.namespaces.any, KubernetesCommands.mirrors.any,
+        KubernetesCommands.mirrorPrefix.any, KubernetesCommands.level.any,
         KubernetesCommands.json.any,
       ]
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
       let connection = try AgentlessFlags.client(invocation)
-      let controller = KubernetesController(
-        try settings(invocation, connection.client.configuration),
-        api: try KubernetesAPI(environment: invocation.environment.all), client: connection.client, logger: logger)
+      let api = try KubernetesAPI(environment: invocation.environment.all)
+      var settings = try settings(invocation, connection.client.configuration)
+      settings.injection.mirror = try KubernetesCommands.prefixOfMirror(invocation).map {
+        NamespaceMirror(prefix: $0, installation: api.namespace, authMethod: invocation[AgentlessFlags.method])
+      }
+      let controller = KubernetesController(settings, api: api, client: connection.client, logger: logger)
       try await connection.loggingOutAfter { try await Interrupts.cancelling { try await controller.run() } }
       return 0
     }

@@ -21,6 +21,9 @@ enum KubernetesCommands {
 
   static let namespaces = Flag.strings(
     "mesh-namespace", placeholder: "name", "A namespace whose pods may join the mesh; by default all. May be repeated.")
+  static let mirrors = Flag.bool(
+    "mirror-namespaces", "Give each Kubernetes namespace a namespace at the servers, which need tenancy.enabled.")
+  static let mirrorPrefix = Flag.string("mirror-prefix", "With -mirror-namespaces: the start of their names.")
   static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
     .offering(.logLevels)
   static let json = Flag.bool("log-json", "Log JSON, one record per line.")
@@ -35,6 +38,15 @@ enum KubernetesCommands {
     let logger = LogOutput.logger("kubernetes")
     Interrupts.ignoreHangups(logger)
     return logger
+  }
+
+  /// Nil without `-mirror-namespaces`.
+  static func prefixOfMirror(_ invocation: Invocation) throws(CommandFailure) -> String? {
+    guard invocation[mirrors] else { return nil }
+    if let problem = Scope(namespace: invocation[mirrorPrefix] + "a").nameProblem {
+      throw CommandFailure("Invalid -mirror-prefix: \(problem)")
+    }
+    return invocation[mirrorPrefix]
   }
 
   static func required(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> String {

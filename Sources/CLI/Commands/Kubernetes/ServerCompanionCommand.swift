@@ -28,7 +28,8 @@ enum ServerCompanionCommand {
       flags: [
         prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,
         lifetime.any,
-        KubernetesCommands.namespaces.any, KubernetesCommands.level.any, KubernetesCommands.json.any,
+        KubernetesCommands.namespaces.any, KubernetesCommands.mirrors.any, KubernetesCommands.mirrorPrefix.any,
+        KubernetesCommands.level.any, KubernetesCommands.json.any,
       ]
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
@@ -40,6 +41,7 @@ enum ServerCompanionCommand {
       settings.folder = try KubernetesCommands.required(folder, invocation)
       settings.dataFolder = invocation[data]
       settings.namespaces = invocation[KubernetesCommands.namespaces]
+      settings.mirrorPrefix = try KubernetesCommands.prefixOfMirror(invocation)
       settings.usesTLS = invocation[tls]
       settings.usesACLs = invocation[acls]
       settings.encryptsGossip = invocation[gossip]

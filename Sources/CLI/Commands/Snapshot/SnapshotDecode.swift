@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 import ProconsulSnapshotArchive
 
 extension SnapshotCommands {
@@ -7,7 +8,7 @@ extension SnapshotCommands {
       usage: "Usage: consul snapshot decode FILE",
       about: """
         Shows the records of a snapshot file, one JSON object per line: {"Data": …, "Type": "KVS"}. The first one is the
-        header of the snapshot.
+        header of the snapshot. Records of a namespace other than the default also have "Namespace".
 
             $ consul snapshot decode backup.snap
         """
@@ -19,8 +20,7 @@ extension SnapshotCommands {
         let metadata = try SnapshotFile(file).read { _ in }
         console.out(line("SnapshotHeader", metadata.json))
         _ = try SnapshotFile(file).records { element in
-          guard let type = element.type else { return }
-          console.out(line(SnapshotRecordReader.name(ofType: type), try json(type, element.value)))
+          try show(element, in: .default, on: console)
         }
       } catch {
         throw SnapshotFile.failure(error)
@@ -29,7 +29,24 @@ extension SnapshotCommands {
     }
   }
 
-  private static func line(_ type: String, _ data: String) -> String { #"{"Data":\#(data),"Type":"\#(type)"}"# }
+  private static func show(_ element: SnapshotRecordReader.Element, in scope: Scope, on console: Console) throws {
+    guard let type = element.type else { return }
+    guard type == SnapshotRecord.namespaceContents, scope.isDefault else {
+      return console.out(line(SnapshotRecordReader.name(ofType: type), try json(type, element.value), in: scope))
+    }
+    let contents = try NamespaceContents(messagePack: element.value)
+    if contents.scope.isDefault { return }
+    var records = SnapshotRecordReader.withoutHeader
+    try contents.records.bytes.withUnsafeBytes {
+      try records.consume($0) { try show($0, in: contents.scope, on: console) }
+    }
+    try records.finish { try show($0, in: contents.scope, on: console) }
+  }
+
+  private static func line(_ type: String, _ data: String, in scope: Scope = .default) -> String {
+    let namespace = scope.isDefault ? "" : #""Namespace":\#(Dynamic.string(scope.namespace).json),"#
+    return #"{"Data":\#(data),\#(namespace)"Type":"\#(type)"}"#
+  }
 
   /// Records of known types are shown in API form, others as stored in the file.
   private static func json(_ type: UInt8, _ bytes: UnsafeRawBufferPointer) throws -> String {

@@ -6,16 +6,17 @@ import ProconsulMeshRules
 struct ServerView {
   /// A service that an Envoy cluster leads to.
   struct Target: Equatable {
+    /// `[NAMESPACE/]SERVICE`
     var service: String
     var datacenter: String
 
     /// Nil for clusters of prepared queries, peers and custom configuration.
     ///
-    /// - Parameter cluster: `[HASH~][SUBSET.]SERVICE.default.DATACENTER.internal.TRUST-DOMAIN`
+    /// - Parameter cluster: `[HASH~][SUBSET.]SERVICE.NAMESPACE.DATACENTER.internal.TRUST-DOMAIN`
     init?(cluster: String) {
       let labels = cluster.split(separator: "~").last?.split(separator: ".") ?? []
       guard let mark = labels.lastIndex(of: "internal"), mark >= 3 else { return nil }
-      service = String(labels[mark - 3])
+      service = ServiceName(String(labels[mark - 3]), in: Scope(namespace: String(labels[mark - 2]))).label
       datacenter = String(labels[mark - 1])
     }
   }
@@ -72,7 +73,7 @@ struct ServerView {
     guard let all = try? await client.intentions.match(target.service, by: "destination", options) else {
       return .problem("Intentions do not allow \(call), or only some of its requests", advice: [inspect])
     }
-    let deciding = IntentionDecision(source: source, among: all, allowsByDefault: false).intention
+    let deciding = IntentionDecision(source: ServiceName(label: source), among: all, allowsByDefault: false).intention
     if deciding?.permissions.isEmpty == false {
       return .unknown("Intentions allow \(call) with some requests only", advice: [inspect])
     }
@@ -119,7 +120,10 @@ struct ServerView {
   }
 
   private func instances(of service: String, _ options: QueryOptions) async throws -> String {
-    let response = try await client.perform(APIRequest("GET", "/v1/health/connect/\(service)", options))
+    let service = ServiceName(label: service)
+    var options = options
+    if !service.scope.isDefault { options.namespace = service.namespace }
+    let response = try await client.perform(APIRequest("GET", "/v1/health/connect/\(service.name)", options))
     let all = try response.json().array ?? []
     let healthy = all.count { instance in
       !(instance["Checks"]?.array ?? []).contains { $0["Status"] == "critical" }

@@ -32,7 +32,7 @@ public struct IntentionsEndpoint: Sendable {
 
   /// Creates an intention, or replaces the one with the same source and destination.
   public func upsert(_ intention: Intention) async throws {
-    var request = ends("PUT", intention.sourceName, intention.destinationName)
+    var request = ends("PUT", intention.source.label, intention.destination.label)
     request.body = Array(intention.json.utf8)
     try await client.perform(request)
   }

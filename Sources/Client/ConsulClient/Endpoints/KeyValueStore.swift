@@ -14,6 +14,8 @@ public struct KVPair: Sendable, Equatable {
   public var session: String?
   /// When the servers delete the key; nil without a TTL.
   public var expirationTime: Timestamp?
+  /// The namespace that the key was read from; nil for `default`.
+  public var namespace: String?
 
   public init(key: String, value: [UInt8] = [], flags: UInt64 = 0, session: String? = nil) {
     self.key = key
@@ -41,6 +43,8 @@ public struct KVPair: Sendable, Equatable {
     modifyIndex = try json.number("ModifyIndex")
     lockIndex = try json.number("LockIndex")
     expirationTime = try json["ExpirationTime"]?.read("ExpirationTime")
+    let scope = try json.text("Namespace")
+    namespace = ["", "default"].contains(scope) ? nil : scope
   }
 }
 

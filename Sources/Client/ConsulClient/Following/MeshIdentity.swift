@@ -53,12 +53,16 @@
     }
 
     /// The first handler of a connection to another service, or to its sidecar. Nothing is sent unless the peer is that service.
-    public func clientHandler(to destination: String) throws -> NIOSSLClientHandler {
+    ///
+    /// - Parameter namespace: that of the destination; nil for this service's own.
+    public func clientHandler(to destination: String, in namespace: String? = nil) throws -> NIOSSLClientHandler {
       let credentials = try credentials()
+      let scope = namespace.map(Scope.init(namespace:)) ?? credentials.leaf.scope
       let verification = verification(by: credentials.trust, as: .server) { identity in
-        // spiffe://DOMAIN/ns/default/dc/DATACENTER/svc/NAME
+        // spiffe://DOMAIN/ns/NAMESPACE/dc/DATACENTER/svc/NAME
         let parts = identity.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count == 9, parts[3...5] == ["ns", "default", "dc"], parts[7] == "svc", parts[8] == destination
+        guard parts.count == 9, parts[3...5] == ["ns", scope.namespace[...], "dc"], parts[7] == "svc",
+          parts[8] == destination
         else {
           throw Refusal(description: "the peer is \(identity), not the service \(destination)")
         }

@@ -99,7 +99,8 @@ extension Dynamic {
 extension ResponseView {
   static let keyValue = ResponseView([
     .always("Key", or: ""), .always("CreateIndex", or: 0), .always("ModifyIndex", or: 0), .always("LockIndex", or: 0),
-    .always("Flags", or: 0), .always("Value", or: .null), .always("Session", or: ""),
+    .always("Flags", or: 0), .always("Value", or: .null), .always("Session", or: ""), .ifSet("Namespace"),
+    .ifSet("Partition"),
   ])
 
   static let node = ResponseView([

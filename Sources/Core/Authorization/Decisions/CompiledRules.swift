@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The merged rules of several policies, compiled for lookups. Immutable and shared by all tokens with the same policies.
 package final class CompiledRules: Sendable {
@@ -19,8 +19,22 @@ package final class CompiledRules: Sendable {
   private let agents, events, identities, intentions, keys, nodes, queries, services, sessions: NamedRules
   private let acl, keyring, mesh, `operator`, peering: RuleTable.Outcome?
 
-  package init(_ policies: [PolicySource], fallback: Fallback) {
-    let origins = RuleMerge(policies).completed()
+  let namespaceAccess: NamespaceAccess
+  /// Nil except in the rules for the default namespace.
+  private let others: RulesByNamespace?
+
+  /// The rules for the default namespace, which lead to those for all others.
+  ///
+  /// - Parameter scope: the namespace of the token.
+  package convenience init(_ policies: [PolicySource], of scope: Scope = .default, fallback: Fallback) {
+    self.init(
+      ScopedRules(policies, in: .default), isOwnScope: scope.isDefault, fallback: fallback,
+      others: RulesByNamespace(policies, ownScope: scope))
+  }
+
+  init(_ rules: ScopedRules, isOwnScope: Bool, fallback: Fallback, others: RulesByNamespace?) {
+    let origins = rules.origins
+    self.others = others
     self.origins = origins
     self.fallback = fallback
     func table(_ resource: RuleResource) -> NamedRules {
@@ -51,6 +65,16 @@ package final class CompiledRules: Sendable {
     `operator` = scalar(.operator)
     peering = scalar(.peering)
     isUnlimited = Self.grantsEverything(origins)
+    // Who may write a node may remove whatever is on it.
+    let grantsAny = origins.contains {
+      $0.rule.resource.isNamespaced ? $0.rule.level != .deny : $0.rule.resource == .node && $0.rule.level == .write
+    }
+    let isMember = isOwnScope || grantsAny || fallback == .allow || rules.namespaceLevel == .read
+    namespaceAccess = rules.namespaceLevel == .write ? .owner : isMember ? .member : .outsider
+  }
+
+  func `in`(_ scope: Scope) -> CompiledRules {
+    scope.isDefault ? self : others?.rules(in: scope, fallback: fallback) ?? self
   }
 
   /// Whether the rules grant write access to everything, without exceptions.
@@ -180,14 +204,32 @@ package final class PolicyAuthorizer: Authorizer {
   package let accessorID: String
   package let rules: CompiledRules
 
-  /// - Parameter accessorID: the accessor ID of the token.
-  package init(accessorID: String, rules: CompiledRules) {
-    self.accessorID = accessorID
-    self.rules = rules
+  package let ownScope: Scope
+  private let defaultRules: CompiledRules
+
+  /// - Parameters:
+  ///   - accessorID: the accessor ID of the token.
+  ///   - ownScope: its namespace.
+  package convenience init(accessorID: String, of ownScope: Scope = .default, rules: CompiledRules) {
+    self.init(accessorID, ownScope, rules, in: .default)
   }
 
+  private init(_ accessorID: String, _ ownScope: Scope, _ defaultRules: CompiledRules, in scope: Scope) {
+    self.accessorID = accessorID
+    self.ownScope = ownScope
+    self.defaultRules = defaultRules
+    rules = defaultRules.in(scope)
+  }
+
+  package func `in`(_ scope: Scope) -> any Authorizer {
+    PolicyAuthorizer(accessorID, ownScope, defaultRules, in: scope)
+  }
+
+  func rules(in scope: Scope) -> CompiledRules { defaultRules.in(scope) }
+
   package var isUnlimited: Bool { rules.isUnlimited }
-  package var identity: RulesIdentity? { rules.identity }
+  package var identity: RulesIdentity? { defaultRules.identity }
+  package var namespaceAccess: NamespaceAccess { rules.namespaceAccess }
   package func allows(_ permission: Permission) -> Bool { rules.allows(permission) }
   package func allowsReadingKeys(under prefix: String) -> Bool? { rules.allowsReadingKeys(under: prefix) }
 }

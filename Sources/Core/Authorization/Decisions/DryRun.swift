@@ -9,6 +9,7 @@ package final class DryRunLedger: Sendable {
     /// In terms of the rule language.
     package var access: String
     package var resource: String
+    package var scope: Scope
     package var count: UInt64
     package var first: Timestamp
     package var last: Timestamp
@@ -17,6 +18,7 @@ package final class DryRunLedger: Sendable {
   private struct Subject: Hashable {
     var accessor: String
     var permission: Permission
+    var scope: Scope
   }
 
   private struct Contents {
@@ -38,11 +40,11 @@ package final class DryRunLedger: Sendable {
     self.report = report
   }
 
-  func note(_ permission: Permission, accessor: String) {
+  func note(_ permission: Permission, in scope: Scope, accessor: String) {
     let time = now()
     let isNew = contents.withLock { contents in
       contents.total &+= 1
-      let subject = Subject(accessor: accessor, permission: permission)
+      let subject = Subject(accessor: accessor, permission: permission, scope: scope)
       if contents.denials[subject] != nil {
         contents.denials[subject]?.count &+= 1
         contents.denials[subject]?.last = time
@@ -54,10 +56,11 @@ package final class DryRunLedger: Sendable {
       }
       let words = permission.words
       contents.denials[subject] = Denial(
-        accessor: accessor, access: words.access, resource: words.resource ?? "", count: 1, first: time, last: time)
+        accessor: accessor, access: words.access, resource: words.resource ?? "", scope: scope, count: 1, first: time,
+        last: time)
       return true
     }
-    if isNew { report(AccessRefusal(permission, accessor: accessor, isAnonymous: false)) }
+    if isNew { report(AccessRefusal(permission, in: scope, accessor: accessor, isAnonymous: false)) }
   }
 
   /// The number of denials, and how many of them are not in the list.
@@ -76,6 +79,11 @@ package final class DryRunResolver: AuthorizerResolver {
   private struct Lenient: Authorizer {
     let inner: any Authorizer
     let ledger: DryRunLedger
+    var scope = Scope.default
+
+    var ownScope: Scope { inner.ownScope }
+    var namespaceAccess: NamespaceAccess { inner.namespaceAccess == .owner ? .owner : .member }
+    func `in`(_ scope: Scope) -> any Authorizer { Lenient(inner: inner.in(scope), ledger: ledger, scope: scope) }
 
     var accessorID: String { inner.accessorID }
     var isUnlimited: Bool { inner.isUnlimited }
@@ -84,7 +92,7 @@ package final class DryRunResolver: AuthorizerResolver {
     func allows(_ permission: Permission) -> Bool {
       if inner.allows(permission) { return true }
       if permission == .aclRead || permission == .aclWrite { return false }
-      ledger.note(permission, accessor: accessorID)
+      ledger.note(permission, in: scope, accessor: accessorID)
       return true
     }
 

@@ -1,3 +1,5 @@
+package import Model
+
 /// Why a token has or lacks a permission, and how to change that.
 package struct Explanation: Sendable, Equatable {
   package var permission: Permission
@@ -11,6 +13,21 @@ package struct Explanation: Sendable, Equatable {
     isAllowed = rules.allows(permission)
     reason = rules.reason(for: permission)
     remedy = Remedy(permission, isAllowed: isAllowed, reason).text
+  }
+
+  /// The same in a namespace, which need not be the token's own.
+  package init(_ permission: Permission, _ authorizer: PolicyAuthorizer, in scope: Scope) {
+    self.init(permission, authorizer.rules(in: scope))
+    let resource = permission.target.resource
+    if !authorizer.ownScope.isDefault, !isAllowed,
+      resource.isNamespaced ? scope != authorizer.ownScope : permission.target.access == .write || resource != .node
+    {
+      remedy = "a token of namespace \(authorizer.ownScope) gets this only from the default policies of that namespace"
+    } else if scope != authorizer.ownScope, resource.isNamespaced,
+      remedy.hasPrefix(resource.rawValue) || remedy.hasPrefix("service")
+    {
+      remedy = "namespace \"\(scope)\" { \(remedy) }"
+    }
   }
 }
 

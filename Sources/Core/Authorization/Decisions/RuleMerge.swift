@@ -1,10 +1,18 @@
-import Model
+package import Model
 
 /// A policy of a token.
 package struct PolicySource: Sendable {
+  /// Which of its rules outside blocks hold in every namespace.
+  package enum Reach: Sendable { case ownNamespace, servicesEverywhere, everywhere }
+
   package var id: String
   package var name: String
   package var rules: [Rule]
+  package var blocks: [NamespaceBlock: AccessLevel?] = [:]
+  package var scope = Scope.default
+  package var reach = Reach.ownNamespace
+  /// Whether the token has it as a default of its namespace.
+  package var isNamespaceDefault = false
 
   package init(id: String, name: String, rules: [Rule]) {
     self.id = id

@@ -12,6 +12,27 @@ package enum BuiltinPolicies {
 
   package static let all = [management, readOnly]
 
+  /// The policy that each new namespace gets for its administrators. They may edit or delete it.
+  package static func namespaceManagement(id: String) -> ACLPolicy {
+    var policy = ACLPolicy()
+    policy.id = id
+    policy.name = "namespace-management"
+    policy.description = "Everything within this namespace"
+    policy.rules = """
+      acl = "write"
+      key_prefix "" { policy = "write" }
+      node_prefix "" { policy = "read" }
+      session_prefix "" { policy = "write" }
+      service_prefix "" {
+        policy     = "write"
+        intentions = "write"
+      }
+
+      """
+    policy.hash = policy.contentHash
+    return policy
+  }
+
   private static func policy(id: String, name: String, description: String, level: AccessLevel) -> ACLPolicy {
     var policy = ACLPolicy()
     policy.id = id

@@ -39,6 +39,10 @@ package struct PolicyTemplate: Sendable {
     return policy
   }
 
+  fileprivate func isSource(of policy: ACLPolicy) -> Bool {
+    policy.id.hasSuffix(Self.idSuffix) && policy.description == MatchedPhrase.Stored.syntheticPolicy(template: name)
+  }
+
   /// The offset basis of FNV-128a, the suffix of such policies' ids.
   private static let idSuffix = "6c62272e07bb014262b821756295c58d"
 
@@ -114,5 +118,18 @@ extension ACLTemplatedPolicy {
   package var policy: ACLPolicy? {
     let template = PolicyTemplate.identified(templateID) ?? PolicyTemplate.named(templateName)
     return template?.policy(templateVariables, datacenters: datacenters)
+  }
+}
+
+extension PolicySource {
+  /// - Throws: if the policy's rules do not parse.
+  package init(_ policy: ACLPolicy) throws(RuleError) {
+    let parsed = try PolicyRules(policy.rules, readsBlocks: policy.appliesNamespaceBlocks)
+    self.init(id: policy.id, name: policy.name, rules: parsed.rules)
+    blocks = parsed.blocks
+    scope = policy.scope
+    // Agents sync the services of all namespaces, and answer DNS for all.
+    let seesAllServices = [PolicyTemplate.node, .dns].contains { $0.isSource(of: policy) }
+    reach = policy.isBuiltin ? .everywhere : seesAllServices ? .servicesEverywhere : .ownNamespace
   }
 }

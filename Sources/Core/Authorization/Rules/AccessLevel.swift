@@ -36,6 +36,14 @@ package enum RuleResource: String, Sendable, CaseIterable {
   /// Resources with names, exact or by prefix: `node_prefix "web-" { policy = "read" }`.
   static let named: [RuleResource] = [.agent, .event, .identity, .key, .node, .query, .service, .session]
 
+  /// Whether each namespace has its own.
+  package var isNamespaced: Bool {
+    switch self {
+    case .acl, .identity, .intention, .key, .service, .session: true
+    case .agent, .event, .keyring, .mesh, .node, .operator, .peering, .query: false
+    }
+  }
+
   /// Whether names are case-insensitive in the state. Session rules use node names.
   var foldsCase: Bool {
     switch self {

@@ -1,3 +1,4 @@
+package import Model
 package import ProconsulHCL
 
 /// One rule of a policy.
@@ -12,6 +13,8 @@ package struct Rule: Sendable, Equatable {
   package var intentions: AccessLevel?
   /// The position in the text.
   package var position = HCLPosition.start
+  /// The block around it; nil if it is about the namespace of its policy.
+  package var block: NamespaceBlock?
 
   package init(_ resource: RuleResource, _ level: AccessLevel) {
     self.resource = resource
@@ -19,21 +22,50 @@ package struct Rule: Sendable, Equatable {
   }
 }
 
+/// `namespace "name" { … }` or `namespace_prefix "name" { … }`.
+package struct NamespaceBlock: Sendable, Hashable {
+  /// In lower case.
+  package var name: String
+  package var isPrefix: Bool
+
+  func contains(_ scope: Scope) -> Bool { isPrefix ? scope.namespace.hasPrefix(name) : scope.namespace == name }
+
+  /// Of the blocks that contain a namespace, the one with the highest is asked first.
+  var specificity: Int { isPrefix ? name.utf8.count : .max }
+}
+
 /// The parsed rules of a policy.
 package struct PolicyRules: Sendable, Equatable {
   package var rules: [Rule] = []
   /// Warnings about parts that were accepted but grant nothing.
   package var warnings: [String] = []
+  /// Each block, with its `policy` for the record of the namespace itself.
+  package var blocks: [NamespaceBlock: AccessLevel?] = [:]
 
   package init() {}
 
   /// Parses the rules of a policy, in HCL or JSON.
   ///
   /// For the wrapped form (`Name = "…"`, `Rules = <<EOF … EOF`), parses the rules inside.
-  package init(_ text: String) throws(RuleError) {
-    var parser = RuleParser()
+  ///
+  /// - Parameter readsBlocks: if not, `namespace` and `partition` blocks grant nothing, like any unknown word.
+  package init(_ text: String, readsBlocks: Bool = false) throws(RuleError) {
+    var parser = RuleParser(readsBlocks: readsBlocks)
     try parser.parse(text)
     rules = parser.rules
     warnings = parser.warnings
+    blocks = parser.blocks
   }
+
+  /// - Throws: for the first rule or block with which a policy of this namespace would reach beyond it.
+  package func requireConfined(to scope: Scope) throws(RuleError) {
+    if scope.isDefault { return }
+    if let rule = rules.first(where: { !$0.fitsInNamespace }) { throw .beyondNamespace(rule) }
+    if let other = blocks.keys.first(where: { !$0.contains(scope) }) { throw .otherNamespace(other.name, own: scope) }
+  }
+}
+
+extension Rule {
+  /// Whether a `namespace` block, or a policy in another namespace than the default, may have it.
+  var fitsInNamespace: Bool { resource.isNamespaced || (resource == .node && level != .write) }
 }

@@ -1,3 +1,4 @@
+package import Model
 package import ProconsulHCL
 
 /// Why rules are invalid, with the position.
@@ -13,6 +14,10 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
   case level(kind: String, name: String, found: String, HCLPosition)
   case intentions(kind: String, name: String, found: String, HCLPosition)
   case tooManyRules(limit: Int)
+  /// A rule about the whole datacenter, where only those about one namespace may be.
+  case beyondNamespace(Rule)
+  case otherNamespace(String, own: Scope)
+  case otherPartition(String, HCLPosition)
 
   package var description: String {
     switch self {
@@ -28,6 +33,13 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
     case .intentions(let kind, let name, let found, let position):
       "Invalid \(kind) intentions policy at \(position), of \"\(name)\": \"\(found)\" is none of read, write, deny"
     case .tooManyRules(let limit): "Failed to parse ACL rules: more than \(limit) rules"
+    case .beyondNamespace(let rule):
+      "Invalid \(rule.resource.rawValue) policy at \(rule.position): it reaches beyond one namespace. "
+        + "Put it into a policy of the default namespace, outside any namespace block"
+    case .otherNamespace(let name, let own):
+      "A policy in namespace \(own.namespace.goQuoted) cannot have rules for \(name.goQuoted): put them into a policy of the default namespace"
+    case .otherPartition(let name, let position):
+      "At \(position): there is no partition \(name.goQuoted): use \"default\""
     }
   }
 }

@@ -12,6 +12,12 @@ struct RuleParser {
   private(set) var warnings: [String] = []
   /// The line offset of wrapped rules in the whole text.
   private var lineOffset = 0
+  private(set) var blocks: [NamespaceBlock: AccessLevel?] = [:]
+  private let readsBlocks: Bool
+  /// The block that is being read.
+  private var block: NamespaceBlock?
+
+  init(readsBlocks: Bool) { self.readsBlocks = readsBlocks }
 
   mutating func parse(_ text: String) throws(RuleError) {
     guard let document = try document(text) else { return }
@@ -75,8 +81,63 @@ struct RuleParser {
         try readScalar(resource, entry)
       case .named(let resource, let isPrefix):
         try readNamed(resource, isPrefix: isPrefix, key, entry)
+      case nil where key == "policy" && block != nil:
+        guard seen.insert(key).inserted else { throw .repeated(name: entry.key, place(entry.position)) }
+        try readBlockPolicy(entry)
+      case nil where readsBlocks && block == nil && Self.blockKinds.contains(key): try readBlocks(key, entry)
       case nil: warnings.append("At \(place(entry.position)): \"\(entry.key)\" is not a resource and grants nothing")
       }
+    }
+  }
+
+  // MARK: Blocks
+
+  private static let blockKinds = ["namespace", "namespace_prefix", "partition", "partition_prefix"]
+
+  private mutating func readBlocks(_ kind: String, _ entry: HCLEntry) throws(RuleError) {
+    if let name = entry.labels.first {
+      guard entry.labels.count == 1 else {
+        throw .wrongKind(name: entry.key, expected: "one name", found: "\(entry.labels.count)", place(entry.position))
+      }
+      return try readBlock(kind, name, entry)
+    }
+    for members in try objects(in: entry.value, of: kind) {
+      for member in members.entries { try readBlock(kind, member.key, member) }
+    }
+  }
+
+  private mutating func readBlock(_ kind: String, _ name: String, _ entry: HCLEntry) throws(RuleError) {
+    var named = NamespaceBlock(name: name.folded, isPrefix: kind.hasSuffix("_prefix"))
+    let isPartition = kind.hasPrefix("partition")
+    if isPartition {
+      guard named.contains(.default) else { throw .otherPartition(name, place(entry.position)) }
+      // The rules directly in it are about the default namespace.
+      named = NamespaceBlock(name: Scope.defaultName, isPrefix: false)
+    }
+    guard blocks.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
+    if blocks[named] == nil { blocks[named] = .some(nil) }
+    block = isPartition ? nil : named
+    defer { block = nil }
+    for body in try objects(in: entry.value, of: kind) { try read(body) }
+  }
+
+  private mutating func readBlockPolicy(_ entry: HCLEntry) throws(RuleError) {
+    let word = try word(entry.value, of: entry.key, expected: "a word")
+    guard let block, !word.isEmpty else { return }
+    guard let level = AccessLevel(word: word), level != .list else {
+      throw .scalarLevel(resource: "namespace", found: word)
+    }
+    if blocks[block]?.map({ level.takesPrecedence(over: $0) }) ?? true { blocks[block] = level }
+  }
+
+  /// JSON has a list where HCL repeats a block.
+  private func objects(in value: HCLValue, of kind: String) throws(RuleError) -> [HCLObject] {
+    switch value.kind {
+    case .null: return []
+    case .object(let object): return [object]
+    case .list(let values):
+      return try values.map { (value) throws(RuleError) in try objects(in: value, of: kind) }.flatMap(\.self)
+    default: throw notBlock(kind, value)
     }
   }
 
@@ -180,6 +241,9 @@ struct RuleParser {
 
   private mutating func add(_ rule: Rule) throws(RuleError) {
     guard rules.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
+    if block != nil, !rule.fitsInNamespace { throw .beyondNamespace(rule) }
+    var rule = rule
+    rule.block = block
     rules.append(rule)
   }
 

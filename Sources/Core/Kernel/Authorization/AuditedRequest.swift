@@ -1,3 +1,4 @@
+package import Model
 package import ProconsulAuthorization
 package import ProconsulTelemetry
 import Synchronization
@@ -18,6 +19,8 @@ package final class AuditedRequest: Sendable {
   deinit {
     state.withLock { [log] in if $0.missing > 0 { log.record($0.event) } }
   }
+
+  package func chose(_ scope: Scope) { state.withLock { $0.event.namespace = scope.namespace } }
 
   package func received(body: [UInt8]) { state.withLock { $0.event.body = body } }
 

@@ -1,4 +1,4 @@
-import Model
+package import Model
 package import ProconsulAuthorization
 
 /// The permissions of a request's token, resolved on demand.
@@ -7,17 +7,27 @@ package struct RequestAuthorization: Sendable {
   package let resolver: any AuthorizerResolver
   /// Whether listing keys requires the `list` permission (`acl.enable_key_list_policy`).
   package let listsKeysByPolicy: Bool
+  /// The namespace that the request is about.
+  package private(set) var scope: Scope
 
-  package init(_ token: String, _ resolver: any AuthorizerResolver, listsKeysByPolicy: Bool = false) {
+  package init(_ token: String, in scope: Scope, _ resolver: any AuthorizerResolver, listsKeysByPolicy: Bool = false) {
     self.token = token
     self.resolver = resolver
     self.listsKeysByPolicy = listsKeysByPolicy
+    self.scope = scope
+  }
+
+  package func `in`(_ scope: Scope) -> RequestAuthorization {
+    var other = self
+    other.scope = scope
+    return other
   }
 
   /// - Throws: `ServerError.tokenNotFound` or `.notBootstrapped`.
   package func authorizer() throws(ServerError) -> any Authorizer {
     do throws(AccessControlError) {
-      return try resolver.authorizer(for: token)
+      let authorizer = try resolver.authorizer(for: token)
+      return scope.isDefault ? authorizer : authorizer.in(scope)
     } catch {
       if error == .unavailable { throw .noLeader }
       throw error == .notBootstrapped ? .notBootstrapped : .tokenNotFound
@@ -74,6 +84,24 @@ package struct Reader: Sendable {
   /// Whether the request uses the anonymous token. Anonymous callers are not told that results were filtered.
   package var isAnonymous: Bool { ACLToken.isAnonymous(secret: access.token) }
   package var token: String { access.token }
+
+  /// Whether the token has no permission in the namespace of the request.
+  package var isOutsider: Bool { !isUnlimited && authorizer.isOutsider(in: access.scope) }
+  package var scope: Scope { access.scope }
+  package var ownsNamespace: Bool { authorizer.namespaceAccess == .owner }
+
+  /// The same token in another namespace.
+  package func `in`(_ scope: Scope) -> Reader {
+    scope == access.scope ? self : Reader(authorizer.in(scope), access.in(scope))
+  }
+
+  /// Refuses an outsider before any other error can tell it what the namespace has.
+  package func requireMembership() throws(ServerError) {
+    if isOutsider {
+      throw .permissionDenied("the token has no permission in namespace \(access.scope.namespace.goQuoted)")
+    }
+  }
+
   package var accessorID: String { authorizer.accessorID }
   package var listsKeysByPolicy: Bool { access.listsKeysByPolicy }
   /// Equal for readers with the same permissions; nil if that cannot be determined.
@@ -100,12 +128,12 @@ package struct Reader: Sendable {
   /// Why the permission is denied; nil if it is granted.
   package func refusal(of permission: Permission) -> AccessRefusal? {
     allows(permission)
-      ? nil : AccessRefusal(permission, accessor: authorizer.accessorID, isAnonymous: isAnonymous)
+      ? nil : AccessRefusal(permission, in: access.scope, accessor: authorizer.accessorID, isAnonymous: isAnonymous)
   }
 
   /// The reader for another token named in the request; nil if that token does not exist.
   package func with(token: String) -> Reader? {
-    let other = RequestAuthorization(token, access.resolver, listsKeysByPolicy: listsKeysByPolicy)
+    let other = RequestAuthorization(token, in: access.scope, access.resolver, listsKeysByPolicy: listsKeysByPolicy)
     return try? other.reader()
   }
 }

@@ -1,5 +1,6 @@
-import Model
+package import Model
 package import ProconsulAuthorization
+import ProconsulStore
 
 /// The permission needed for one record that a command creates, changes or deletes: write access under the record's
 /// current or new name.
@@ -9,11 +10,16 @@ package struct RequiredPermission: Sendable, Equatable {
   package var alternative: Permission?
   /// Whether the record exists and the request does not name it. A denial then must not reveal its name.
   package var isHidden = false
+  /// Nil for the namespace of the command.
+  package var scope: Scope?
 
-  package init(_ permission: Permission, or alternative: Permission? = nil, isHidden: Bool = false) {
+  package init(
+    _ permission: Permission, in scope: Scope? = nil, or alternative: Permission? = nil, isHidden: Bool = false
+  ) {
     self.permission = permission
     self.alternative = alternative
     self.isHidden = isHidden
+    self.scope = scope
   }
 }
 
@@ -23,6 +29,11 @@ extension WriteRequest {
   ///
   /// - Throws: what `prepare` throws; `ServerError.denied` or `.permissionDenied` if a permission is missing.
   package func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
+    if !Self.isNamespaced {
+      guard context.state.scope.isDefault else { throw .notNamespaced(Self.method) }
+    } else if !Self.isOpenToOutsiders, context.state.tables.hasNamespaces || !context.state.scope.isDefault {
+      try context.reader()?.requireMembership()
+    }
     let write = try prepare(context)
     return Self.authorizesItself ? write : try write.authorized(context)
   }
@@ -33,7 +44,7 @@ extension PreparedWrite {
     switch self {
     case .immediate: return self
     case .command(let command, _):
-      try context.requirePermissions(of: command)
+      try (command.chosenScope.map(context.in) ?? context).requirePermissions(of: command)
       return self
     case .asynchronous(let begin):
       return .asynchronous { completion in
@@ -53,7 +64,9 @@ extension PreparedWrite {
 extension WriteContext {
   fileprivate func requirePermissions(of command: Command) throws(ServerError) {
     guard let reader = try reader(), !reader.isUnlimited else { return }
-    for required in command.body.requiredPermissions(in: state) { try reader.require(required) }
+    for required in command.body.requiredPermissions(in: state) {
+      try (required.scope.map(reader.in) ?? reader).require(required)
+    }
   }
 }
 

@@ -56,11 +56,18 @@ package final class AgentCache: Sendable {
     return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
   }
 
+  /// Streams carry only the default namespace.
+  private func views(for options: QueryOptions) -> (any EventStreams)? {
+    options.scope.isDefault && options.mayStream ? views : nil
+  }
+
   /// The common case, which needs nothing to wait with: a stream has the answer, and it may be served as it is.
   private func heldAnswer<Query: CacheableQuery>(
     to query: Query, _ options: QueryOptions, on loop: any EventLoop
   ) -> CachedAnswer<Query.Reply>? {
-    guard let views, options.consistency != .consistent, options.maxStale <= .zero, lastGood?.isOutage != true else {
+    guard let views = views(for: options), options.consistency != .consistent, options.maxStale <= .zero,
+      lastGood?.isOutage != true
+    else {
       return nil
     }
     return query.heldAnswer(in: views, options, on: loop)
@@ -82,7 +89,7 @@ package final class AgentCache: Sendable {
     fallback: @escaping @Sendable () -> (any PendingQuery)?, _ completion: @escaping Completion<Query.Reply>
   ) -> PendingQuery? {
     // A stream may come from any server.
-    guard let views, options.consistency != .consistent,
+    guard let views = views(for: options), options.consistency != .consistent,
       let read = query.read(views, options, on: loop, fallback: fallback, aging(completion))
     else { return fallback() }
     return read.pending
@@ -130,7 +137,7 @@ package final class AgentCache: Sendable {
     _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
     read(query, mode: Query.cacheMode, options, on: loop) { [backend] position, loop, answer in
-      var fetch = QueryOptions()
+      var fetch = QueryOptions(in: options.scope)
       fetch.datacenter = options.datacenter
       fetch.token = options.token
       // Cached responses may be stale anyway, so any server will do.
@@ -180,7 +187,7 @@ package final class AgentCache: Sendable {
       ) -> (any PendingQuery)?,
     completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
   ) -> PendingQuery? {
-    let key = CacheKey(query: question, datacenter: options.datacenter, token: options.token)
+    let key = CacheKey(query: question, options)
     let entry = entries.entry(key, on: loop) {
       CacheEntry(mode, on: loop, settings: settings, keeps: keeps, fetch: fetch)
     }

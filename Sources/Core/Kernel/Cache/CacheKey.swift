@@ -1,3 +1,4 @@
+import Model
 package import NIOCore
 
 /// How a cached response is kept current.
@@ -68,21 +69,25 @@ package struct CacheKey: Hashable, Sendable {
   package let query: any Hashable & Sendable
   package let datacenter: String
   package let token: String
+  let scope: Scope
 
-  package init(query: any Hashable & Sendable, datacenter: String, token: String) {
+  package init(query: any Hashable & Sendable, _ options: QueryOptions) {
     self.query = query
-    self.datacenter = datacenter
-    self.token = token
+    datacenter = options.datacenter
+    token = options.token
+    scope = options.scope
   }
 
   package static func == (a: CacheKey, b: CacheKey) -> Bool {
-    a.datacenter == b.datacenter && a.token == b.token && AnyHashable(a.query) == AnyHashable(b.query)
+    a.datacenter == b.datacenter && a.token == b.token && a.scope == b.scope
+      && AnyHashable(a.query) == AnyHashable(b.query)
   }
 
   package func hash(into hasher: inout Hasher) {
     hasher.combine(AnyHashable(query))
     hasher.combine(datacenter)
     hasher.combine(token)
+    hasher.combine(scope)
   }
 }
 

@@ -27,6 +27,8 @@ package struct RPCQueryOptions: Record {
   package var wantsAccessIndex = false
   /// That of the result that the caller holds. The query does not wait if the token's permissions have changed since.
   package var heldAccessIndex: UInt64 = 0
+  /// Whether the caller would notice a namespace in the result.
+  package var knowsNamespaces = false
 
   package init() {}
 
@@ -47,6 +49,7 @@ package struct RPCQueryOptions: Record {
     $0.field("HeldDigest", \.heldDigest, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("WantsAccessIndex", \.wantsAccessIndex, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("HeldAccessIndex", \.heldAccessIndex, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("KnowsNamespaces", \.knowsNamespaces, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 
@@ -94,8 +97,8 @@ extension RPCQueryOptions {
   }
 
   /// Converts to the options that `Backend` takes.
-  package func queryOptions(datacenter: String) -> QueryOptions {
-    var options = QueryOptions()
+  package func queryOptions(in scope: Scope, datacenter: String) -> QueryOptions {
+    var options = QueryOptions(in: scope)
     options.datacenter = datacenter
     options.token = token
     options.minIndex = minIndex

@@ -12,10 +12,12 @@ extension WrappedReply {
     var inner = MessagePackWriter()
     encodeContent(&inner)
     Bytes(inner.bytes).encode(&writer)
+    if inner.hasOptInField { writer.hasOptInField = true }
   }
 
   package init(from reader: inout MessagePackReader) throws(MessagePackError) {
     var inner = MessagePackReader(try reader.rawString())
+    inner.acceptsOptInFields = reader.acceptsOptInFields
     try self.init(content: &inner)
   }
 }

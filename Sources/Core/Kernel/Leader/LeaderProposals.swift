@@ -1,4 +1,5 @@
 package import Logging
+package import Model
 package import ProconsulRaft
 import Synchronization
 
@@ -39,6 +40,13 @@ package final class LeaderProposals: Sendable {
       if waiting.isEmpty { return }
       for (command, completion) in waiting { log(command, completion) }
     }
+  }
+
+  /// The proposals of a task that works in one namespace.
+  package func `in`(_ scope: Scope) -> LeaderProposals {
+    let scoped = LeaderProposals(logger: logger, obstacle: obstacle)
+    scoped.start { [self] command, completion in submit(command.in(scope), completion) }
+    return scoped
   }
 
   private func submit(_ command: Command, _ completion: @escaping ProposalCompletion) {

@@ -31,9 +31,23 @@ package struct AppliedBatch: Sendable {
   /// The types of their bodies, each once. Every task asks for its own after every batch, and mostly there are none.
   private var types: [ObjectIdentifier] = []
 
+  /// The same for each other namespace that may have changed.
+  package private(set) var namespaces: [Scope: AppliedBatch] = [:]
+
   package init() {}
 
-  package mutating func record(_ command: Command, _ result: CommandResult, index: UInt64) {
+  /// A command that changes a namespace from outside, such as the removal of a node, appears there as an `IgnoredCommand`.
+  ///
+  /// - Parameter scopes: `StateTransaction.enteredScopes` after the command.
+  package mutating func record(_ command: Command, _ result: CommandResult, index: UInt64, in scopes: Set<Scope> = []) {
+    func seen(from scope: Scope) -> Command {
+      scope == command.scope ? command : Command(IgnoredCommand(type: command.type))
+    }
+    append(seen(from: .default), result, index: index)
+    for scope in scopes { namespaces[scope, default: AppliedBatch()].append(seen(from: scope), result, index: index) }
+  }
+
+  private mutating func append(_ command: Command, _ result: CommandResult, index: UInt64) {
     entries.append((command, result, index))
     let type = ObjectIdentifier(Swift.type(of: command.body))
     if !types.contains(type) { types.append(type) }
@@ -47,10 +61,12 @@ package struct AppliedBatch: Sendable {
 }
 
 /// The inputs from which subjects create their leader tasks, once per server.
-package struct LeaderContext {
+package struct LeaderContext: Sendable {
   package let datacenter: String
   package let store: StateStore
-  package let proposals: LeaderProposals
+  package private(set) var proposals: LeaderProposals
+  /// The namespace that the tasks work in.
+  package private(set) var scope = Scope.default
   /// Nil in the primary datacenter.
   package let secondary: SecondaryDatacenter?
   /// Runs the timers of all tasks.
@@ -80,6 +96,18 @@ package struct LeaderContext {
     self.now = now
     self.holdsLease = holdsLease
     self.components = components
+  }
+
+  /// The latest state, as seen from `scope`.
+  package var current: @Sendable () -> StateSnapshot { { [store, scope] in store.current.in(scope) } }
+
+  /// The same for the tasks of a namespace, of which it has none yet.
+  package func `in`(_ scope: Scope) -> LeaderContext {
+    var context = self
+    context.scope = scope
+    context.proposals = proposals.in(scope)
+    context.tasks = []
+    return context
   }
 
   /// Adds a task, and makes it a component.

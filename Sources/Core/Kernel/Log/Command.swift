@@ -8,8 +8,27 @@ package struct Command: Sendable, Equatable {
   package static let ignoreFlag = CommandOrigin.ignoreFlag
 
   package let body: any LogCommand
+  /// Nil leaves the namespace to the request or the task that proposes the command.
+  package private(set) var chosenScope: Scope?
+  /// Whether it was read from a `CommandEnvelope`.
+  var wasEnveloped = false
 
   package init(_ body: some LogCommand) { self.body = body }
+
+  /// The namespace in which it is applied.
+  package var scope: Scope { chosenScope ?? .default }
+
+  /// The same command in a namespace, unless it has one.
+  package func `in`(_ scope: Scope) -> Command {
+    var command = self
+    command.chosenScope = chosenScope ?? scope
+    return command
+  }
+
+  /// The namespaces besides the default that it writes into.
+  package var writtenScopes: [Scope] { scope.isDefault ? body.otherScopes : [scope] + body.otherScopes }
+
+  fileprivate var usesNamespaces: Bool { wasEnveloped || !scope.isDefault }
 
   /// The body, if it has this type.
   package func `as`<Body: LogCommand>(_ type: Body.Type) -> Body? {
@@ -17,22 +36,40 @@ package struct Command: Sendable, Equatable {
     Swift.type(of: body) == type ? body as? Body : nil
   }
 
-  package static func == (a: Command, b: Command) -> Bool { a.body.isEqual(to: b) }
+  package static func == (a: Command, b: Command) -> Bool { a.scope == b.scope && a.body.isEqual(to: b) }
 
   package var type: UInt8 { body.commandType.byte }
 
   /// What a server must support to apply this command correctly.
-  package var features: [LogFeature] { body.commandType.isIgnorable ? [] : body.requiredFeatures }
+  package var features: [LogFeature] {
+    (usesNamespaces ? [.namespaces] : []) + (body.commandType.isIgnorable ? [] : body.requiredFeatures)
+  }
 
   package func encode() -> [UInt8] {
     var writer = MessagePackWriter()
     body.encodeBody(&writer)
-    return [type] + writer.bytes
+    guard usesNamespaces || writer.hasOptInField else { return [type] + writer.bytes }
+    return [CommandEnvelope.type] + CommandEnvelope(scope: scope, command: Bytes([type] + writer.bytes)).messagePack
   }
 }
 
 extension LogCommand {
   fileprivate func isEqual(to other: Command) -> Bool { self == other.as(Self.self) }
+}
+
+/// The form in the log of a command that has anything to do with namespaces (wire/raft.md, "Commands in namespaces"). Servers
+/// without them stop at its type, whereas they might skip a field.
+struct CommandEnvelope: Record {
+  static let type: UInt8 = 59
+
+  var scope = Scope.default
+  /// Its type and its body.
+  var command = Bytes()
+
+  static let schema = Schema<CommandEnvelope>("CommandEnvelope") {
+    $0.field("Namespace", \.scope)
+    $0.field("Command", \.command)
+  }
 }
 
 /// An unknown command that its writer has marked as ignorable.
@@ -54,9 +91,11 @@ package struct IgnoredCommand: LogCommand {
 extension StateTransaction {
   /// Applies a log command. A failed command changes nothing.
   package mutating func apply(_ command: Command, index: UInt64, origin: CommandOrigin = .current) -> CommandResult {
-    beginCommand(index: index, origin: origin)
+    beginCommand(index: index, origin: command.usesNamespaces ? .current : origin)
     do {
-      return try command.body.apply(to: &self)
+      let scopes = command.writtenScopes
+      if scopes.isEmpty { return try command.body.apply(to: &self) }
+      return try writing(into: scopes) { try $0.within(command.scope) { try command.body.apply(to: &$0) } }
     } catch {
       return .failed("\(error)")
     }

@@ -9,7 +9,9 @@ package struct CommandTable: Sendable {
   package init(_ commands: [any LogCommand.Type]) {
     for command in commands {
       for type in command.commandTypes {
-        precondition(entries[Int(type.number)] == nil, "command type \(type.number) is registered twice")
+        precondition(
+          entries[Int(type.number)] == nil && type.number != CommandEnvelope.type,
+          "command type \(type.number) is registered twice")
         entries[Int(type.number)] = (type, command)
       }
     }
@@ -17,6 +19,7 @@ package struct CommandTable: Sendable {
 
   /// What a server must support to apply commands of a type; nil if all servers do.
   package func feature(ofType type: UInt8) -> LogFeature? {
+    if type == CommandEnvelope.type { return .namespaces }
     if let entry = entries[Int(type & ~Command.ignoreFlag)] { return entry.type.feature }
     return LogFeature(name: "a command of type \(type)", consul: ReleaseNumber(1, 21))
   }
@@ -30,8 +33,25 @@ package struct CommandTable: Sendable {
     return try result.get()
   }
 
-  private func decode(_ bytes: UnsafeRawBufferPointer, depthLimit: Int) throws(CommandError) -> Command {
+  private func decodeEnvelope(_ bytes: UnsafeRawBufferPointer, depthLimit: Int) throws(CommandError) -> Command {
+    var body = CommandBody(type: CommandEnvelope.type, bytes: bytes, depthLimit: depthLimit)
+    let envelope: CommandEnvelope = try body.decode()
+    if let field = body.unknownField { throw .unknownField(field) }
+    let result = envelope.command.bytes.withUnsafeBytes { inner in
+      Result { () throws(CommandError) in try decode(inner, depthLimit: depthLimit, isEnveloped: true) }
+    }
+    var command = try result.get().in(envelope.scope)
+    command.wasEnveloped = true
+    return command
+  }
+
+  private func decode(_ bytes: UnsafeRawBufferPointer, depthLimit: Int, isEnveloped: Bool = false) throws(CommandError)
+    -> Command
+  {
     guard let first = bytes.first else { throw .emptyCommand }
+    if first == CommandEnvelope.type, !isEnveloped {
+      return try decodeEnvelope(UnsafeRawBufferPointer(rebasing: bytes.dropFirst()), depthLimit: depthLimit)
+    }
     let type = first & ~Command.ignoreFlag
     guard let entry = entries[Int(type)] else {
       if first & Command.ignoreFlag == 0 { throw .unknownCommand(type: type) }
@@ -39,6 +59,7 @@ package struct CommandTable: Sendable {
     }
     var body = CommandBody(
       type: type, bytes: UnsafeRawBufferPointer(rebasing: bytes.dropFirst()), depthLimit: depthLimit)
+    body.isEnveloped = isEnveloped
     let command = try entry.command.init(type: type, &body)
     // An ignorable command may also have unknown fields.
     if let field = body.unknownField, !entry.type.isIgnorable { throw .unknownField(field) }
@@ -52,11 +73,14 @@ package struct CommandTable: Sendable {
 package struct LoggableCommand: Sendable {
   package let bytes: [UInt8]
 
+  /// Whether it needs `LogFeature.namespaces`. For a command in the default namespace only its encoding shows that.
+  package var usesNamespaces: Bool { bytes.first == CommandEnvelope.type }
+
   /// - Throws: if the command must not be logged.
   package init(_ command: Command, origin: CommandOrigin, in table: CommandTable) throws(CommandError) {
     if let problem = command.body.exceededLimit { throw .tooManyParts(problem) }
     var encoded = command.encode()
-    encoded[0] = origin.firstByte(ofType: command.type)
+    encoded[0] = origin.firstByte(ofType: encoded[0])
     bytes = encoded
     if !type(of: command.body).alwaysDecodes { _ = try table.decode(bytes, depthLimit: Nesting.logged) }
   }

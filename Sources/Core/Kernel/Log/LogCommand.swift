@@ -39,6 +39,9 @@ package protocol LogCommand: Sendable, Equatable {
   var requiredFeatures: [LogFeature] { get }
   /// All features that `requiredFeatures` may name besides those of the types.
   static var contentFeatures: [LogFeature] { get }
+  /// The namespaces besides its own and the default that it writes into, each once.
+  var otherScopes: [Scope] { get }
+
   /// Which limit it exceeds, if any. Such a command is never logged.
   var exceededLimit: String? { get }
   /// Whether decoding cannot fail, so that it need not be tried before the command is logged.
@@ -57,6 +60,7 @@ extension LogCommand {
   package var requiredFeatures: [LogFeature] { commandType.feature.map { [$0] } ?? [] }
   package static var contentFeatures: [LogFeature] { [] }
   package var exceededLimit: String? { nil }
+  package var otherScopes: [Scope] { [] }
   package static var alwaysDecodes: Bool { false }
   package var isEssential: Bool { false }
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? { nil }
@@ -81,6 +85,7 @@ package struct CommandBody {
   package let type: UInt8
   package let bytes: UnsafeRawBufferPointer
   let depthLimit: Int
+  var isEnveloped = false
   /// The first field that `decode` skipped although it may matter.
   package private(set) var unknownField: UnknownField?
 
@@ -93,6 +98,7 @@ package struct CommandBody {
   /// Reads the body as MessagePack.
   package mutating func decode<Value: FieldValue>() throws(CommandError) -> Value {
     var reader = MessagePackReader(bytes, depthLimit: depthLimit)
+    reader.acceptsOptInFields = isEnveloped
     defer { unknownField = reader.unknownField }
     do throws(MessagePackError) {
       return try Value(from: &reader)

@@ -10,14 +10,16 @@ package final class ReplicationRounds: Sendable {
   private let secondary: SecondaryDatacenter
   /// What is replicated, in the names of metrics.
   private let subject: String
+  private let scope: Scope
   /// Logged with the error of a failed round.
   private let failure: String
   private let logger: Logger
   private let task = Mutex<Task<Void, Never>?>(nil)
 
-  package init(_ secondary: SecondaryDatacenter, of subject: String, failure: String, logger: Logger) {
+  package init(_ secondary: SecondaryDatacenter, of subject: String, in scope: Scope, failure: String, logger: Logger) {
     self.secondary = secondary
     self.subject = subject
+    self.scope = scope
     self.failure = failure
     self.logger = logger
   }
@@ -50,13 +52,16 @@ package final class ReplicationRounds: Sendable {
         // A lower index means that the primary was restored or replaced.
         index = new < index ? 0 : new
         failures = 0
-        ReplicationMetrics.record(subject, index: new)
+        // The indexes of namespaces differ, and would make the metric jump.
+        if scope.isDefault { ReplicationMetrics.record(subject, index: new) }
       } catch {
         if Task.isCancelled { return }
         index = 0
         failures += 1
-        ReplicationMetrics.record(subject, index: nil)
-        logger.warning("\(failure)", metadata: ["primary": "\(secondary.primary.name)", "error": "\(error)"])
+        if scope.isDefault { ReplicationMetrics.record(subject, index: nil) }
+        var metadata: Logger.Metadata = ["primary": "\(secondary.primary.name)", "error": "\(error)"]
+        if !scope.isDefault { metadata["namespace"] = "\(scope)" }
+        logger.warning("\(failure)", metadata: metadata)
       }
       let pause = Duration.nanoseconds(secondary.primary.pace.pause(afterFailures: failures).nanoseconds)
       // Jitter spreads the retries of servers that failed at the same time.

@@ -34,7 +34,9 @@ package final class SecondaryDatacenter: Sendable {
   package var allowsLocalTokens: Bool { primary.replicatesTokens && !replicationToken.isEmpty }
 
   /// Determines which ACL requests belong to the primary.
-  package var view: ForwardingContext { ForwardingContext(allowsLocalTokens: allowsLocalTokens, state: state()) }
+  package func view(in scope: Scope) -> ForwardingContext {
+    ForwardingContext(allowsLocalTokens: allowsLocalTokens, state: state().in(scope))
+  }
 
   // MARK: Requests to the primary
 
@@ -63,6 +65,7 @@ package final class SecondaryDatacenter: Sendable {
     guard let backend = backend.withLock({ $0.value }) else {
       return completion(.failure(.noPathToDatacenter(primary.name)))
     }
-    backend.write(request, datacenter: primary.name, token: replicationToken.revealed, on: loop, completion)
+    backend.write(
+      request, in: .default, datacenter: primary.name, token: replicationToken.revealed, on: loop, completion)
   }
 }

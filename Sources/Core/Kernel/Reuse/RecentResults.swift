@@ -1,3 +1,4 @@
+package import Model
 package import NIOCore
 import ProconsulStore
 import Synchronization
@@ -27,6 +28,11 @@ package final class RecentResults: Sendable {
       self.rows = rows
       // Callers cannot choose addresses, so a multiplication by an odd number mixes them well enough.
       digest = rows.reduce(variant) { ($0 ^ $0 >> 32 ^ Int(bitPattern: $1)) &* 0x2545_F491_4F6C_DD1D }
+    }
+
+    /// The key of the same thing in a namespace.
+    package func `in`(_ scope: Scope) -> Key {
+      scope.isDefault ? self : Key(variant: variant ^ scope.hashValue, rows: rows)
     }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(digest) }

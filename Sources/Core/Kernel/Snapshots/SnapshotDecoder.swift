@@ -13,6 +13,10 @@ package struct SnapshotDecoder: ~Copyable {
   /// Decoding is retried when the buffer has this size, so that a long record is not decoded again with every piece.
   private var wantedCount = 1
   private var unknownField: UnknownField?
+  /// The first field outside `NamespaceContents` that refers to a namespace.
+  private var optInField: UnknownField?
+  /// Without any, the snapshot has namespaces only if it is from Consul Enterprise, whose records all lie side by side.
+  private var hasNamespaceContents = false
 
   package init(_ format: SnapshotFormat) { self.format = format }
 
@@ -26,7 +30,12 @@ package struct SnapshotDecoder: ~Copyable {
   package consuming func finish() throws(SnapshotError) -> RestoredState {
     try decode(isEnd: true)
     guard let header else { throw .truncated(offset: offset) }
-    for section in format.sections { try section.finish?(&transaction) }
+    for scope in transaction.tables.scopes {
+      for section in format.sections where scope.isDefault || section.isNamespaced {
+        if let finish = section.finish { try transaction.within(scope, finish) }
+      }
+    }
+    if !hasNamespaceContents { unknownField = unknownField ?? optInField }
     let tables = transaction.tables
     let lastIndex = max(header.lastIndex, tables.index(of: IndexName.restore))
     return RestoredState(tables: tables, lastIndex: lastIndex, unknownField: unknownField)
@@ -96,13 +105,51 @@ package struct SnapshotDecoder: ~Copyable {
     if type >= SnapshotRecord.firstEnterprise { throw SnapshotError.enterpriseRecord(type: type) }
     let value = UnsafeRawBufferPointer(rebasing: bytes.dropFirst())
     var reader = MessagePackReader(value)
-    if try format[type]?.read(&reader, &transaction) != true {
+    reader.acceptsOptInFields = true
+    if type == SnapshotRecord.namespaceContents {
+      try restore(NamespaceContents(from: &reader))
+    } else if try format[type]?.read(&reader, &transaction) != true {
       reader = MessagePackReader(value)
       try reader.skip()
       transaction.tables.unread[type, default: []].append(Array(value[..<reader.offset]))
     }
     unknownField = unknownField ?? reader.unknownField
+    optInField = optInField ?? reader.optInField
     return reader.offset + 1
+  }
+
+  private mutating func restore(_ contents: NamespaceContents) throws(SnapshotError) {
+    hasNamespaceContents = true
+    let name = contents.scope.namespace.goQuoted
+    guard transaction.tables.contains(contents.scope) else {
+      throw .inconsistent("the snapshot has the contents of namespace \(name), but not its record")
+    }
+    do {
+      let unknown = try transaction.within(contents.scope) { [format] transaction in
+        try contents.records.bytes.withUnsafeBytes { try Self.restore($0, format, &transaction) }
+      }
+      unknownField = unknownField ?? unknown
+    } catch {
+      // Not a `MessagePackError`, which would mean that more bytes may follow.
+      throw .inconsistent("namespace \(name) cannot be restored: \(error)")
+    }
+  }
+
+  private static func restore(
+    _ records: UnsafeRawBufferPointer, _ format: SnapshotFormat, _ transaction: inout StateTransaction
+  ) throws -> UnknownField? {
+    var unknownField: UnknownField?
+    var rest = records[...]
+    while let type = rest.popFirst() {
+      var reader = MessagePackReader(UnsafeRawBufferPointer(rebasing: rest))
+      reader.acceptsOptInFields = true
+      guard let section = format[type], section.isNamespaced, try section.read(&reader, &transaction) else {
+        throw SnapshotError.inconsistent("it has a record of the unknown type \(type)")
+      }
+      unknownField = unknownField ?? reader.unknownField
+      rest = rest.dropFirst(reader.offset)
+    }
+    return unknownField
   }
 }
 

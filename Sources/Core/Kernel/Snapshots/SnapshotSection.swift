@@ -27,6 +27,8 @@ package struct SnapshotSection: Sendable {
   package var isRenewable = false
   /// Whether Consul writes these records after the index table.
   package var followsIndexes = false
+  /// Whether each namespace has such records.
+  private(set) var isNamespaced = false
   /// Nil unless some records need a newer server than others of their type.
   package private(set) var recordFeatures: RecordFeatures?
   /// Runs after the last record of the snapshot.
@@ -62,6 +64,13 @@ package struct SnapshotSection: Sendable {
     return section
   }
 
+  /// The same section, for the tables of every namespace.
+  package var namespaced: Self {
+    var section = self
+    section.isNamespaced = true
+    return section
+  }
+
   /// The same section, with `isRenewable` set.
   package var renewable: Self {
     var section = self
@@ -91,7 +100,10 @@ package struct SnapshotFormat: Sendable {
 
   /// What a server must support to hold the records of a state, besides their types. It may read whole tables.
   package func recordFeatures(in state: StateSnapshot) -> [LogFeature] {
-    Set(sections.flatMap { $0.recordFeatures?.inState(state.tables) ?? [] }).sorted { $0.name < $1.name }
+    Set(
+      sections.flatMap { $0.recordFeatures?.inState(state.tables) ?? [] }
+        + (state.tables.hasNamespaces ? [.namespaces] : [])
+    ).sorted { $0.name < $1.name }
   }
 
   /// Restoring other records bumps indexes, so the index table follows them and has the last word.
@@ -100,5 +112,5 @@ package struct SnapshotFormat: Sendable {
     for row in tables.index.rows.values { try writer.add(SnapshotIndex(key: row.name, value: row.value)) }
   } restore: { row, transaction in
     transaction.setIndex(row.key, row.value)
-  }
+  }.namespaced
 }

@@ -12,11 +12,11 @@ extension StateSnapshot {
     }
   }
 
-  /// Writes only the records of one section.
+  /// Writes only the records of one section, those of all namespaces after one another.
   package func write(_ section: SnapshotSection, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
     try withoutActuallyEscaping(sink) { sink in
       var writer = SnapshotWriter(sink: sink)
-      try writer.write(tables, section)
+      for scope in section.isNamespaced ? tables.scopes : [.default] { try writer.write(tables.in(scope), [section]) }
     }
   }
 }
@@ -29,6 +29,7 @@ package struct SnapshotWriter {
   private var writer = MessagePackWriter()
   /// The type of the section being written.
   private var type: UInt8 = 0
+  private var hasOptInField = false
 
   fileprivate init(sink: @escaping (UnsafeRawBufferPointer) throws -> Void) { self.sink = sink }
 
@@ -46,13 +47,15 @@ package struct SnapshotWriter {
   }
 
   fileprivate mutating func write(_ tables: Tables, _ format: SnapshotFormat) throws {
-    let lastIndex = format.sections.flatMap(\.indexes).map { tables.index(of: $0) }.max()
+    let names = format.sections.flatMap(\.indexes)
+    let lastIndex = tables.scopes.lazy.map(tables.in).flatMap { names.map($0.index(of:)) }.max()
     SnapshotHeader(lastIndex: lastIndex ?? 0).encode(&writer)
     for section in format.sections {
       type = section.type
       try section.write(tables, &self)
       try addUnread(tables)
     }
+    try addNamespaces(tables, format.sections.filter(\.isNamespaced))
     for unknown in tables.unread.keys.sorted() where format[unknown] == nil && unknown != SnapshotRecord.chunking {
       type = unknown
       try addUnread(tables)
@@ -61,10 +64,28 @@ package struct SnapshotWriter {
     try flush()
   }
 
-  fileprivate mutating func write(_ tables: Tables, _ section: SnapshotSection) throws {
-    type = section.type
-    try section.write(tables, &self)
+  fileprivate mutating func write(_ tables: Tables, _ sections: [SnapshotSection]) throws {
+    for section in sections {
+      type = section.type
+      try section.write(tables, &self)
+    }
     try flush()
+  }
+
+  private mutating func addNamespaces(_ tables: Tables, _ sections: [SnapshotSection]) throws {
+    type = SnapshotRecord.namespaceContents
+    if hasOptInField || writer.hasOptInField { try add(NamespaceContents()) }
+    for scope in tables.scopes.dropFirst() {
+      try flush()
+      // Pieces end between records.
+      var inner = SnapshotWriter { [sink] records in
+        var contents = NamespaceContents()
+        contents.scope = scope
+        contents.records = Bytes(Array(records))
+        try ([SnapshotRecord.namespaceContents] + contents.messagePack).withUnsafeBytes(sink)
+      }
+      try inner.write(tables.in(scope), sections)
+    }
   }
 
   private mutating func addUnread(_ tables: Tables) throws {
@@ -80,8 +101,10 @@ package struct SnapshotWriter {
 
   private mutating func flush() throws {
     let bytes = writer.bytes
+    if bytes.isEmpty { return }
+    if writer.hasOptInField { hasOptInField = true }
     writer = MessagePackWriter()
     writer.reserve(Self.pieceCount + Self.pieceCount / 4)
-    if !bytes.isEmpty { try bytes.withUnsafeBytes { try sink($0) } }
+    try bytes.withUnsafeBytes { try sink($0) }
   }
 }

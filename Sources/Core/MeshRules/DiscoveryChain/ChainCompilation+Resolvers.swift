@@ -37,25 +37,26 @@ extension ChainCompilation {
     while true {
       steps += 1
       guard steps <= DiscoveryChainCompiler.stepsMax else {
-        throw .tooManySteps(chain: service, limit: DiscoveryChainCompiler.stepsMax)
+        throw .tooManySteps(chain: service.label, limit: DiscoveryChainCompiler.stepsMax)
       }
       // The protocol of a peer's service is unknown here. The local entry for the same service name applies to it, too.
       if address.peer.isEmpty { try visit(address.service) }
       order.append(address.id)
       guard seen.insert(address).inserted else { throw .circularRedirect(order) }
       guard order.count <= DiscoveryChainCompiler.depthMax else {
-        throw .tooManyRedirects(chain: service, limit: DiscoveryChainCompiler.depthMax)
+        throw .tooManyRedirects(chain: service.label, limit: DiscoveryChainCompiler.depthMax)
       }
       guard let entry = source.entry(ServiceResolver.self, address.service) else {
         guard address.subset.isEmpty else {
-          throw .missingSubset(service: address.service, subset: address.subset)
+          throw .missingSubset(service: address.service.label, subset: address.subset)
         }
         return Resolution(address: address, entry: nil)
       }
       if address.peer.isEmpty { try refuseFeaturesOfExternal(entry) }
       if let redirect = entry.redirect {
         let next = address.changed(
-          service: redirect.service, subset: redirect.serviceSubset, datacenter: redirect.datacenter,
+          service: leading(from: entry, as: address.service, to: redirect.service, in: redirect.namespace),
+          subset: redirect.serviceSubset, datacenter: redirect.datacenter,
           peer: redirect.peer, home: settings.datacenter)
         if next != address {
           address = next
@@ -68,7 +69,7 @@ extension ChainCompilation {
         continue
       }
       guard address.subset.isEmpty || entry.subsets[address.subset] != nil else {
-        throw .missingSubset(service: address.service, subset: address.subset)
+        throw .missingSubset(service: address.service.label, subset: address.subset)
       }
       return Resolution(address: address, entry: entry)
     }
@@ -81,7 +82,7 @@ extension ChainCompilation {
     else { return nil }
     var failover = DiscoveryFailover()
     var known: Set<String> = [resolution.address.id]
-    for address in resolution.address.alternatives(definition, home: settings.datacenter)
+    for address in resolution.address.alternatives(definition, of: entry, home: settings.datacenter)
     where address != resolution.address {
       let target = target(try resolve(address))
       if known.insert(target.id).inserted { failover.targets.append(target.id) }
@@ -97,7 +98,8 @@ extension ChainCompilation {
     if let known = targets[address.id] { return known }
     var target = DiscoveryTarget()
     target.id = address.id
-    target.service = address.service
+    target.service = address.service.name
+    target.namespace = address.service.namespace
     target.serviceSubset = address.subset
     target.datacenter = address.datacenter
     target.peer = address.peer
@@ -121,7 +123,7 @@ extension ChainCompilation {
   }
 
   private func refuseFeaturesOfExternal(_ entry: ServiceResolver) throws(DiscoveryChainError) {
-    guard source.entry(ServiceDefaults.self, entry.name)?.externalSNI.isEmpty == false else { return }
+    guard source.entry(ServiceDefaults.self, entry.service)?.externalSNI.isEmpty == false else { return }
     if entry.redirect != nil { throw .external(service: entry.name, feature: "redirects") }
     if !entry.subsets.isEmpty { throw .external(service: entry.name, feature: "subsets") }
     if !entry.failover.isEmpty { throw .external(service: entry.name, feature: "failover") }
@@ -148,15 +150,21 @@ extension ChainCompilation {
 
 extension TargetAddress {
   /// The failover targets relative to this address.
-  fileprivate func alternatives(_ failover: ServiceResolverFailover, home: String) -> [TargetAddress] {
+  fileprivate func alternatives(_ failover: ServiceResolverFailover, of entry: ServiceResolver, home: String)
+    -> [TargetAddress]
+  {
     if !failover.targets.isEmpty {
       return failover.targets.map {
-        changed(service: $0.service, subset: $0.serviceSubset, datacenter: $0.datacenter, peer: $0.peer, home: home)
+        changed(
+          service: leading(from: entry, as: service, to: $0.service, in: $0.namespace), subset: $0.serviceSubset,
+          datacenter: $0.datacenter, peer: $0.peer, home: home)
       }
     }
     let datacenters = failover.datacenters.isEmpty ? [""] : failover.datacenters
     return datacenters.map {
-      changed(service: failover.service, subset: failover.serviceSubset, datacenter: $0, home: home)
+      changed(
+        service: leading(from: entry, as: service, to: failover.service, in: failover.namespace),
+        subset: failover.serviceSubset, datacenter: $0, home: home)
     }
   }
 }

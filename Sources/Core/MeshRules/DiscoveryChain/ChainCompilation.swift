@@ -2,7 +2,7 @@ import Model
 
 /// The state of one compilation.
 struct ChainCompilation<Source: ConfigEntrySource> {
-  let service: String
+  let service: ServiceName
   let settings: DiscoveryChainCompiler
   let source: Source
   let proxyDefaults: ProxyDefaults?
@@ -16,7 +16,7 @@ struct ChainCompilation<Source: ConfigEntrySource> {
   /// The overrides that had an effect.
   var effective = DiscoveryChainOverrides()
 
-  init(service: String, settings: DiscoveryChainCompiler, source: Source) {
+  init(service: ServiceName, settings: DiscoveryChainCompiler, source: Source) {
     self.service = service
     self.settings = settings
     self.source = source
@@ -25,17 +25,20 @@ struct ChainCompilation<Source: ConfigEntrySource> {
 
   mutating func run() throws(DiscoveryChainError) -> CompiledDiscoveryChain {
     let start = try start()
-    var flattening = SplitterFlattening(chain: service, nodes: nodes)
+    var flattening = SplitterFlattening(chain: service.label, nodes: nodes)
     try flattening.run(from: start)
     if usesAdvancedRouting, !ServiceProtocol.hasRequests(`protocol`) {
-      throw .noAdvancedRouting(chain: service, protocol: `protocol`)
+      throw .noAdvancedRouting(chain: service.label, protocol: `protocol`)
     }
     var chain = CompiledDiscoveryChain()
-    chain.serviceName = service
+    chain.serviceName = service.name
+    chain.namespace = service.namespace
     chain.datacenter = settings.datacenter
     chain.startNode = start
     chain.nodes = flattening.reached
     chain.targets = targets(of: chain.nodes)
+    chain.namesNamespaces =
+      !service.scope.isDefault || chain.targets.values.contains { !$0.serviceName.scope.isDefault }
     chain.protocol = `protocol`
     if !settings.overrides.protocol.isEmpty, settings.overrides.protocol != `protocol` {
       effective.protocol = settings.overrides.protocol
@@ -63,18 +66,24 @@ struct ChainCompilation<Source: ConfigEntrySource> {
     return used
   }
 
-  func address(_ service: String, subset: String = "") -> TargetAddress {
+  func address(_ service: ServiceName, subset: String = "") -> TargetAddress {
     TargetAddress(service: service, subset: subset, datacenter: settings.datacenter)
   }
 
   /// Records that the chain includes a service: the first one determines the protocol of the chain.
-  mutating func visit(_ service: String) throws(DiscoveryChainError) {
+  mutating func visit(_ service: ServiceName) throws(DiscoveryChainError) {
     let found = ServiceProtocol.of(service, in: source)
     if `protocol`.isEmpty { `protocol` = found }
     guard found == `protocol` else {
-      throw .inconsistentProtocols(chain: self.service, service: service, protocol: found, expected: `protocol`)
+      throw .inconsistentProtocols(
+        chain: self.service.label, service: service.label, protocol: found, expected: `protocol`)
     }
   }
+}
+
+/// What a reference in an entry leads to. Without a name, it keeps the spelling by which the entry was found.
+func leading(from entry: some ChainEntry, as own: ServiceName, to name: String, in namespace: String) -> ServiceName {
+  entry.service(name.isEmpty ? own.name : name, in: namespace)
 }
 
 // MARK: Routers and splitters
@@ -96,14 +105,14 @@ extension ChainCompilation {
     usesAdvancedRouting = true
     var node = DiscoveryGraphNode()
     node.type = DiscoveryNodeType.router.rawValue
-    node.name = MeshNames.qualifiedName(ServiceName(service))
+    node.name = MeshNames.qualifiedName(service)
     for definition in router.routes + [catchAll] {
       var route = DiscoveryRoute()
       route.definition = definition
       let destination = definition.destination
-      let next = destination?.service ?? ""
+      let next = leading(from: router, as: service, to: destination?.service ?? "", in: destination?.namespace ?? "")
       route.nextNode = try splitterOrResolver(
-        next.isEmpty ? service : next, subset: destination?.serviceSubset ?? "", depth: 0)
+        next, subset: destination?.serviceSubset ?? "", depth: 0)
       node.routes.append(route)
     }
     nodes[node.key] = node
@@ -115,9 +124,9 @@ extension ChainCompilation {
     var match = ServiceRouteHTTPMatch()
     match.pathPrefix = "/"
     var destination = ServiceRouteDestination()
-    destination.service = service
-    destination.namespace = ServiceName(service).namespace
-    destination.partition = ServiceName(service).partition
+    destination.service = service.name
+    destination.namespace = service.namespace
+    destination.partition = service.partition
     var route = ServiceRoute()
     route.match = ServiceRouteMatch()
     route.match?.http = match
@@ -126,7 +135,7 @@ extension ChainCompilation {
   }
 
   private mutating func splitterOrResolver(
-    _ service: String, subset: String, depth: Int
+    _ service: ServiceName, subset: String, depth: Int
   ) throws(DiscoveryChainError) -> String {
     if subset.isEmpty, !ignoresAdvancedRouting, let entry = source.entry(ServiceSplitter.self, service) {
       return try splitter(entry, depth: depth)
@@ -137,12 +146,12 @@ extension ChainCompilation {
   private mutating func splitter(_ entry: ServiceSplitter, depth: Int) throws(DiscoveryChainError) -> String {
     var node = DiscoveryGraphNode()
     node.type = DiscoveryNodeType.splitter.rawValue
-    node.name = MeshNames.qualifiedName(ServiceName(entry.name))
+    node.name = MeshNames.qualifiedName(entry.service)
     if nodes[node.key] != nil { return node.key }
     guard depth < DiscoveryChainCompiler.depthMax else {
-      throw .tooDeep(chain: service, limit: DiscoveryChainCompiler.depthMax)
+      throw .tooDeep(chain: service.label, limit: DiscoveryChainCompiler.depthMax)
     }
-    try visit(entry.name)
+    try visit(entry.service)
     usesAdvancedRouting = true
     // Store the node before its splits, so that circular references terminate. They are reported once all nodes exist.
     nodes[node.key] = node
@@ -150,11 +159,11 @@ extension ChainCompilation {
       var split = DiscoverySplit()
       split.definition = definition
       split.weight = definition.weight
-      let isOwn = definition.service.isEmpty || definition.service == entry.name
+      let next = entry.service(definition.service, in: definition.namespace)
       split.nextNode =
-        isOwn
-        ? try resolver(address(entry.name, subset: definition.serviceSubset))
-        : try splitterOrResolver(definition.service, subset: definition.serviceSubset, depth: depth + 1)
+        next == entry.service
+        ? try resolver(address(next, subset: definition.serviceSubset))
+        : try splitterOrResolver(next, subset: definition.serviceSubset, depth: depth + 1)
       node.splits.append(split)
       // A proxy uses one load balancing policy for all splits: the first hash-based one.
       if node.loadBalancer == nil, let balancer = nodes[split.nextNode]?.loadBalancer, balancer.isHashBased {

@@ -36,7 +36,7 @@ package struct DiscoveryChainCompiler: Sendable {
   package func compile(
     _ service: String, in source: some ConfigEntrySource
   ) throws(DiscoveryChainError) -> CompiledDiscoveryChain {
-    var compilation = ChainCompilation(service: service, settings: self, source: source)
+    var compilation = ChainCompilation(service: ServiceName(service, in: source.scope), settings: self, source: source)
     return try compilation.run()
   }
 }

@@ -30,6 +30,10 @@ package enum ServiceProtocol: String, Sendable {
     of(source.entry(ServiceDefaults.self, service), source.globalProxyDefaults)
   }
 
+  package static func of(_ service: ServiceName, in source: some ConfigEntrySource) -> String {
+    of(source.entry(ServiceDefaults.self, service), source.globalProxyDefaults)
+  }
+
   /// The protocol of a service, given the two entries.
   package static func of(_ service: ServiceDefaults?, _ global: ProxyDefaults?) -> String {
     configured(service, global) ?? fallback

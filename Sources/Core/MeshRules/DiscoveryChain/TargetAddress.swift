@@ -1,14 +1,14 @@
-import Model
+package import Model
 
 /// The address of a target: a service or subset, in a datacenter or at a peer.
 package struct TargetAddress: Hashable {
-  var service: String
+  var service: ServiceName
   var subset: String
   /// "" for a peer.
   var datacenter: String
   var peer: String
 
-  package init(service: String, subset: String = "", datacenter: String, peer: String = "") {
+  package init(service: ServiceName, subset: String = "", datacenter: String, peer: String = "") {
     self.service = service
     self.subset = subset
     self.datacenter = datacenter
@@ -22,7 +22,7 @@ package struct TargetAddress: Hashable {
   /// The name and SNI of the target in proxies. "" for a peer, which has its own trust domain.
   package func serverName(trustDomain: String) -> String {
     guard peer.isEmpty else { return "" }
-    return MeshNames(trustDomain: trustDomain).serverName(ServiceName(service), subset: subset, datacenter: datacenter)
+    return MeshNames(trustDomain: trustDomain).serverName(service, subset: subset, datacenter: datacenter)
   }
 
   /// The address with some parts replaced.
@@ -31,10 +31,10 @@ package struct TargetAddress: Hashable {
   /// peer is given.
   /// - Parameter home: the local datacenter.
   func changed(
-    service: String = "", subset: String = "", datacenter: String = "", peer: String = "", home: String
+    service: ServiceName? = nil, subset: String = "", datacenter: String = "", peer: String = "", home: String
   ) -> TargetAddress {
     var address = self
-    if !service.isEmpty, service != address.service {
+    if let service, service != address.service {
       address.service = service
       address.subset = ""
     }

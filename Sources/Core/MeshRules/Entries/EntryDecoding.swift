@@ -4,10 +4,12 @@ extension ConfigEntry {
   /// Decodes an entry from a request or file: field names in any case, for most kinds also with underscores, and values with
   /// unambiguous type conversions. Server-side fields (indexes, hash, precedence, status) are ignored.
   ///
-  /// - Parameter blocks: whether `body` was written in HCL, where an object is a list of one object, also in opaque maps, and
-  ///   integers stay integers.
+  /// - Parameters:
+  ///   - blocks: whether `body` was written in HCL, where an object is a list of one object, also in opaque maps, and integers
+  ///     stay integers.
+  ///   - acceptsNamespaces: if not, the fields that exist only with namespaces are unknown.
   /// - Throws: `ConfigEntryError` with all unknown fields, or all values of the wrong type.
-  package init(body: Dynamic, blocks: Bool = false) throws(ConfigEntryError) {
+  package init(body: Dynamic, blocks: Bool = false, acceptsNamespaces: Bool = false) throws(ConfigEntryError) {
     let members: DynamicObject
     switch body {
     case .object(let object): members = object
@@ -16,7 +18,7 @@ extension ConfigEntry {
     }
     let kind = try Self.kind(of: members)
     func read<Kind: ConfigEntryRecord>(_ type: Kind.Type) throws(ConfigEntryError) -> any ConfigEntryRecord {
-      var reader = EntryReader(kind, blocks: blocks)
+      var reader = EntryReader(kind, blocks: blocks, acceptsNamespaces: acceptsNamespaces)
       let canonical = reader.record(members, Kind.schema.fields, path: "")
       try reader.finish()
       do throws(DecodingError) {

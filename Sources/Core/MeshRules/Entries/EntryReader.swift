@@ -5,6 +5,7 @@ import Model
 struct EntryReader {
   private let underscores: Bool
   let blocks: Bool
+  private let acceptsNamespaces: Bool
   /// Errors for invalid values.
   private var problems: [String] = []
   /// Paths of unknown fields.
@@ -12,7 +13,8 @@ struct EntryReader {
   /// By path, the ending of the message that names the nearest field.
   private var suggestions: [String: String] = [:]
 
-  init(_ kind: ConfigEntryKind, blocks: Bool) {
+  init(_ kind: ConfigEntryKind, blocks: Bool, acceptsNamespaces: Bool) {
+    self.acceptsNamespaces = acceptsNamespaces
     underscores = kind.traits.acceptsSnakeCase
     self.blocks = blocks
   }
@@ -38,7 +40,7 @@ struct EntryReader {
     let folded = path.lowercased()
     let text = "invalid config key \(path.goQuoted)"
     if folded == "namespace" || folded.hasSuffix(".namespace") {
-      return text + ": namespaces are not supported; remove the key"
+      return text + ": namespaces are not enabled here; remove the key"
     }
     if let reason = EnterpriseMesh.refusal(ofField: path) { return "\(text): \(reason)" }
     return text + (suggestions[path] ?? "")
@@ -51,12 +53,14 @@ struct EntryReader {
     var written: [(field: Int, value: Dynamic)] = []
     var unknownKeys: [String] = []
     for (key, value) in members {
-      guard let index = index(of: key, in: fields) else {
+      guard let index = index(of: key, in: fields), isAccepted(fields[index]) else {
         // Clients of newer releases send null for the Enterprise fields that they do not use.
         let isUnused = value == .null && EnterpriseMesh.refusal(ofField: key) != nil
         if isUnused { continue }
         unknownKeys.append(Self.member(path, key))
-        if suggestions.count < 20 { suggestions[Self.member(path, key)] = key.suggestion(among: fields.map(\.name)) }
+        if suggestions.count < 20 {
+          suggestions[Self.member(path, key)] = key.suggestion(among: fields.filter(isAccepted).map(\.name))
+        }
         continue
       }
       written.append((index, value))
@@ -69,6 +73,10 @@ struct EntryReader {
     }
     unknown += unknownKeys
     return result
+  }
+
+  private func isAccepted(_ field: Field) -> Bool {
+    !field.options.contains(.optIn) || (acceptsNamespaces && !field.options.contains(.readOnly))
   }
 
   private func index(of key: String, in fields: [Field]) -> Int? {

@@ -16,10 +16,16 @@ extension EntryRules {
 extension ConfigEntry {
   /// The entry to store: normalised, with defaults and the hash of its content.
   ///
-  /// - Parameter inspection: parses certificates and keys. Without it, inline certificates are not checked.
+  /// - Parameters:
+  ///   - inspection: parses certificates and keys. Without it, inline certificates are not checked.
+  ///   - scope: the namespace to store it in; nil without namespaces.
   /// - Throws: `ConfigEntryError` if the entry violates a rule of its kind.
-  package func prepared(_ inspection: (any CertificateInspection)? = nil) throws(ConfigEntryError) -> ConfigEntry {
-    guard let rules = record as? any EntryRules else { throw ConfigEntryError("\(kind.rawValue) has no rules") }
+  package func prepared(_ inspection: (any CertificateInspection)? = nil, in scope: Scope? = nil)
+    throws(ConfigEntryError) -> ConfigEntry
+  {
+    let placed = scope.map(placed) ?? self
+    if scope == nil { try refuseNamespaces() } else { try placed.checkNamespaces() }
+    guard let rules = placed.record as? any EntryRules else { throw ConfigEntryError("\(kind.rawValue) has no rules") }
     func prepare(_ rules: some EntryRules) throws(ConfigEntryError) -> ConfigEntry {
       var rules = rules
       rules.normalize()
@@ -80,7 +86,7 @@ extension ConfigEntryRecord {
   }
 }
 
-/// Rejects fields for namespaces, partitions and sameness groups if they are set.
+/// Rejects fields if they are set.
 func refuseUnsupported(_ fields: [(name: String, value: String)], _ prefix: String) throws(ConfigEntryError) {
   for field in fields where !field.value.isEmpty {
     throw ConfigEntryError("\(prefix): \(field.name) is not supported; remove it")

@@ -38,3 +38,14 @@ package struct ExtensionArguments: Sendable {
     }
   }
 }
+
+extension ExtensionArguments {
+  /// The label of the service that `Name` and `Namespace` refer to; "" without a name.
+  ///
+  /// - Parameter own: the namespace of the proxy.
+  package func service(from own: Scope) -> String {
+    let namespace = self["Namespace"]
+    return self["Name"].isEmpty
+      ? "" : ServiceName(self["Name"], in: namespace.isEmpty ? own : Scope(namespace: namespace)).label
+  }
+}

@@ -89,7 +89,7 @@ private func checkParents(_ parents: [ResourceReference]) throws(ConfigEntryErro
       parent.kind == ConfigEntryKind.apiGateway.rawValue,
       "a route cannot attach to an entry of kind \(parent.kind.goQuoted); use api-gateway")
     try require(
-      seen.insert([parent.name, parent.sectionName]).inserted,
+      seen.insert([parent.namespace, parent.name, parent.sectionName]).inserted,
       "Parents lists the same gateway and listener twice; remove one")
   }
 }

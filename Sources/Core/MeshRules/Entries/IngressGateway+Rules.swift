@@ -35,13 +35,14 @@ extension IngressListener {
     try require(
       ServiceProtocol.hasRequests(`protocol`) || services.count == 1,
       "a tcp listener cannot tell services apart; give each its own port, or use an HTTP protocol \(place)")
-    var names: Set<String> = []
+    var names: Set<[String]> = []
     var hosts: Set<String> = []
     let hasTLS = gateway.enabled || tls?.enabled == true
     for service in services {
       try service.check(hasRequests: ServiceProtocol.hasRequests(`protocol`), place)
       try require(
-        names.insert(service.name).inserted, "the service \(service.name) is listed twice; remove one \(place)")
+        names.insert([service.namespace, service.name]).inserted,
+        "the service \(service.name) is listed twice; remove one \(place)")
       try service.tls?.sds?.check(gateway: gateway, "service \(service.name.goQuoted) on listener on port \(port)")
       try require(
         service.tls?.sds?.certResource.isEmpty != false || !service.hosts.isEmpty,

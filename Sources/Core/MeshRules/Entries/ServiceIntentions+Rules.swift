@@ -2,7 +2,7 @@ import Model
 
 extension ServiceIntentions: EntryRules {
   mutating func normalize() {
-    for index in sources.indices { sources[index].normalize(destination: name) }
+    for index in sources.indices { sources[index].normalize(destination: service) }
     if sources.indices.dropFirst().allSatisfy({ sources[$0 - 1].precedence >= sources[$0].precedence }) { return }
     // Sources of the same precedence keep the user's order.
     sources = sources.enumerated()
@@ -20,7 +20,9 @@ extension ServiceIntentions: EntryRules {
     let hasWildcardDestination = name == "*"
     for (index, source) in sources.enumerated() {
       try source.check(SourcePlace(index: index), hasWildcardDestination: hasWildcardDestination)
-      if seen.insert(SourceName(peer: source.peer, name: source.name)).inserted { continue }
+      if seen.insert(SourceName(peer: source.peer, namespace: source.namespace, name: source.name)).inserted {
+        continue
+      }
       let who = source.peer.isEmpty ? "" : "peer(\(source.peer.goQuoted)) "
       throw ConfigEntryError(
         "\(SourcePlace(index: index)) repeats the source \(who)\(source.name.goQuoted); merge the two")
@@ -30,6 +32,7 @@ extension ServiceIntentions: EntryRules {
 
 private struct SourceName: Hashable {
   let peer: String
+  let namespace: String
   let name: String
 }
 
@@ -47,8 +50,8 @@ extension String {
 }
 
 extension SourceIntention {
-  fileprivate mutating func normalize(destination: String) {
-    precedence = Self.precedence(source: name, destination: destination)
+  fileprivate mutating func normalize(destination: ServiceName) {
+    precedence = Self.precedence(source: target(from: destination.scope), destination: destination)
     if type.isEmpty { type = "consul" }
     for index in permissions.indices {
       guard let methods = permissions[index].http?.methods else { continue }

@@ -42,7 +42,7 @@ extension ServiceResolver: EntryRules {
       failover.isEmpty, "a redirected service never fails over; remove Redirect, or move Failover to its target")
     try refuseUnsupported(
       [
-        ("Namespace", redirect.namespace), ("Partition", redirect.partition), ("SamenessGroup", redirect.samenessGroup),
+        ("SamenessGroup", redirect.samenessGroup)
       ], "Redirect")
     try require(!redirect.isEmptyValue, "Redirect leads nowhere; set a Service or a Datacenter, or remove it")
     if redirect.service.isEmpty {
@@ -50,7 +50,9 @@ extension ServiceResolver: EntryRules {
         redirect.serviceSubset.isEmpty,
         "Redirect.ServiceSubset needs the service that it belongs to; set Redirect.Service")
       try require(redirect.peer.isEmpty, "Redirect.Peer needs a service at that peer; set Redirect.Service")
-    } else if redirect.service == name, redirect.datacenter.isEmpty, redirect.peer.isEmpty {
+    } else if service(redirect.service, in: redirect.namespace) == service, redirect.datacenter.isEmpty,
+      redirect.peer.isEmpty
+    {
       try require(
         has(subset: redirect.serviceSubset),
         "Redirect.ServiceSubset \(redirect.serviceSubset.goQuoted) is undefined for "
@@ -70,17 +72,18 @@ extension ServiceResolver: EntryRules {
     try require(
       subset == "*" || (!subset.isEmpty && has(subset: subset)),
       "\(place): the key names no subset; add it to Subsets, or use \"*\"")
-    try refuseUnsupported([("Namespace", failover.namespace), ("SamenessGroup", failover.samenessGroup)], place)
+    try refuseUnsupported([("SamenessGroup", failover.samenessGroup)], place)
     if let policy = failover.policy, !policy.isEmptyValue {
       throw ConfigEntryError("\(place): Policy is not supported; remove it, and list Targets in the order to try")
     }
     try require(
       !failover.isEmptyValue,
       "\(place): the failover leads nowhere; set Targets, or a Service, ServiceSubset or Datacenters")
-    try check(subset: failover.serviceSubset, of: failover.service, place)
+    try check(subset: failover.serviceSubset, of: service(failover.service, in: failover.namespace), place)
     try require(!failover.datacenters.contains(""), "\(place).Datacenters: a name is empty; remove it")
     guard !failover.targets.isEmpty else { return }
     try require(failover.service.isEmpty, "\(place): Service conflicts with Targets; move it into a target")
+    try require(failover.namespace.isEmpty, "\(place): Namespace conflicts with Targets; move it into a target")
     try require(failover.serviceSubset.isEmpty, "\(place): ServiceSubset conflicts with Targets; move it into a target")
     try require(
       failover.datacenters.isEmpty, "\(place): Datacenters conflicts with Targets; add a target for each datacenter")
@@ -88,9 +91,10 @@ extension ServiceResolver: EntryRules {
   }
 
   private func check(_ target: ServiceResolverFailoverTarget, _ place: String) throws(ConfigEntryError) {
-    try refuseUnsupported([("Namespace", target.namespace), ("Partition", target.partition)], place)
     if target.peer.isEmpty {
-      if target.datacenter.isEmpty { try check(subset: target.serviceSubset, of: target.service, place) }
+      if target.datacenter.isEmpty {
+        try check(subset: target.serviceSubset, of: service(target.service, in: target.namespace), place)
+      }
       return
     }
     try require(
@@ -100,8 +104,8 @@ extension ServiceResolver: EntryRules {
   }
 
   /// Subsets of other services are in their own entries.
-  private func check(subset: String, of service: String, _ place: String) throws(ConfigEntryError) {
-    guard service.isEmpty || service == name else { return }
+  private func check(subset: String, of other: ServiceName, _ place: String) throws(ConfigEntryError) {
+    guard other == service else { return }
     try require(
       has(subset: subset),
       "\(place): ServiceSubset \(subset.goQuoted) is undefined for \(name.goQuoted); add it to Subsets")

@@ -2,7 +2,7 @@ package import Model
 
 /// An entry by which the discovery chain of its service can lead to other services.
 package protocol ChainEntry: ConfigEntryRecord {
-  /// The services in the entry.
+  /// The services of its own namespace in the entry. No namespace can hold up changes in another, so nothing follows the others.
   var destinations: [String] { get }
 }
 
@@ -60,22 +60,28 @@ extension ConfigEntrySource {
   package var servicesWithChains: Set<String> { ChainReferences(source: self).services }
 }
 
+extension ChainEntry {
+  fileprivate func own(_ references: [(name: String, namespace: String)]) -> [String] {
+    references.filter { !$0.name.isEmpty && service($0.name, in: $0.namespace).scope == scope }.map(\.name)
+  }
+}
+
 extension ServiceRouter: ChainEntry {
-  package var destinations: [String] { routes.compactMap { $0.destination?.service }.filter { !$0.isEmpty } }
+  package var destinations: [String] { own(routes.compactMap(\.destination).map { ($0.service, $0.namespace) }) }
 }
 
 extension ServiceSplitter: ChainEntry {
-  package var destinations: [String] { splits.map(\.service).filter { !$0.isEmpty } }
+  package var destinations: [String] { own(splits.map { ($0.service, $0.namespace) }) }
 }
 
 extension ServiceResolver: ChainEntry {
   /// Includes services at peers, since local entries for the same names apply to them.
   package var destinations: [String] {
-    var services = redirect.map { [$0.service] } ?? []
+    var services = redirect.map { [($0.service, $0.namespace)] } ?? []
     for failover in failover.values {
-      services.append(failover.service)
-      services += failover.targets.map(\.service)
+      services.append((failover.service, failover.namespace))
+      services += failover.targets.map { ($0.service, $0.namespace) }
     }
-    return services.filter { !$0.isEmpty }
+    return own(services)
   }
 }

@@ -18,7 +18,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     // Target names are irrelevant here.
     compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
     gateways = source.entries(IngressGateway.self)
-    exports = PeerExports(source.entries(ExportedServices.self))
+    exports = PeerExports(source.scope.isDefault ? source.entries(ExportedServices.self) : [])
   }
 
   /// - Throws: for the first affected chain that cannot be compiled, or conflicts with entries that depend on it.
@@ -26,6 +26,24 @@ struct ChainRules<Base: ConfigEntrySource> {
     let services = concernedServices
     let listeners = listeners(of: Set(services))
     for service in services { try check(service, listeners[service] ?? []) }
+    if case .put(let entry) = change, let gateway = entry.as(IngressGateway.self) {
+      try checkOtherNamespaces(of: gateway)
+    }
+  }
+
+  private func checkOtherNamespaces(of gateway: IngressGateway) throws(ConfigEntryError) {
+    for listener in gateway.listeners {
+      for service in listener.services where !service.namespace.isEmpty && service.name != anyService {
+        let chain = try compile(service.name, in: source.in(service.target(from: gateway.scope).scope))
+        try check([(gateway.name, listener.protocol)], of: chain)
+      }
+    }
+  }
+
+  private func compile(_ service: String, in source: ChangedEntries<Base>) throws(ConfigEntryError)
+    -> CompiledDiscoveryChain
+  {
+    do { return try compiler.compile(service, in: source) } catch { throw ConfigEntryError(error.description) }
   }
 
   private typealias Listener = (gateway: String, protocol: String)
@@ -36,7 +54,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     if services.isEmpty { return found }
     for gateway in gateways {
       for listener in gateway.listeners {
-        for service in listener.services where services.contains(service.name) {
+        for service in listener.services where service.namespace.isEmpty && services.contains(service.name) {
           found[service.name, default: []].append((gateway.name, listener.protocol))
         }
       }
@@ -74,12 +92,7 @@ struct ChainRules<Base: ConfigEntrySource> {
 
   private func check(_ service: String, _ listeners: [Listener]) throws(ConfigEntryError) {
     if exports.include(service) { try checkReach(ofExported: service) }
-    let chain: CompiledDiscoveryChain
-    do {
-      chain = try compiler.compile(service, in: source)
-    } catch {
-      throw ConfigEntryError(error.description)
-    }
+    let chain = try compile(service, in: source)
     if exports.include(service) { try checkTargets(ofExported: chain) }
     try check(listeners, of: chain)
     if hasPermissions(service), !ServiceProtocol.hasRequests(chain.protocol) {
@@ -133,6 +146,9 @@ struct ChainRules<Base: ConfigEntrySource> {
   /// With a layer 4 protocol, callers at peers expect the known identities, so the chain must not add targets. Failover is
   /// exempt, since it does not apply to peers.
   private func checkTargets(ofExported chain: CompiledDiscoveryChain) throws(ConfigEntryError) {
+    try require(
+      !chain.namesNamespaces,
+      "\(chain.serviceName.goQuoted) is exported to a peer and must stay in the default namespace")
     guard !ServiceProtocol.hasRequests(chain.protocol),
       let former = try? compiler.compile(chain.serviceName, in: before)
     else { return }
@@ -173,7 +189,7 @@ private struct PeerExports {
 extension IngressGateway {
   /// The services of the listeners.
   fileprivate var serviceNames: [String] {
-    listeners.flatMap { $0.services.map(\.name) }.filter { $0 != "*" }
+    listeners.flatMap { $0.services.filter(\.namespace.isEmpty).map(\.name) }.filter { $0 != "*" }
   }
 }
 

@@ -19,11 +19,31 @@ package enum EntryGraph {
       try checkGatewayName(entry, in: source)
       try checkProviders(of: entry, in: source)
       try entry.as(ServiceDefaults.self)?.checkLimitedProtocol(in: source)
-    case .delete(.jwtProvider, let name): try checkUnused(provider: name, in: source)
+    case .delete(.jwtProvider, let name, _):
+      for scope in source.scopes { try checkUnused(provider: name, in: source.in(scope)) }
     case .delete: break
     }
     guard concernsChains(change) else { return }
     try ChainRules(change, in: source, datacenter: datacenter).check()
+    guard change.kind == .proxyDefaults else { return }
+    for scope in source.scopes where scope != source.scope {
+      try checkProxyDefaults(change, in: source.in(scope), datacenter: datacenter)
+    }
+  }
+
+  /// A namespace whose chains a change in another has already broken holds nothing up.
+  private static func checkProxyDefaults(
+    _ change: ConfigEntryChange, in source: some ConfigEntrySource, datacenter: String
+  ) throws(ConfigEntryError) {
+    do throws(ConfigEntryError) {
+      try ChainRules(change, in: source, datacenter: datacenter).check()
+    } catch {
+      let unchanged =
+        source.globalProxyDefaults.map { ConfigEntryChange.put(ConfigEntry($0)) }
+        ?? .delete(.proxyDefaults, name: change.name)
+      guard (try? ChainRules(unchanged, in: source, datacenter: datacenter).check()) != nil else { return }
+      throw ConfigEntryError("in namespace \(source.scope): \(error)")
+    }
   }
 
   private static func concernsChains(_ change: ConfigEntryChange) -> Bool {
@@ -76,6 +96,7 @@ package enum EntryGraph {
       + source.entries(APIGateway.self).map { ConfigEntry($0) } + source.entries(HTTPRoute.self).map { ConfigEntry($0) }
     guard let user = all.first(where: { $0.tokenProviderNames.contains(provider) }) else { return }
     let place = user.kind == .serviceIntentions ? "intentions of" : user.kind.rawValue
-    throw ConfigEntryError("the jwt-provider \(provider) is in use; first remove it from the \(place) \(user.name)")
+    throw ConfigEntryError(
+      "the jwt-provider \(provider) is in use; first remove it from the \(place) \(user.record.service.label)")
   }
 }

@@ -20,7 +20,7 @@ package struct APIGatewayBinding: Sendable {
   package init(datacenter: String) { self.datacenter = datacenter }
 
   /// Notes that an entry may have been written or deleted since the last call of `changes`.
-  package mutating func entryChanged(_ kind: ConfigEntryKind, _ name: String) {
+  package mutating func entryChanged(_ kind: ConfigEntryKind, _ name: ServiceName) {
     outdated?.formUnion(dependencies.dependents(of: EntryName(kind, name)))
     switch kind {
     case .httpRoute, .tcpRoute: outdated?.insert(EntryName(kind, name))
@@ -33,11 +33,15 @@ package struct APIGatewayBinding: Sendable {
   ///
   /// - Parameter now: the time of new conditions.
   package mutating func changes(in source: some ConfigEntrySource, now: Timestamp) -> [ConfigEntryChange] {
-    let names = outdated ?? Self.routesAndGateways(in: source)
+    let names = outdated ?? Set(source.scopes.flatMap { Self.routesAndGateways(in: source.in($0)) })
     var gateways = names.filter { $0.kind == .apiGateway }
-    let ofRoutes = names.subtracting(gateways).sorted().flatMap { bind(route: $0, in: source, &gateways, now: now) }
-    let changes = gateways.sorted().flatMap { bind(gateway: $0, in: source, now: now) } + ofRoutes
-    outdated = Set(changes.map { EntryName($0.kind == .boundAPIGateway ? .apiGateway : $0.kind, $0.name) })
+    let ofRoutes = names.subtracting(gateways).sorted().flatMap {
+      bind(route: $0, in: source.in($0.scope), &gateways, now: now)
+    }
+    let changes = gateways.sorted().flatMap { bind(gateway: $0, in: source.in($0.scope), now: now) } + ofRoutes
+    outdated = Set(
+      changes.map { EntryName($0.kind == .boundAPIGateway ? .apiGateway : $0.kind, ServiceName($0.name, in: $0.scope)) }
+    )
     return changes
   }
 
@@ -50,10 +54,10 @@ package struct APIGatewayBinding: Sendable {
   }
 
   private static func routesAndGateways(in source: some ConfigEntrySource) -> Set<EntryName> {
-    let gateways = source.entries(APIGateway.self).map(\.name) + source.entries(BoundAPIGateway.self).map(\.name)
+    let gateways = source.entries(APIGateway.self).map(\.service) + source.entries(BoundAPIGateway.self).map(\.service)
     return Set(gateways.map { EntryName(.apiGateway, $0) })
-      .union(source.entries(HTTPRoute.self).map { EntryName(.httpRoute, $0.name) })
-      .union(source.entries(TCPRoute.self).map { EntryName(.tcpRoute, $0.name) })
+      .union(source.entries(HTTPRoute.self).map { EntryName(.httpRoute, $0.service) })
+      .union(source.entries(TCPRoute.self).map { EntryName(.tcpRoute, $0.service) })
   }
 
   /// - Parameter gateways: receives those on which the route's attachments have changed.
@@ -83,7 +87,7 @@ package struct APIGatewayBinding: Sendable {
     defer { dependencies.set(recorded.names, for: name) }
     let former = source.entry(BoundAPIGateway.self, name.name)
     guard let gateway = source.entry(APIGateway.self, name.name) else {
-      return former.map { [.delete(.boundAPIGateway, name: $0.name)] } ?? []
+      return former.map { [.delete(.boundAPIGateway, name: $0.name, in: $0.scope)] } ?? []
     }
     let attached = (attachments[name] ?? [:]).sorted { $0.key < $1.key }.flatMap(\.value)
     let binding = GatewayBinding(gateway, attached, in: recorded)
@@ -139,7 +143,7 @@ extension GatewayCondition {
   fileprivate func precedes(_ other: GatewayCondition) -> Bool {
     func key(_ condition: GatewayCondition) -> [String] {
       let resource = condition.resource ?? ResourceReference()
-      return [condition.type, resource.kind, resource.name, resource.sectionName]
+      return [condition.type, resource.kind, resource.namespace, resource.name, resource.sectionName]
     }
     return key(self).lexicographicallyPrecedes(key(other), by: bytewiseLess)
   }

@@ -10,7 +10,7 @@ extension APIGateway {
   package func dnsNames(of listeners: [AttachedListener], datacenter: String, domain: String) -> [String] {
     guard tls.enabled else { return [] }
     let names = listeners.flatMap { listener in
-      listener.services.map { "\($0.name.lowercased()).api-gateway.\(domain)" }
+      listener.services.map { $0.name.dnsName(behind: "api-gateway", domain: domain).lowercased() }
         + listener.httpRoutes.flatMap(listener.hosts)
     }
     // Routes accept names that a certificate cannot hold.

@@ -13,24 +13,28 @@ package struct AttachedListener {
   ///
   /// - Parameter find: looks up a route by kind and name.
   package static func all(
-    of gateway: APIGateway, _ bound: BoundAPIGateway?, find: (ConfigEntryKind, String) -> ConfigEntry?
+    of gateway: APIGateway, _ bound: BoundAPIGateway?, find: (ConfigEntryKind, ServiceName) -> ConfigEntry?
   ) -> [AttachedListener] {
     gateway.listeners.compactMap { settings in
       guard let binding = bound?.listeners.first(where: { $0.name == settings.name }) else { return nil }
       var listener = AttachedListener(settings: settings, certificates: binding.certificates)
       if ServiceProtocol.hasRequests(settings.protocol) {
-        listener.httpRoutes = binding.routes.compactMap { find(.httpRoute, $0.name)?.as(HTTPRoute.self) }
+        listener.httpRoutes = binding.routes.compactMap {
+          find(.httpRoute, $0.target(from: gateway.scope))?.as(HTTPRoute.self)
+        }
       } else {
-        listener.tcpRoutes = binding.routes.compactMap { find(.tcpRoute, $0.name)?.as(TCPRoute.self) }
+        listener.tcpRoutes = binding.routes.compactMap {
+          find(.tcpRoute, $0.target(from: gateway.scope))?.as(TCPRoute.self)
+        }
       }
       return listener
     }
   }
 
   /// The services of all its routes, with the limits that each route sets for them.
-  package var services: [(name: String, limits: UpstreamLimits?)] {
-    httpRoutes.flatMap(\.rules).flatMap(\.services).map { ($0.name, $0.limits) }
-      + tcpRoutes.flatMap(\.services).map { ($0.name, $0.limits) }
+  package var services: [(name: ServiceName, limits: UpstreamLimits?)] {
+    httpRoutes.flatMap { route in route.rules.flatMap(\.services).map { ($0.target(from: route.scope), $0.limits) } }
+      + tcpRoutes.flatMap { route in route.services.map { ($0.target(from: route.scope), $0.limits) } }
   }
 
   /// The route's host names that this listener accepts.

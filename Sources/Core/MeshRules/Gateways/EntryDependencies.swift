@@ -5,34 +5,55 @@ struct EntryName: Hashable, Comparable, Sendable {
   let kind: ConfigEntryKind
   /// In lower case; "" stands for all entries of the kind.
   let name: String
+  let scope: Scope
 
-  init(_ kind: ConfigEntryKind, _ name: String) {
+  init(_ kind: ConfigEntryKind, _ name: ServiceName) {
     self.kind = kind
-    self.name = name.folded
+    self.name = name.name.folded
+    scope = kind.traits.isNamespaced ? name.scope : .default
   }
 
+  var service: ServiceName { ServiceName(name, in: scope) }
+
   /// Compares bytes, as the state does: Swift's strings are also equal if only their Unicode normal forms are.
-  static func == (a: EntryName, b: EntryName) -> Bool { a.kind == b.kind && a.name.utf8.elementsEqual(b.name.utf8) }
+  static func == (a: EntryName, b: EntryName) -> Bool {
+    a.kind == b.kind && a.scope == b.scope && a.name.utf8.elementsEqual(b.name.utf8)
+  }
 
   static func < (a: EntryName, b: EntryName) -> Bool {
-    a.kind == b.kind ? bytewiseLess(a.name, b.name) : a.kind.rawValue < b.kind.rawValue
+    a.kind == b.kind ? a.service.precedes(b.service) : a.kind.rawValue < b.kind.rawValue
   }
 }
 
 /// Passes lookups on to another source, and records them.
-final class RecordedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
-  private let base: Base
-  private(set) var names: Set<EntryName> = []
+struct RecordedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
+  private final class Lookups {
+    var names: Set<EntryName> = []
+  }
+
+  private var base: Base
+  private let lookups = Lookups()
 
   init(_ base: Base) { self.base = base }
 
+  /// In all namespaces.
+  var names: Set<EntryName> { lookups.names }
+  var scope: Scope { base.scope }
+  var scopes: [Scope] { base.scopes }
+
+  func `in`(_ scope: Scope) -> Self {
+    var other = self
+    other.base = base.in(scope)
+    return other
+  }
+
   func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
-    names.insert(EntryName(Kind.kind, name))
+    lookups.names.insert(EntryName(Kind.kind, ServiceName(name, in: scope)))
     return base.entry(kind, name)
   }
 
   func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
-    names.insert(EntryName(Kind.kind, ""))
+    lookups.names.insert(EntryName(Kind.kind, ServiceName("", in: scope)))
     return base.entries(kind)
   }
 }
@@ -44,7 +65,7 @@ struct EntryDependencies: Sendable {
 
   /// The entries whose status a change of this one can affect.
   func dependents(of input: EntryName) -> Set<EntryName> {
-    (readers[input] ?? []).union(readers[EntryName(input.kind, "")] ?? [])
+    (readers[input] ?? []).union(readers[EntryName(input.kind, ServiceName("", in: input.scope))] ?? [])
   }
 
   mutating func set(_ names: Set<EntryName>, for reader: EntryName) {

@@ -38,7 +38,9 @@ struct GatewayBinding<Source: ConfigEntrySource> {
   /// A TCP listener can only have one route.
   private func conflict(on listener: APIGatewayListener, _ resource: ResourceReference) -> GatewayCondition {
     let routes = attachments[listener.name] ?? []
-    guard ServiceProtocol(rawValue: listener.protocol) == .tcp, Set(routes.map(\.route.name)).count > 1 else {
+    guard ServiceProtocol(rawValue: listener.protocol) == .tcp,
+      Set(routes.map { $0.route.target(from: gateway.scope) }).count > 1
+    else {
       return GatewayCondition("Conflicted", false, "NoConflict", "listener has no route conflicts", resource)
     }
     return GatewayCondition(
@@ -48,8 +50,9 @@ struct GatewayBinding<Source: ConfigEntrySource> {
 
   private func exists(_ certificate: ResourceReference) -> Bool {
     switch ConfigEntryKind(rawValue: certificate.kind) {
-    case .inlineCertificate: source.entry(InlineCertificate.self, certificate.name) != nil
-    case .fileSystemCertificate: source.entry(FileSystemCertificate.self, certificate.name) != nil
+    case .inlineCertificate: source.entry(InlineCertificate.self, certificate.target(from: gateway.scope)) != nil
+    case .fileSystemCertificate:
+      source.entry(FileSystemCertificate.self, certificate.target(from: gateway.scope)) != nil
     default: false
     }
   }
@@ -57,6 +60,7 @@ struct GatewayBinding<Source: ConfigEntrySource> {
   var boundGateway: BoundAPIGateway {
     let former = source.entry(BoundAPIGateway.self, gateway.name)
     var bound = former ?? BoundAPIGateway(name: gateway.name)
+    bound.common.scope = gateway.scope
     var services: [String: [ResourceReference]] = [:]
     /// The services that list each bound route.
     var listed: [ResourceReference: [String]] = [:]

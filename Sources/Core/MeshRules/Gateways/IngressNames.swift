@@ -8,18 +8,19 @@ extension IngressGateway {
   /// - Parameters:
   ///   - links: the services behind the gateway, sorted by name.
   ///   - domain: the cluster's DNS domain, without a trailing dot.
-  package static func dnsNames(
+  package func dnsNames(
     of listeners: [IngressListener], links: [GatewayService], datacenter: String, domain: String
   ) -> [String] {
     if listeners.isEmpty { return [] }
     let listed = listeners.flatMap(\.services).flatMap { service in
-      service.hosts.isEmpty && service.name != "*" ? ["\(service.name).ingress.\(domain)"] : service.hostNames
+      service.hosts.isEmpty && service.name != "*"
+        ? [service.target(from: scope).dnsName(behind: "ingress", domain: domain)] : service.hostNames
     }
     let ports = Set(listeners.map(\.port))
     // The catalog accepts names that a certificate cannot hold.
     let matched = links.filter { $0.isFromWildcard && ports.contains($0.port) }
-      .map { "\($0.service.name.lowercased()).ingress.\(domain)" }.filter(\.isHostname)
-    let names = listed + matched.prefix(wildcardNamesMax)
+      .map { $0.service.dnsName(behind: "ingress", domain: domain).lowercased() }.filter(\.isHostname)
+    let names = listed + matched.prefix(Self.wildcardNamesMax)
     return ["*.ingress.\(datacenter).\(domain)"] + Set(names).sorted(by: bytewiseLess)
   }
 
@@ -30,4 +31,11 @@ extension IngressGateway {
 extension IngressService {
   /// The hosts without their ports.
   package var hostNames: [String] { hosts.map { host in String(host.prefix { $0 != ":" }) } }
+}
+
+extension ServiceName {
+  /// The name that resolves to the gateways of a kind that lead to the service.
+  package func dnsName(behind gateways: String, domain: String) -> String {
+    "\(name).\(gateways).\(scope.isDefault ? "" : "\(scope).ns.")\(domain)"
+  }
 }

@@ -4,6 +4,7 @@ import Model
 struct Attachment: Equatable, Sendable {
   let listener: String
   let route: ResourceReference
+  /// As seen from the namespace of the gateway.
   let services: [String]
 }
 
@@ -15,7 +16,7 @@ struct RouteBinding<Source: ConfigEntrySource> {
   private let source: Source
   private let compiler: DiscoveryChainCompiler
   /// The protocols of services, or the errors of their chains.
-  private var protocols: [String: Result<String, DiscoveryChainError>] = [:]
+  private var protocols: [ServiceName: Result<String, DiscoveryChainError>] = [:]
 
   init(_ route: some GatewayRoute, in source: Source, datacenter: String) {
     self.source = source
@@ -38,7 +39,7 @@ struct RouteBinding<Source: ConfigEntrySource> {
         "Accepted", false, "NoUpstreamServicesTargeted", "the route has no services; add one")
     }
     let listeners = route.parents.flatMap { parent in
-      source.entry(APIGateway.self, parent.name)?.listeners(named: parent.sectionName) ?? []
+      source.entry(APIGateway.self, parent.target(from: route.scope))?.listeners(named: parent.sectionName) ?? []
     }
     for service in route.serviceNames {
       let message: String
@@ -53,11 +54,11 @@ struct RouteBinding<Source: ConfigEntrySource> {
     return nil
   }
 
-  private mutating func meshProtocol(of service: String) -> Result<String, DiscoveryChainError> {
+  private mutating func meshProtocol(of service: ServiceName) -> Result<String, DiscoveryChainError> {
     if let known = protocols[service] { return known }
     let result: Result<String, DiscoveryChainError>
     do {
-      result = .success(try compiler.compile(service, in: source).protocol)
+      result = .success(try compiler.compile(service.name, in: source.in(service.scope)).protocol)
     } catch {
       result = .failure(error)
     }
@@ -71,7 +72,7 @@ struct RouteBinding<Source: ConfigEntrySource> {
   private mutating func attach(
     _ route: some GatewayRoute, to parent: ResourceReference, isAccepted: Bool
   ) -> (reason: String, message: String)? {
-    guard let gateway = source.entry(APIGateway.self, parent.name) else {
+    guard let gateway = source.entry(APIGateway.self, parent.target(from: route.scope)) else {
       return ("GatewayNotFound", "gateway was not found")
     }
     guard isAccepted else {
@@ -85,9 +86,11 @@ struct RouteBinding<Source: ConfigEntrySource> {
     let wanted = protocols.contains(where: route.needsHTTP2) ? ServiceProtocol.http2.rawValue : route.listenerProtocol
     let speaking = named.filter { $0.protocol == wanted || ($0.speaksHTTP2 && ServiceProtocol.hasRequests(wanted)) }
     let fitting = speaking.filter { !$0.hosts(among: route.hostnames).isEmpty }
-    attachments[EntryName(.apiGateway, gateway.name), default: []] += fitting.map {
+    var reference = ResourceReference(type(of: route).kind, route.name)
+    if route.scope != gateway.scope { reference.namespace = route.scope.namespace }
+    attachments[EntryName(.apiGateway, gateway.service), default: []] += fitting.map {
       Attachment(
-        listener: $0.name, route: ResourceReference(type(of: route).kind, route.name), services: route.serviceNames)
+        listener: $0.name, route: reference, services: route.serviceNames.map { $0.label(from: gateway.scope) })
     }
     guard fitting.isEmpty else { return nil }
     let problem: String
@@ -120,7 +123,7 @@ protocol GatewayRoute: StatusRecord {
   /// The protocol of listeners and services, unless they use HTTP/2.
   var listenerProtocol: String { get }
   /// Distinct services in order of first appearance.
-  var serviceNames: [String] { get }
+  var serviceNames: [ServiceName] { get }
   /// Empty for all.
   var hostnames: [String] { get }
 }
@@ -134,15 +137,17 @@ extension GatewayRoute {
 
 extension HTTPRoute: GatewayRoute {
   var listenerProtocol: String { ServiceProtocol.http.rawValue }
-  var serviceNames: [String] {
-    rules.flatMap { $0.services.map(\.name) }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+  var serviceNames: [ServiceName] {
+    rules.flatMap { $0.services.map { $0.target(from: scope) } }.reduce(into: []) {
+      if !$0.contains($1) { $0.append($1) }
+    }
   }
 }
 
 extension TCPRoute: GatewayRoute {
   var listenerProtocol: String { ServiceProtocol.tcp.rawValue }
   var hostnames: [String] { [] }
-  var serviceNames: [String] {
-    services.map(\.name).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+  var serviceNames: [ServiceName] {
+    services.map { $0.target(from: scope) }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
   }
 }

@@ -29,6 +29,7 @@ package enum IntentionChange {
     _ value: SourceIntention, _ op: IntentionOp, _ mutation: IntentionMutation, _ entry: ServiceIntentions?
   ) throws(ConfigEntryError) -> ServiceIntentions {
     var written = entry ?? ServiceIntentions(name: mutation.destination.name)
+    if entry == nil { written.common.scope = mutation.destination.scope }
     if !mutation.id.isEmpty {
       guard let place = written.sources.firstIndex(where: { $0.legacyID == mutation.id }) else {
         throw ConfigEntryError("Cannot modify non-existent intention: '\(mutation.id)'")
@@ -45,12 +46,15 @@ package enum IntentionChange {
   private static func deleted(_ mutation: IntentionMutation, _ entry: ServiceIntentions?) -> Outcome {
     guard var entry else { return .nothing }
     let count = entry.sources.count
+    let scope = entry.scope
     if mutation.id.isEmpty {
-      entry.sources.removeAll { $0.name == mutation.source.name && $0.peer.isEmpty && $0.samenessGroup.isEmpty }
+      entry.sources.removeAll {
+        $0.target(from: scope) == mutation.source && $0.peer.isEmpty && $0.samenessGroup.isEmpty
+      }
     } else {
       entry.sources.removeAll { $0.legacyID == mutation.id }
     }
     if entry.sources.count == count { return .nothing }
-    return entry.sources.isEmpty ? .delete(destination: entry.name) : .write(entry)
+    return entry.sources.isEmpty ? .delete(destination: entry.key) : .write(entry)
   }
 }

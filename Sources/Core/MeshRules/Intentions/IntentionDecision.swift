@@ -6,11 +6,8 @@ package enum IntentionSide: String, Sendable, CaseIterable {
 }
 
 extension Intention {
-  /// Whether it matches a service at one end; `*` only matches explicit wildcards. Service names are case-insensitive.
-  package func concerns(_ service: String, as side: IntentionSide) -> Bool {
-    let name = side == .source ? sourceName : destinationName
-    return (sourcePeer.isEmpty || side == .destination) && (name == anyService || name.isSameName(as: service))
-  }
+  /// Whether it is about calls from a local service; `*` only matches explicit wildcards. Names are case-insensitive.
+  fileprivate func concerns(_ service: ServiceName) -> Bool { sourcePeer.isEmpty && source.covers(service) }
 }
 
 /// Whether one service may connect to another.
@@ -24,13 +21,13 @@ package struct IntentionDecision: Sendable, Equatable {
   ///   - allowsByDefault: the result if no intention matches.
   ///   - allowsPermissions: the result if it depends on layer 7 permissions.
   package init(
-    source: String, among intentions: [Intention], allowsByDefault: Bool, allowsPermissions: Bool = false
+    source: ServiceName, among intentions: [Intention], allowsByDefault: Bool, allowsPermissions: Bool = false
   ) {
-    let fitting = intentions.filter { $0.concerns(source, as: .source) }
+    let fitting = intentions.filter { $0.concerns(source) }
     // Of several intentions whose sources differ only in case, the exact match comes first.
     let found = fitting.first.map { first in
       if first.sourceName == anyService { return first }
-      return fitting.first { $0.sourceName == source && $0.destinationName == first.destinationName } ?? first
+      return fitting.first { $0.source == source && $0.destination == first.destination } ?? first
     }
     intention = found
     guard let found else {

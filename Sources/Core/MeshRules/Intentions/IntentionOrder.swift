@@ -8,6 +8,9 @@ extension SourceIntention {
   package init(_ intention: Intention) {
     self.init()
     name = intention.sourceName
+    if intention.namesNamespaces, intention.source.scope != intention.destination.scope {
+      namespace = intention.source.namespace
+    }
     peer = intention.sourcePeer
     samenessGroup = intention.sourceSamenessGroup
     action = intention.action
@@ -17,18 +20,14 @@ extension SourceIntention {
   }
 
   /// The precedence: more specific intentions have a higher one (Consul documentation, "Precedence and match order").
-  package static func precedence(source: String, destination: String) -> Int {
-    switch (destination == anyService, source == anyService) {
-    case (false, false): 9
-    case (false, true): 8
-    case (true, false): 6
-    case (true, true): 5
-    }
+  package static func precedence(source: ServiceName, destination: ServiceName) -> Int {
+    func wildcards(_ end: ServiceName) -> Int { end.scope == .allNamespaces ? 2 : end.name == anyService ? 1 : 0 }
+    return 9 - 3 * wildcards(destination) - wildcards(source)
   }
 
   /// Whether both have the same source.
   func isSameSource(as other: SourceIntention) -> Bool {
-    name == other.name && peer == other.peer && samenessGroup == other.samenessGroup
+    name == other.name && namespace == other.namespace && peer == other.peer && samenessGroup == other.samenessGroup
   }
 }
 
@@ -45,8 +44,8 @@ extension ServiceIntentions {
   }
 
   /// Those of the `intentions` that concern a local service as their source.
-  package func intentions(from service: String) -> [Intention] {
-    sources.filter { $0.peer.isEmpty && ($0.name == anyService || $0.name.isSameName(as: service)) }
+  package func intentions(from service: ServiceName) -> [Intention] {
+    sources.filter { $0.peer.isEmpty && $0.target(from: scope).covers(service) }
       .map { Intention($0, of: self) }
   }
 }
@@ -56,10 +55,10 @@ extension Intention {
     self.init()
     id = source.legacyID
     description = source.description
-    sourceName = source.name
+    self.source = source.target(from: entry.scope)
     sourcePeer = source.peer
     sourceSamenessGroup = source.samenessGroup
-    destinationName = entry.name
+    destination = entry.service
     sourceType = source.type
     action = source.action
     permissions = source.permissions
@@ -96,7 +95,9 @@ extension [Intention] {
     sorted { a, b in
       if a.precedence != b.precedence { return a.precedence > b.precedence }
       if a.sourcePeer != b.sourcePeer { return bytewiseLess(a.sourcePeer, b.sourcePeer) }
+      if a.sourceNS != b.sourceNS { return bytewiseLess(a.sourceNS, b.sourceNS) }
       if a.sourceName != b.sourceName { return bytewiseLess(a.sourceName, b.sourceName) }
+      if a.destinationNS != b.destinationNS { return bytewiseLess(a.destinationNS, b.destinationNS) }
       return bytewiseLess(a.destinationName, b.destinationName)
     }
   }

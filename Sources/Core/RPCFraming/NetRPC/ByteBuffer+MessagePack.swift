@@ -3,12 +3,15 @@ package import NIOCore
 
 extension ByteBuffer {
   /// A value as MessagePack.
-  package static func messagePack(_ value: some FieldValue) -> ByteBuffer {
+  package static func messagePack(_ value: some FieldValue) -> ByteBuffer { encoding(value).bytes }
+
+  /// The same, and whether it has a field with `FieldOptions.optIn`.
+  package static func encoding(_ value: some FieldValue) -> (bytes: ByteBuffer, hasOptInField: Bool) {
     var writer = MessagePackWriter()
     // Enough for most requests, and for a response with one key.
     writer.reserve(960)
     value.encode(&writer)
-    return writer.bytes.withUnsafeBytes { ByteBuffer(bytes: $0) }
+    return (writer.bytes.withUnsafeBytes { ByteBuffer(bytes: $0) }, writer.hasOptInField)
   }
 }
 
@@ -16,9 +19,12 @@ extension FieldValue {
   /// Decodes one MessagePack value.
   ///
   /// - Parameter whole: whether a field that would be lost is an error.
-  package init(decoding body: ByteBuffer, whole: Bool = false) throws(MessagePackError) {
+  package init(decoding body: ByteBuffer, whole: Bool = false, acceptsOptInFields: Bool = false)
+    throws(MessagePackError)
+  {
     self = try body.withUnsafeReadableBytes { (bytes) throws(MessagePackError) in
       var reader = MessagePackReader(bytes)
+      reader.acceptsOptInFields = acceptsOptInFields
       guard whole else { return try Self(from: &reader) }
       return try reader.whole { (reader) throws(MessagePackError) in try Self(from: &reader) }
     }

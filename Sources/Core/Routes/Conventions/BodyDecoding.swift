@@ -11,13 +11,13 @@ extension Request {
   ) throws(HTTPError) -> Value {
     let value = try json()
     let record: Value = try decode(value, context)
-    try Namespaces.check(body: value)
+    if !acceptsNamespaces { try Namespaces.check(body: value) }
     return record
   }
 
   package func decode<Value: Record>(_ value: Dynamic, _ context: DecodingContext) throws(HTTPError) -> Value {
     do throws(DecodingError) {
-      return try Value(from: value, context)
+      return try Value(from: value, self.context(context))
     } catch {
       let text = "Request decode failed: \(error.apiText(Value.schema.name))"
       if case .unknownField(_, let name) = error, let reason = EnterpriseMesh.refusal(ofField: name) {
@@ -25,6 +25,13 @@ extension Request {
       }
       throw .badRequest(text)
     }
+  }
+
+  /// The context for this request's records.
+  package func context(_ context: DecodingContext) -> DecodingContext {
+    var context = context
+    if acceptsNamespaces { context.acceptsOptInFields = true }
+    return context
   }
 
   /// The first JSON value of the body; what follows is ignored, as a stream decoder does.
@@ -35,6 +42,10 @@ extension Request {
       do throws(JSONError) { return .success(try Dynamic(firstJSON: bytes)) } catch { return .failure(error) }
     }
     switch result {
+    case .success(.object(let members)) where acceptsNamespaces:
+      // They have chosen `scope`, and not every record has fields for them.
+      return .object(
+        DynamicObject(members.filter { !$0.key.isSameName(as: "Namespace") && !$0.key.isSameName(as: "Partition") }))
     case .success(let value): return value
     case .failure(let error): throw .badRequest(failure + streamText(error))
     }

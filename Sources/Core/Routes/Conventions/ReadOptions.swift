@@ -10,7 +10,8 @@ extension QueryOptions {
   package init(
     _ query: QueryParameters, cacheControl: String?, allowsDiscoveryStale: Bool, _ settings: HTTPSettings
   ) throws(HTTPError) {
-    self.init()
+    // The gate chooses the namespace once it has the body and the token.
+    self.init(in: .default)
     maxTime = min(settings.defaultQueryTime, settings.maxQueryTime)
     let discoveryMaxStale = allowsDiscoveryStale ? settings.discoveryMaxStale : .zero
     if query.isEmpty, cacheControl == nil, discoveryMaxStale <= .zero { return }

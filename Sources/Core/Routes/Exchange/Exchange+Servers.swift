@@ -1,4 +1,4 @@
-import Model
+package import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
@@ -45,7 +45,7 @@ extension Exchange {
   /// Continues if the request's token exists. The servers check this themselves, but cache hits never reach them.
   package func identified(_ proceed: @escaping @Sendable () -> Void) {
     if !serversAuthorize || api.isOpen || token.isEmpty { return proceed() }
-    let resolvedToken = ResolvedToken(resolver: api.resolver, token: token)
+    let resolvedToken = ResolvedToken(resolver: api.resolver, token: token, in: scope)
     let decide: @Sendable () -> Void = { [self] in
       do throws(HTTPError) {
         _ = try resolvedToken.permissions()
@@ -93,12 +93,15 @@ extension Exchange {
   }
 
   /// Sends a write to the servers and passes on its result.
+  ///
+  /// - Parameter other: a namespace instead of that of the exchange.
   package func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, _ answer: @escaping @Sendable (Request.Reply) -> Void
+    _ request: Request, in other: Scope? = nil, datacenter: String,
+    _ answer: @escaping @Sendable (Request.Reply) -> Void
   ) {
     RouteMetrics.calls.increment()
     delegatesToServers()
-    api.backend.write(request, datacenter: datacenter, token: token, on: loop) { [self] result in
+    api.backend.write(request, in: other ?? scope, datacenter: datacenter, token: token, on: loop) { [self] result in
       switch result {
       case .success(let value):
         traceCall(Request.method, "write", nil, isError: false)

@@ -22,6 +22,8 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package let resources: LoopResources
   package var loop: any EventLoop { resources.loop }
   package let caller: Caller
+  /// The namespace of the request.
+  package let scope: Scope
   /// What follows the path of the endpoint; "" for blocking queries, which are never logged as slow.
   private let suffix: String
   /// The request's token, or the agent's default token.
@@ -78,6 +80,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     self.api = api
     caller = Caller(
       address: request.incoming.client.address, token: token, method: request.method, route: endpoint.path)
+    scope = request.scope
     initialPermissions = permissions
     self.resolvedToken = resolvedToken
     self.permissionsWereChecked = permissionsWereChecked

@@ -32,6 +32,9 @@ package struct HTTPError: Error, Equatable {
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)
     case .peerUnreachable: self.init(.serviceUnavailable, error.description)
+    case .rejected(let text) where text.hasPrefix(MatchedPhrase.unwritableNamespace): self.init(.badRequest, text)
+    case .rejected(let text) where text.hasPrefix(MatchedPhrase.overBudget): self.init(.insufficientStorage, text)
+    case .rejected(let text) where text.hasPrefix(MatchedPhrase.overWriteRate): self.init(.tooManyRequests, text)
     case .rejected(let text) where text.contains(MatchedPhrase.unknownMethod):
       self.init(.internalServerError, "\(text): the server that had to answer runs a release without this feature")
     default: self.init(.internalServerError, error.description)

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import NIOCore
 package import ProconsulAuthorization
 
@@ -7,6 +7,7 @@ package import ProconsulAuthorization
 package struct ResolvedToken {
   package let resolver: any AuthorizerResolver
   package let token: String
+  package let scope: Scope
   /// Replaces the usual error for an unknown token.
   package var unknownToken: HTTPError?
   /// Whether the error for an unknown token carries query metadata headers.
@@ -15,11 +16,13 @@ package struct ResolvedToken {
   package var permission: Permission?
 
   package init(
-    resolver: any AuthorizerResolver, token: String, unknownToken: HTTPError? = nil, failsLikeRead: Bool = false,
+    resolver: any AuthorizerResolver, token: String, in scope: Scope, unknownToken: HTTPError? = nil,
+    failsLikeRead: Bool = false,
     permission: Permission? = nil
   ) {
     self.resolver = resolver
     self.token = token
+    self.scope = scope
     self.unknownToken = unknownToken
     self.failsLikeRead = failsLikeRead
     self.permission = permission
@@ -28,7 +31,8 @@ package struct ResolvedToken {
   /// - Throws: the error response for an unknown token.
   package func permissions() throws(HTTPError) -> TokenPermissions {
     do throws(AccessControlError) {
-      return TokenPermissions(try resolver.authorizer(for: token), isAnonymous: ACLToken.isAnonymous(secret: token))
+      return TokenPermissions(try resolver.authorizer(for: token), isAnonymous: ACLToken.isAnonymous(secret: token)).in(
+        scope)
     } catch {
       if let unknownToken { throw unknownToken }
       var failure = HTTPError(error, accessor: "", isAnonymous: ACLToken.isAnonymous(secret: token))

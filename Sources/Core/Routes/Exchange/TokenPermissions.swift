@@ -1,3 +1,4 @@
+package import Model
 package import ProconsulAuthorization
 
 /// What the token of a request may do.
@@ -7,6 +8,8 @@ package struct TokenPermissions {
   package let isUnlimited: Bool
   /// Whether the request uses the anonymous token, which is never told that results were filtered.
   package let isAnonymous: Bool
+  /// The namespace that they are for.
+  package private(set) var scope = Scope.default
 
   package static let unlimited = TokenPermissions(AllowAll.shared, isAnonymous: false)
 
@@ -15,6 +18,15 @@ package struct TokenPermissions {
     isUnlimited = authorizer.isUnlimited
     self.isAnonymous = isAnonymous
   }
+
+  package func `in`(_ scope: Scope) -> TokenPermissions {
+    if scope == self.scope { return self }
+    var other = TokenPermissions(authorizer.in(scope), isAnonymous: isAnonymous)
+    other.scope = scope
+    return other
+  }
+
+  package var isOutsider: Bool { !isUnlimited && authorizer.isOutsider(in: scope) }
 
   package func allows(_ permission: Permission) -> Bool { isUnlimited || authorizer.allows(permission) }
 
@@ -26,6 +38,6 @@ package struct TokenPermissions {
   /// The 403 response if the token lacks the permission; otherwise nil.
   package func refusal(of permission: Permission) -> HTTPError? {
     allows(permission)
-      ? nil : HTTPError(AccessRefusal(permission, accessor: authorizer.accessorID, isAnonymous: isAnonymous))
+      ? nil : HTTPError(AccessRefusal(permission, in: scope, accessor: authorizer.accessorID, isAnonymous: isAnonymous))
   }
 }

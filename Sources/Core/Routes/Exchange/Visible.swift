@@ -6,6 +6,11 @@ package struct Visible<Element> {
   /// Whether to tell the client that some were omitted.
   package var isFiltered: Bool
 
+  package init(_ parts: [Visible]) {
+    elements = parts.flatMap(\.elements)
+    isFiltered = parts.contains(where: \.isFiltered)
+  }
+
   package init(_ elements: [Element], _ permissions: TokenPermissions, _ required: (Element) -> [Permission]) {
     if permissions.isUnlimited {
       self.elements = elements

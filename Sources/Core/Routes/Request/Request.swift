@@ -1,3 +1,4 @@
+package import Model
 package import NIOCore
 package import ProconsulHTTPServer
 package import ProconsulKernel
@@ -8,10 +9,14 @@ package struct Request {
   package let incoming: IncomingRequest
   package let query: QueryParameters
   /// The common query options, without the token.
-  package let options: QueryOptions
+  package var options: QueryOptions
   /// What follows the route's prefix, decoded: a key, a name, an id. Empty for routes without one.
   package let suffix: String
   package var body = ByteBuffer()
+  /// Whether the route takes namespaces, and the agent has them. The namespace of the body is then `scope`.
+  package var acceptsNamespaces = false
+  /// Whether the request itself names `scope`. If not, that is the namespace of its token.
+  package var namesScope = false
   /// The body, if it was spooled to disk; `body` is then empty.
   package var spooled: SpoolFile?
 
@@ -23,6 +28,7 @@ package struct Request {
   }
 
   package var method: HTTPMethod { incoming.method }
+  package var scope: Scope { options.scope }
 
   package var token: String? { incoming.token(query) }
 

@@ -27,7 +27,8 @@ package final class LoopResources: @unchecked Sendable {
   static let watchInterval = TimeAmount.seconds(1)
 
   /// - Parameter sharedBodies: which all loops of a server share.
-  package init(loop: any EventLoop, sharedBodies: SharedBodies = SharedBodies()) {
+  package init(loop: any EventLoop, sharedBodies: SharedBodies = SharedBodies(), showsDefaultScope: Bool = false) {
+    json.showsZeroOptInFields = showsDefaultScope
     self.loop = loop
     self.sharedBodies = sharedBodies
     turns = TurnQueue(loop: loop)
@@ -51,7 +52,9 @@ package final class LoopResources: @unchecked Sendable {
   /// Frees the buffers after an unusually large response.
   func trim(after bytes: Int = .max) {
     guard bytes > Self.keptCapacity else { return }
+    let showsDefaultScope = json.showsZeroOptInFields
     json = JSONWriter(capacity: 8 * 1024)
+    json.showsZeroOptInFields = showsDefaultScope
     printer = PrettyPrinter()
   }
 

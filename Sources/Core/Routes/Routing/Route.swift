@@ -22,6 +22,15 @@ package final class Route: Sendable {
     package static let servers = Authorization.servers { _, _ in nil }
   }
 
+  /// What a route's data belongs to.
+  package enum ScopeLevel: Sendable {
+    /// A namespace in the request is ignored: clients add theirs to every request.
+    case datacenter
+    case namespace
+    /// `?ns=*` reads all namespaces that the token may read.
+    case namespaceOrAll
+  }
+
   /// The route's entry in docs/reference/http-api.md.
   package struct Documentation: Sendable {
     /// One line.
@@ -56,6 +65,7 @@ package final class Route: Sendable {
   package let method: HTTPMethod
   package let authorization: Authorization
   package let bodyLimit: BodyLimit
+  package let level: ScopeLevel
   /// Whether the method appears in the `Allow` header and the reference. False for routes that only report allowed
   /// methods.
   package let isOffered: Bool
@@ -67,13 +77,15 @@ package final class Route: Sendable {
   package let duration: MetricSample?
 
   package init(
-    _ method: HTTPMethod, _ authorization: Authorization, bodyLimit: BodyLimit = .standard, isOffered: Bool = true,
+    _ method: HTTPMethod, _ authorization: Authorization, in level: ScopeLevel, bodyLimit: BodyLimit = .standard,
+    isOffered: Bool = true,
     unknownToken: HTTPError? = nil, _ handler: @escaping Handler, doc: Documentation
   ) {
     self.unknownToken = unknownToken
     self.method = method
     self.authorization = authorization
     self.bodyLimit = bodyLimit
+    self.level = level
     self.isOffered = isOffered
     self.handler = handler
     documentation = doc
@@ -85,6 +97,7 @@ package final class Route: Sendable {
     method = route.method
     authorization = route.authorization
     bodyLimit = route.bodyLimit
+    level = route.level
     isOffered = route.isOffered
     handler = route.handler
     documentation = route.documentation
@@ -95,9 +108,9 @@ package final class Route: Sendable {
 /// The routes of one path.
 package final class Endpoint: Sendable {
   package struct Traits: OptionSet, Sendable {
-    package let rawValue: UInt8
+    package let rawValue: UInt16
 
-    package init(rawValue: UInt8) { self.rawValue = rawValue }
+    package init(rawValue: UInt16) { self.rawValue = rawValue }
 
     /// A failed read still carries `X-Consul-…` headers, with default values.
     package static let metaOnFailure = Traits(rawValue: 1 << 0)
@@ -115,6 +128,8 @@ package final class Endpoint: Sendable {
     package static let essentialUpdates = Traits(rawValue: 1 << 6)
     /// The same for its method DELETE.
     package static let essentialDeletes = Traits(rawValue: 1 << 7)
+    /// It does not exist on an agent without namespaces.
+    package static let needsTenancy = Traits(rawValue: 1 << 8)
   }
 
   /// A path under `/v1/`. With a trailing slash, it matches everything below it.

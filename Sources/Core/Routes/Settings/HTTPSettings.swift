@@ -69,6 +69,8 @@ package struct HTTPSettings: Sendable {
   package var downPolicy = "extend-cache"
   /// Whether access control is on (`acl.enabled`).
   package var aclEnabled = false
+  /// Whether namespaces are on (`tenancy.enabled`).
+  package var hasTenancy = false
   /// Whether nodes have network coordinates (`disable_coordinates`).
   package var coordinatesEnabled = true
   /// The token of requests that carry none (`acl.tokens.default`). Read for each such request.

@@ -1,8 +1,12 @@
+package import Model
 import Synchronization
 
 /// All tables of the state. Copying takes a snapshot.
 ///
 /// The store knows only the index table. Subjects declare theirs as `TableKey`s, and single values as `StateKey`s.
+///
+/// Each namespace has a set of all tables to itself, and a key leads into the set of `scope`. So code that knows nothing of
+/// namespaces cannot mix them up. What belongs to the whole datacenter is in the set of the default namespace.
 @usableFromInline package struct Tables: Sendable {
   /// By `StateKey.position`; nil for what was never written.
   @usableFromInline var slots: [AnySlot?] = []
@@ -13,35 +17,61 @@ import Synchronization
   /// Snapshot records that no subject reads, by type and in order.
   package var unread: [UInt8: [[UInt8]]] = [:]
 
-  private static let indexSchema = TableSchema<IndexRow>(primary: { .exact($0.name) })
+  /// The namespace that `slots` and `index` belong to.
+  package internal(set) var scope = Scope.default
+  /// Those of the default namespace, while `scope` is another.
+  @usableFromInline var defaultSlots: [AnySlot?]?
+  var defaultIndex: Table<IndexRow>?
+  var namespaces = NamespaceTableSets()
+
+  static let indexSchema = TableSchema<IndexRow>(primary: { .exact($0.name) })
 
   @inlinable package subscript<Value>(key: StateKey<Value>) -> Value {
-    _read { yield slot(key).value }
-    _modify { yield &uniqueSlot(key).value }
+    _read { yield slots.slot(key).value }
+    _modify { yield &slots.uniqueSlot(key).value }
   }
 
-  @inlinable func slot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
-    guard key.position < slots.count, let slot = slots[key.position] else { return key.initial }
+  /// The value in the default namespace, whichever `scope` is.
+  @inlinable package subscript<Value>(shared key: StateKey<Value>) -> Value {
+    _read {
+      let slot = defaultSlots?.slot(key) ?? slots.slot(key)
+      yield slot.value
+    }
+    _modify {
+      let slot = defaultSlots?.uniqueSlot(key) ?? slots.uniqueSlot(key)
+      yield &slot.value
+    }
+  }
+
+  /// Number of rows in the tables of all subjects and namespaces.
+  var rowCount: Int { (defaultSlots ?? slots).rowCount + namespaces.rowCount }
+
+  /// The value of a row in the index table; 0 if it does not exist.
+  package func index(of name: String) -> UInt64 { index[exact: name]?.value ?? 0 }
+
+  /// The same in the default namespace.
+  package func sharedIndex(of name: String) -> UInt64 { (defaultIndex ?? index)[exact: name]?.value ?? 0 }
+}
+
+extension [AnySlot?] {
+  @inlinable package func slot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
+    guard key.position < count, let slot = self[key.position] else { return key.initial }
     // Each key has a position of its own, so the slot has the key's type.
     assert(slot is Slot<Value>)
     return unsafeDowncast(slot, to: Slot<Value>.self)
   }
 
   /// The slot of a key, copied first if another version of the state shares it.
-  @inlinable mutating func uniqueSlot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
-    while slots.count <= key.position { slots.append(nil) }
-    if !isKnownUniquelyReferenced(&slots[key.position]) {
+  @inlinable package mutating func uniqueSlot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
+    while count <= key.position { append(nil) }
+    if !isKnownUniquelyReferenced(&self[key.position]) {
       let shared = slot(key)
-      slots[key.position] = Slot(shared.value, countRows: shared.countRows)
+      self[key.position] = Slot(shared.value, countRows: shared.countRows)
     }
     return slot(key)
   }
 
-  /// Number of rows in the tables of all subjects.
-  var rowCount: Int { slots.reduce(0) { $0 + ($1?.rowCount ?? 0) } }
-
-  /// The value of a row in the index table; 0 if it does not exist.
-  package func index(of name: String) -> UInt64 { index[exact: name]?.value ?? 0 }
+  var rowCount: Int { reduce(0) { $0 + ($1?.rowCount ?? 0) } }
 }
 
 /// Names a part of the state. Create each key once, in a static constant.

@@ -1,3 +1,5 @@
+package import Model
+
 /// A part of the state that can be watched. Subjects add theirs as static members that return `part`, `path` or `pathPrefix`.
 package enum WatchPoint: Hashable, Sendable {
   /// A row of the index table, such as `peer.~:service.web`.
@@ -8,6 +10,14 @@ package enum WatchPoint: Hashable, Sendable {
   case path(WatchTopic, String)
   /// All rows of such a table whose keys have this prefix.
   case pathPrefix(WatchTopic, String)
+  /// A point in this namespace. All others are in the namespace of the state that was read.
+  indirect case scoped(Scope, WatchPoint)
+
+  /// This point in a namespace, unless it names its own.
+  package func `in`(_ scope: Scope) -> WatchPoint {
+    if case .scoped = self { return self }
+    return .scoped(scope, self)
+  }
 
   /// Whether this part may differ between two versions.
   package func differs(_ a: Tables, _ b: Tables) -> Bool {
@@ -15,8 +25,11 @@ package enum WatchPoint: Hashable, Sendable {
     case .index(let name): a.index(of: name) != b.index(of: name)
     case .part(let topic, let name, let scope): topic.differs(a, b, name, scope)
     case .path(let topic, let name), .pathPrefix(let topic, let name): topic.differs(a, b, name, "")
+    case .scoped(let scope, let point): point.differsOrWasReplaced(a.in(scope), b.in(scope))
     }
   }
+
+  private func differsOrWasReplaced(_ a: Tables, _ b: Tables) -> Bool { a.scopeIndex != b.scopeIndex || differs(a, b) }
 }
 
 /// A kind of watch point, such as the checks of a node. Create each topic once, in a static constant.
@@ -52,4 +65,6 @@ package enum Change: Sendable {
   case subtree(prefix: String, removed: Listing<String>)
   /// The whole state was replaced.
   case everything
+  /// A change in another namespace than the default.
+  indirect case scoped(Scope, Change)
 }

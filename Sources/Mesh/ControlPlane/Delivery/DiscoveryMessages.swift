@@ -72,6 +72,8 @@ struct EnvoyNode: ProtobufMessage {
 
   /// The catalog node on which the proxy is registered; "" for the agent's own.
   var nodeName: String { metadata["node_name"] }
+  /// "" for that of the token.
+  var namespace: String { metadata["namespace"] }
 }
 
 /// `google.protobuf.Struct`, of which only strings are read.

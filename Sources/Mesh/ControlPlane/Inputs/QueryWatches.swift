@@ -26,20 +26,18 @@ final class QueryWatches: Sendable {
   var count: Int { table.withLock { $0?.count ?? 0 } }
 
   /// The latest result of a query.
-  fileprivate func watch<Query: CacheableQuery>(
-    _ query: Query, in datacenter: String, token: String, for dependent: any Dependent
-  ) -> WatchedResult<Query.Reply> {
-    read(CacheKey(query: query, datacenter: datacenter, token: token), for: dependent) {
-      makeWatch(query, in: datacenter, token: token) { $0 }
-    }
+  fileprivate func watch<Query: CacheableQuery>(_ query: Query, _ options: QueryOptions, for dependent: any Dependent)
+    -> WatchedResult<Query.Reply>
+  {
+    read(CacheKey(query: query, options), for: dependent) { makeWatch(query, options) { $0 } }
   }
 
   /// The outline of a service's instances in the local datacenter.
   fileprivate func outline(
-    of query: HealthServiceNodes, token: String, for dependent: any Dependent
+    of query: HealthServiceNodes, _ options: QueryOptions, for dependent: any Dependent
   ) -> WatchedResult<InstanceOutline> {
-    read(CacheKey(query: OutlineQuery(instances: query), datacenter: "", token: token), for: dependent) {
-      makeWatch(query, in: "", token: token) { InstanceOutline($0) }
+    read(CacheKey(query: OutlineQuery(instances: query), options), for: dependent) {
+      makeWatch(query, options) { InstanceOutline($0) }
     }
   }
 
@@ -49,12 +47,10 @@ final class QueryWatches: Sendable {
 
   /// - Parameter reduce: the part of a result that dependents get, and whose changes they learn of.
   private func makeWatch<Query: CacheableQuery, Value>(
-    _ query: Query, in datacenter: String, token: String, _ reduce: @escaping @Sendable (Query.Reply) -> Value
+    _ query: Query, _ options: QueryOptions, _ reduce: @escaping @Sendable (Query.Reply) -> Value
   ) -> QueryWatch<Value> {
     QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { [cache] position, loop, completion in
-      var options = QueryOptions()
-      options.datacenter = datacenter
-      options.token = token
+      var options = options
       options.consistency = .stale
       options.follow(after: position)
       return cache.follow(query, options, on: loop) { result in
@@ -65,13 +61,14 @@ final class QueryWatches: Sendable {
 
   /// The certificate of a service.
   fileprivate func certificate(
-    of service: String, hosts: [String], token: String, for dependent: any Dependent
+    of service: String, hosts: [String], _ options: QueryOptions, for dependent: any Dependent
   ) -> WatchedResult<IssuedCertificate> {
-    read(CacheKey(query: LeafQuery(service: service, hosts: hosts), datacenter: "", token: token), for: dependent) {
+    read(CacheKey(query: LeafQuery(service: service, hosts: hosts), options), for: dependent) {
       [leaves, loop] in
       QueryWatch("ConnectCA.Sign", on: loop, waits: true) { position, loop, completion in
         leaves.certificate(
-          for: service, hosts: hosts, token: token, minIndex: position.index, maxTime: BlockingTime.waitMax,
+          for: ServiceName(service, in: options.scope), hosts: hosts, token: options.token, minIndex: position.index,
+          maxTime: BlockingTime.waitMax,
           on: loop,
           completion)
       }
@@ -160,17 +157,24 @@ struct WatchedInputs: ProxyInputs {
   }
 
   mutating func answer<Query: CacheableQuery>(
-    _ query: Query, in datacenter: String, isRequired: Bool
+    _ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool
   ) -> Query.Reply? {
-    take(watches.watch(query, in: datacenter, token: token, for: dependent), isRequired: isRequired)
+    take(watches.watch(query, options(scope, in: datacenter), for: dependent), isRequired: isRequired)
   }
 
-  mutating func outline(of query: HealthServiceNodes) -> InstanceOutline? {
-    take(watches.outline(of: query, token: token, for: dependent), isRequired: true)
+  mutating func outline(of query: HealthServiceNodes, in scope: Scope) -> InstanceOutline? {
+    take(watches.outline(of: query, options(scope), for: dependent), isRequired: true)
   }
 
-  mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {
-    take(watches.certificate(of: service, hosts: hosts, token: token, for: dependent), isRequired: true)
+  mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate? {
+    take(watches.certificate(of: service.name, hosts: hosts, options(service.scope), for: dependent), isRequired: true)
+  }
+
+  private func options(_ scope: Scope, in datacenter: String = "") -> QueryOptions {
+    var options = QueryOptions(in: scope)
+    options.datacenter = datacenter
+    options.token = token
+    return options
   }
 
   private mutating func take<Reply>(_ answer: WatchedResult<Reply>, isRequired: Bool) -> Reply? {

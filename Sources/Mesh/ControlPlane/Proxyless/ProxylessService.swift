@@ -22,17 +22,20 @@ package final class ProxylessService: Sendable {
   static let path = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources"
 
   let resolver: any AuthorizerResolver
-  let services: SharedComputations<String, ServiceOutcome>
+  let hasTenancy: Bool
+  let services: SharedComputations<ServiceName, ServiceOutcome>
   let endpoints: SharedComputations<ProxylessEndpoints, EndpointOutcome>
   let log: ProxylessLog
   private let overload: Overload?
   private let streams = Mutex<[ObjectIdentifier: ProxylessStream]>([:])
   private let readDefaultToken = Mutex<(@Sendable () -> String)?>(nil)
 
-  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, overload: Overload?, logger: Logger) {
+  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, hasTenancy: Bool, overload: Overload?, logger: Logger)
+  {
     let log = ProxylessLog(logger)
     self.log = log
     self.resolver = resolver
+    self.hasTenancy = hasTenancy
     self.overload = overload
     services = SharedComputations(watches) { Self.outcome(of: $0, from: &$1, log) }
     endpoints = SharedComputations(watches) { Self.outcome(of: $0, from: &$1) }
@@ -87,11 +90,12 @@ package final class ProxylessService: Sendable {
     return words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : ""
   }
 
-  private static func outcome(
-    of service: String, from inputs: inout WatchedInputs, _ log: ProxylessLog
-  ) -> ServiceOutcome? {
-    guard let answer = inputs.answer(DiscoveryChainGet(service)) else {
-      let refusal = AccessRefusal(.serviceRead(service), accessor: "", isAnonymous: false)
+  private static func outcome(of name: ServiceName, from inputs: inout WatchedInputs, _ log: ProxylessLog)
+    -> ServiceOutcome?
+  {
+    let service = name.name
+    guard let answer = inputs.answer(DiscoveryChainGet(service), of: name.scope) else {
+      let refusal = AccessRefusal(.serviceRead(service), in: name.scope, accessor: "", isAnonymous: false)
       return inputs.missing.isEmpty ? .refused(GRPCStatus(.permissionDenied, refusal.description)) : nil
     }
     do {

@@ -9,7 +9,7 @@ import Synchronization
 /// The xDS stream of one gRPC client. After each request, each change of an input and each check of the token, it
 /// reads what the client's names stand for, and sends what is new.
 final class ProxylessStream: GRPCCallHandler, Sendable {
-  private typealias ServiceKey = SharedComputations<String, ServiceOutcome>.Key
+  private typealias ServiceKey = SharedComputations<ServiceName, ServiceOutcome>.Key
   private typealias EndpointKey = SharedComputations<ProxylessEndpoints, EndpointOutcome>.Key
 
   /// In the metadata of the call, or in that of the node.
@@ -24,6 +24,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     var token: String
     /// Nil until the first request.
     var nodeID: String?
+    var namespace = ""
     /// Nil until the token has been looked up.
     var access: ProxyAccess?
     var isLookingUpToken = false
@@ -74,6 +75,10 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
       throw GRPCStatus(.unimplemented, "state-of-the-world xDS is for gRPC clients; Envoy needs api_type DELTA_GRPC")
     }
     confined.nodeID = node.id.shortened(to: 256)
+    confined.namespace = node.namespace
+    if service.hasTenancy, let problem = Scope(namespace: node.namespace).nameProblem {
+      throw GRPCStatus(.invalidArgument, problem)
+    }
     if confined.token.isEmpty { confined.token = node.metadata[Self.tokenKey] }
     lookUpToken()
   }
@@ -117,7 +122,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     let access = ProxyAccess(resolver: service.resolver, token: token)
     access.check(nil, on: call.loop) { [self] _ in
       confined.isLookingUpToken = false
-      self.confined.access = access
+      self.confined.access = access.in(confined.namespace, hasTenancy: service.hasTenancy)
       scheduleRefresh()
     }
   }
@@ -168,7 +173,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     try confined.resources.update(for: confined.delivery, isPatient: !isOverdue) { name in
       // The servers check this, too. A token without the permission must not make the agent watch anything.
       if let refusal = access.refusal(of: .serviceRead(name)) { return .refused(refusal) }
-      let key = ServiceKey(subject: name, token: access.token)
+      let key = ServiceKey(subject: ServiceName(name, in: access.scope), token: access.token)
       services.insert(key)
       return service.services.read(key, for: self) { [self] _ in scheduleRefresh() }
     } instances: { cluster in

@@ -7,6 +7,17 @@ import ProconsulGRPC
 struct ProxyAccess: Sendable {
   let resolver: any AuthorizerResolver
   let token: String
+  /// Where permissions are checked.
+  var scope = Scope.default
+
+  /// The same in the namespace that a client names, or else in that of its token, which `check` has fetched.
+  func `in`(_ namespace: String, hasTenancy: Bool) -> ProxyAccess {
+    guard hasTenancy else { return self }
+    var access = self
+    access.scope =
+      namespace.isEmpty ? (try? resolver.authorizer(for: token))?.ownScope ?? .default : Scope(namespace: namespace)
+    return access
+  }
 
   /// Reports why the proxy is denied, or nil if it is authorized. Completes on `loop`, immediately if the token is
   /// cached.
@@ -22,10 +33,15 @@ struct ProxyAccess: Sendable {
   /// The same from memory, for a token that `check` has fetched.
   func refusal(of permission: Permission?) -> GRPCStatus? {
     do throws(AccessControlError) {
-      let authorizer = try resolver.authorizer(for: token)
+      var authorizer = try resolver.authorizer(for: token)
+      if !scope.isDefault { authorizer = authorizer.in(scope) }
+      if !scope.isDefault, authorizer.isOutsider(in: scope) {
+        return GRPCStatus(
+          .permissionDenied, "\(MatchedPhrase.permissionDenied): the token has no permission in namespace \"\(scope)\"")
+      }
       guard let permission, !authorizer.isUnlimited, !authorizer.allows(permission) else { return nil }
       let refusal = AccessRefusal(
-        permission, accessor: authorizer.accessorID,
+        permission, in: scope, accessor: authorizer.accessorID,
         isAnonymous: ACLToken.isAnonymous(secret: token))
       return GRPCStatus(.permissionDenied, refusal.description)
     } catch {

@@ -15,7 +15,7 @@ struct ProxyReports {
 
   /// Includes the service, so that a caller cannot overwrite the report of another service's proxy.
   private struct Key: Hashable {
-    let service: String
+    let service: ServiceName
     let node: String
     let id: String
   }
@@ -32,7 +32,7 @@ struct ProxyReports {
 
   /// - Returns: whether the proxy had closed parts and has none now, or the reverse.
   mutating func take(_ status: ConnectedProxy, now: NIODeadline, waitsFor: @escaping Waits = { [] }) -> Bool {
-    let key = Key(service: status.service, node: status.node, id: status.id)
+    let key = Key(service: ServiceName(status.service, in: status.scope), node: status.node, id: status.id)
     let former = entries[key]?.status
     guard former != nil || entries.count < Self.countMax else { return false }
     var status = status

@@ -56,7 +56,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
 
   private let plane: ControlPlane
   private let call: GRPCServerCall
-  let access: ProxyAccess
+  private let caller: ProxyAccess
   private let openedAt = NIODeadline.now()
   private let shared = Mutex(Shared())
   private let box: NIOLoopBoundBox<Confined>
@@ -65,11 +65,17 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   init(_ plane: ControlPlane, _ call: GRPCServerCall, token: String) {
     self.plane = plane
     self.call = call
-    access = ProxyAccess(resolver: plane.resolver, token: token)
+    caller = ProxyAccess(resolver: plane.resolver, token: token)
     box = .makeBoxSendingValue(Confined(), eventLoop: call.loop)
   }
 
   var status: ConnectedProxy { shared.withLock { $0.status } }
+
+  var access: ProxyAccess {
+    var access = caller
+    access.scope = shared.withLock { $0.status.scope }
+    return access
+  }
 
   // MARK: Envoy
 
@@ -124,6 +130,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   /// Looks up the proxy's registration and starts building its configuration.
   private func follow(_ node: EnvoyNode, abilities: EnvoyAbilities) {
     let isLocal = plane.isOwn(node.nodeName)
+    let scope = caller.in(node.namespace, hasTenancy: plane.settings.hasTenancy).scope
+    if let problem = scope.nameProblem { return call.finish(GRPCStatus(.invalidArgument, problem)) }
+    shared.withLock { $0.status.scope = scope }
+    if let refusal = access.refusal(of: nil) { return call.finish(refusal) }
     // Proxies registered with this agent cannot move to another server.
     guard isLocal || plane.share.add(self) else { return call.finish(ServerShare.exceeded) }
     let computation = Computation(plane.watches, token: access.token, pace: plane.pace) {
@@ -131,7 +141,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       guard let self else { return .unknown }
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
       return .make(
-        isLocal ? registration : plane.registration(of: node.id, on: node.nodeName, from: &inputs), allowed: allowed,
+        isLocal ? registration : plane.registration(of: node.id, in: scope, on: node.nodeName, from: &inputs),
+        allowed: allowed,
         without: refusals, abilities: abilities, from: &inputs)
     } made: { [weak self] result in
       guard let self else { return }
@@ -139,7 +150,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     }
     self.confined.computation = computation
     guard isLocal else { return computation.run() }
-    confined.registration = plane.registrations.observe(node.id) { [weak self, weak computation] registration in
+    confined.registration = plane.registrations.observe(node.id, in: scope) {
+      [weak self, weak computation] registration in
       self?.shared.withLock { $0.registration = registration }
       computation?.run()
     }
@@ -178,7 +190,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     let before = confined.endpoints
     confined.endpoints = [:]
     for (cluster, source) in plan.endpoints {
-      let key = SharedEndpoints.Key(cluster: cluster, source: source, token: access.token)
+      let key = SharedEndpoints.Key(cluster: cluster, source: source, token: caller.token)
       if let known = before[cluster], known.key == key {
         confined.endpoints[cluster] = known
       } else {

@@ -19,7 +19,7 @@ extension ControlPlane {
       let registration = request.unregistered.map { settings.registration(of: $0, on: Node()) }
       feed.begin { changed in
         if let (node, service) = request.inCatalog { return observe(request, of: service, on: node, changed) }
-        guard let registration else { return registrations.observe(request.id, changed) }
+        guard let registration else { return registrations.observe(request.id, in: request.scope, changed) }
         changed(registration)
         return nil
       }
@@ -34,7 +34,7 @@ extension ControlPlane {
     _ changed: @escaping @Sendable (ProxyRegistration?) -> Void
   ) -> any PendingQuery {
     let computation = Computation(watches, token: request.token) { [self] inputs in
-      registration(of: request.id, on: node, from: &inputs)
+      registration(of: request.id, in: request.scope, on: node, from: &inputs)
     } made: { found in
       changed(found?.service.representedService == service ? found : nil)
     }
@@ -51,6 +51,7 @@ extension Computation: PendingQuery {
 final class SnapshotFeeds: Sendable {
   private struct Key: Hashable {
     let id: String
+    let scope: Scope
     let token: String
     let definition: [UInt8]?
     let node: String?
@@ -63,7 +64,7 @@ final class SnapshotFeeds: Sendable {
 
   func feed(for request: ProxySnapshotRequest, _ make: () -> SnapshotFeed) -> (feed: SnapshotFeed, isNew: Bool) {
     let key = Key(
-      id: request.id, token: request.token, definition: request.unregistered?.messagePack,
+      id: request.id, scope: request.scope, token: request.token, definition: request.unregistered?.messagePack,
       node: request.inCatalog?.node, service: request.inCatalog?.service)
     return table.withLock { table in
       let known = table[key]?.feed

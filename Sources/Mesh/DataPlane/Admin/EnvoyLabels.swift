@@ -2,9 +2,9 @@
 /// Empty labels are left out, which Prometheus takes to be the same, and so are the names from before Consul 1.9.
 enum EnvoyLabels {
   /// Those of every metric.
-  static func source(service: String, datacenter: String) -> String {
+  static func source(service: String, namespace: String, datacenter: String) -> String {
     join([
-      "local_cluster": service, "consul_source_service": service, "consul_source_namespace": "default",
+      "local_cluster": service, "consul_source_service": service, "consul_source_namespace": namespace,
       "consul_source_partition": "default", "consul_source_datacenter": datacenter,
     ])
   }

@@ -9,7 +9,7 @@ extension Worker {
   func condition(connectFailures: Int) -> ProxyCondition {
     let snapshot = configuration.snapshot
     var condition = ProxyCondition()
-    condition.service = snapshot.service
+    condition.service = ServiceName(snapshot.service, in: snapshot.scope).label
     condition.upstreams = upstreams
     condition.clusters = clusters.keys.sorted()
     condition.healthyClusters = condition.clusters.filter { name in

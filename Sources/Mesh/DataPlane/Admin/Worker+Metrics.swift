@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import ProconsulProxySpec
 import ProconsulSystem
@@ -26,7 +27,8 @@ extension Worker {
   func addMetrics(to samples: inout PrometheusSamples, isFirst: Bool) {
     assertInEventLoop()
     let source = EnvoyLabels.source(
-      service: configuration.snapshot.service, datacenter: configuration.snapshot.datacenter)
+      service: configuration.snapshot.service, namespace: configuration.snapshot.scope.namespace,
+      datacenter: configuration.snapshot.datacenter)
     var open: [ObjectIdentifier: OpenTraffic] = [:]
     for downstream in downstreams.values {
       for case let stats? in [downstream.stats, downstream.tunnel?.cluster?.stats] {

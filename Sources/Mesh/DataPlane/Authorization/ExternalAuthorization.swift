@@ -38,7 +38,7 @@ struct ExternalAuthorization: Equatable, Sendable {
     source = item
     isGRPC = !config.at("GrpcService").isEmpty
     let target = config.at(isGRPC ? "GrpcService" : "HttpService", "Target")
-    let upstream = target.at("Service")["Name"]
+    let upstream = target.at("Service").service(from: snapshot.scope)
     if upstream.isEmpty {
       let own = try Self.cluster(at: target["URI"], isGRPC: isGRPC)
       ownCluster = own
@@ -87,7 +87,11 @@ struct ExternalAuthorization: Equatable, Sendable {
 
   private static func cluster(of service: String, in snapshot: ProxySnapshot) throws(ProxyError) -> String {
     let names = snapshot.clusters.filter { $0.role != .local && $0.service == service }.map(\.name)
-    guard let name = names.first(where: { $0.hasPrefix(service + ".") }) ?? names.first else {
+    guard
+      let name = names.first(where: {
+        $0.hasPrefix(service.split(separator: "/").reversed().joined(separator: ".") + ".")
+      }) ?? names.first
+    else {
       throw ProxyError("\(service) is not an upstream of the proxy")
     }
     return name

@@ -81,7 +81,7 @@ struct Configuration: Sendable {
 
     let own = SPIFFEIdentity(
       trustDomain: received.trustDomain,
-      .service(namespace: "default", datacenter: received.datacenter, name: received.service))
+      .service(namespace: received.scope.namespace, datacenter: received.datacenter, name: received.service))
     identity = own.uri
     clusters = snapshot.clusters
     if let collector = received.tracing?.cluster { clusters.append(collector) }

@@ -1,4 +1,5 @@
 import Basics
+import Model
 import NIOCore
 import NIOSSL
 
@@ -29,7 +30,7 @@ final class ConnectionInfo {
   var isFromMeshGateway: Bool { peer.map { $0.service == nil } ?? false }
 
   /// The client's service, or else its address.
-  var clientName: String { peer?.service ?? remoteAddress?.hostAndPort ?? "" }
+  var clientName: String { peer?.service?.label ?? remoteAddress?.hostAndPort ?? "" }
 }
 
 extension SocketAddress {

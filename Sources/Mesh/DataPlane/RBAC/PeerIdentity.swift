@@ -6,15 +6,14 @@ struct PeerIdentity: Equatable {
   let uri: String
   let trustDomain: String
   /// Nil for a mesh gateway.
-  let service: String?
+  let service: ServiceName?
 
   /// Nil unless the certificate has exactly one URI (X.509-SVID, section 2), and that URI names a service or a mesh gateway.
   init?(uris: [String]) {
     guard uris.count == 1, let identity = SPIFFEIdentity(uri: uris[0]) else { return nil }
-    switch identity.kind {
-    case .service(namespace: "default", _, let name): service = name
-    case .meshGateway: service = nil
-    default: return nil
+    service = identity.service
+    if service == nil {
+      guard case .meshGateway = identity.kind else { return nil }
     }
     uri = uris[0]
     trustDomain = identity.trustDomain.asciiLowercased

@@ -87,7 +87,8 @@ extension CallerPolicy {
     return intentions.first { intention in
       let sourceDomain = intention.sourcePeer.isEmpty ? trustDomain : peers[intention.sourcePeer]
       guard sourceDomain?.asciiLowercased == peer.trustDomain else { return false }
-      return intention.sourceName == "*" || intention.sourceName.isExactly(service)
+      return intention.source.covers(service)
+        && (intention.sourceName == "*" || intention.sourceName.isExactly(service.name))
     }
   }
 }

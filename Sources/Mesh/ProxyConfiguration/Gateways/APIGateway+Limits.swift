@@ -4,7 +4,7 @@ import ProconsulMeshRules
 /// The limits of the services behind an API gateway. All routes to a service share its cluster, and so its limits.
 struct RouteLimits {
   /// By folded service name, in the order of listeners and routes.
-  private var byService: [String: [UpstreamLimits]] = [:]
+  private var byService: [ServiceName: [UpstreamLimits]] = [:]
   private let defaults: UpstreamLimits
 
   init(_ listeners: [AttachedListener], defaults: UpstreamLimits?) {
@@ -15,7 +15,7 @@ struct RouteLimits {
   }
 
   /// Each limit is the lowest above 0 among the routes, or else the gateway's. The first `PassiveHealthCheck` applies.
-  func config(of service: String) -> UpstreamConfig {
+  func config(of service: ServiceName) -> UpstreamConfig {
     let own = byService[service.folded] ?? []
     func limit(_ field: (UpstreamLimits) -> Int?) -> Int? {
       func lowest(_ all: [UpstreamLimits]) -> Int? { all.compactMap(field).filter { $0 > 0 }.min() }

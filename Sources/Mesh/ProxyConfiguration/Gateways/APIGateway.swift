@@ -5,8 +5,8 @@ import ProconsulProxySpec
 
 extension ProxyInputs {
   mutating func listeners(of gateway: APIGateway) -> [AttachedListener] {
-    let bound = entry(BoundAPIGateway.self, gateway.name)
-    return AttachedListener.all(of: gateway, bound) { answer(ConfigEntryGet($0, $1)) ?? nil }
+    let bound = entry(BoundAPIGateway.self, gateway.service)
+    return AttachedListener.all(of: gateway, bound) { answer(ConfigEntryGet($0, $1.name), of: $1.scope) ?? nil }
   }
 }
 
@@ -20,13 +20,13 @@ private struct APIContext {
 extension ProxySnapshot {
   /// Adds the listeners of an API gateway, with the routes that the servers have bound to them.
   mutating func addAPI(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    guard let entry = inputs.entry(APIGateway.self, gateway.name) else { return }
+    guard let entry = inputs.entry(APIGateway.self, gateway.registration.identity) else { return }
     let attached = inputs.listeners(of: entry)
     let context = APIContext(
       gateway: gateway, limits: RouteLimits(attached, defaults: entry.defaults), headers: ProxyHeaders(gateway))
     problems += context.headers.problems
     for port in APIPort.all(attached, defaults: entry.tls) {
-      let presented = port.certificates.compactMap { ProxyCertificate($0, from: &inputs) }
+      let presented = port.certificates.compactMap { ProxyCertificate($0, of: entry, from: &inputs) }
       // Never fall back to plaintext because a certificate is missing.
       if port.namesCertificates, presented.isEmpty {
         closed.append("port \(port.number): none of its certificates exists")
@@ -46,8 +46,9 @@ extension ProxySnapshot {
   /// Adds the JWT providers of the routes. Services trust the header in which a provider passes on a token's claims, so the
   /// routes that do not verify its tokens remove that header.
   private mutating func addTokenProviders(from inputs: inout some ProxyInputs) {
+    let own = scope
     let names = Set(routeTables.flatMap(\.tokenProviderNames)).sorted(by: bytewiseLess)
-    tokenProviders = names.compactMap { inputs.entry(JWTProvider.self, $0) }
+    tokenProviders = names.compactMap { inputs.entry(JWTProvider.self, ServiceName($0, in: own)) }
     let forwarding = tokenProviders.filter { $0.forwarding?.headerName.isEmpty == false }
     if forwarding.isEmpty { return }
     func protect(_ route: ProxyRoute) -> ProxyRoute {
@@ -78,7 +79,9 @@ extension ProxySnapshot {
       for route in listener.httpRoutes {
         let source = route.rules.flatMap(\.services).compactMap { port.secret(of: $0.tls) }.first
         guard canServe(route.name, with: source) else { continue }
-        let routes = route.rules.flatMap { self.routes($0, on: listener.settings, context, from: &inputs) }
+        let routes = route.rules.flatMap {
+          self.routes($0, in: route.scope, on: listener.settings, context, from: &inputs)
+        }
         for host in listener.hosts(of: route) {
           hosts.add(routes, to: host, name: "\(gateway.name)-\(listener.settings.name)")
           guard let source, !secrets.assign(source, to: host) else { continue }
@@ -120,12 +123,14 @@ extension ProxySnapshot {
 
   /// The routes of a rule, one per match. Adds the clusters that they lead to.
   private mutating func routes(
-    _ rule: HTTPRouteRule, on listener: APIGatewayListener, _ context: APIContext, from inputs: inout some ProxyInputs
+    _ rule: HTTPRouteRule, in scope: Scope, on listener: APIGatewayListener, _ context: APIContext,
+    from inputs: inout some ProxyInputs
   ) -> [ProxyRoute] {
     var backends: [(service: HTTPService, route: ProxyRoute)] = []
     for service in rule.weightedServices {
       // A service without weight keeps its cluster, so that it is ready when it gets one.
-      let parts = add(service.name, context.limits.config(of: service.name), of: context.gateway, from: &inputs)
+      let name = service.target(from: scope)
+      let parts = add(name, context.limits.config(of: name), of: context.gateway, from: &inputs)
       // The rule replaces the service's router, so only the router's default route applies.
       guard let route = parts?.routes.last, service.weight > 0 else { continue }
       backends.append((service, route))
@@ -147,12 +152,13 @@ extension ProxySnapshot {
   ) -> [ProxyListener] {
     guard let route = port.listeners.flatMap(\.tcpRoutes).first, let service = route.services.first else { return [] }
     let source = port.secret(of: service.tls)
+    let name = service.target(from: route.scope)
     guard canServe(route.name, with: source),
-      let parts = add(service.name, context.limits.config(of: service.name), of: context.gateway, from: &inputs),
+      let parts = add(name, context.limits.config(of: name), of: context.gateway, from: &inputs),
       var chain = context.gateway.tcpChain(parts)
     else { return [] }
     chain.tls = source.map(port.tls) ?? port.tls(presented)
-    return context.gateway.listeners(service.name, port.number, [chain], readsServerName: !presented.isEmpty)
+    return context.gateway.listeners(name.label, port.number, [chain], readsServerName: !presented.isEmpty)
   }
 
   /// Whether a route's own certificate, if it has one, can be fetched. If not, the route is recorded as closed.
@@ -165,15 +171,16 @@ extension ProxySnapshot {
 }
 
 extension ProxyCertificate {
-  fileprivate init?(_ reference: ResourceReference, from inputs: inout some ProxyInputs) {
+  fileprivate init?(_ reference: ResourceReference, of gateway: APIGateway, from inputs: inout some ProxyInputs) {
     self.init()
-    name = reference.name
+    let target = reference.target(from: gateway.scope)
+    name = target.label
     if reference.kind == ConfigEntryKind.fileSystemCertificate.rawValue {
-      guard let entry = inputs.entry(FileSystemCertificate.self, name) else { return nil }
+      guard let entry = inputs.entry(FileSystemCertificate.self, target) else { return nil }
       certificateFile = entry.certificate
       privateKeyFile = entry.privateKey
     } else {
-      guard let entry = inputs.entry(InlineCertificate.self, name) else { return nil }
+      guard let entry = inputs.entry(InlineCertificate.self, target) else { return nil }
       certificate = entry.certificate
       privateKey = Secret(entry.privateKey)
     }

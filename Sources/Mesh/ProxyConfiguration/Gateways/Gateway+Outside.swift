@@ -10,12 +10,12 @@ extension ProxySnapshot {
   ///
   /// - Returns: the compiled chain; nil if it is unavailable or invalid.
   mutating func add(
-    _ service: String, _ config: UpstreamConfig = UpstreamConfig(), of gateway: Gateway,
+    _ service: ServiceName, _ config: UpstreamConfig = UpstreamConfig(), of gateway: Gateway,
     from inputs: inout some ProxyInputs
   ) -> ChainParts? {
     var upstream = Upstream()
-    upstream.destinationName = service
-    let plan = UpstreamPlan(upstream, gateways: gateway.registration.service.proxy.value.meshGateway)
+    upstream.destinationName = service.name
+    let plan = UpstreamPlan(upstream, to: service, gateways: gateway.registration.service.proxy.value.meshGateway)
     do throws(ServerError) {
       guard var parts = try plan.parts(gateway.scope, from: &inputs) else { return nil }
       parts.config = config
@@ -23,7 +23,7 @@ extension ProxySnapshot {
       add(parts)
       return parts
     } catch {
-      omit("service \(service)", error)
+      omit("service \(service.label)", error)
       return nil
     }
   }

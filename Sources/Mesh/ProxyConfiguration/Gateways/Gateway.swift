@@ -25,7 +25,7 @@ extension ProxySnapshot {
     snapshot.problems = refused.map { "host \($0): the certificate cannot have the name of a server" }
     let gateway = Gateway(
       registration: registration, options: GatewayOptions(opaque: service.proxy.value.config),
-      scope: snapshot.scope(from: &inputs))
+      scope: snapshot.meshScope(from: &inputs))
     switch service.proxyKind {
     case .ingressGateway: snapshot.addIngress(of: gateway, from: &inputs)
     case .apiGateway: snapshot.addAPI(of: gateway, from: &inputs)
@@ -51,11 +51,11 @@ extension ProxyRegistration {
   fileprivate func certifiedHosts(from inputs: inout some ProxyInputs) -> [String] {
     switch service.proxyKind {
     case .ingressGateway:
-      let entry = inputs.entry(IngressGateway.self, service.service)
-      let links = inputs.answer(CatalogGatewayServices(gateway: service.service)) ?? []
+      let entry = inputs.entry(IngressGateway.self, identity)
+      let links = inputs.answer(CatalogGatewayServices(gateway: service.service), of: service.scope) ?? []
       return entry?.certifiedHosts(links: links, datacenter: datacenter, domain: domain) ?? []
     case .apiGateway:
-      guard let entry = inputs.entry(APIGateway.self, service.service) else { return [] }
+      guard let entry = inputs.entry(APIGateway.self, identity) else { return [] }
       return entry.dnsNames(of: inputs.listeners(of: entry), datacenter: datacenter, domain: domain)
     case .terminatingGateway, .meshGateway, .sidecar, nil: return []
     }
@@ -114,11 +114,11 @@ extension Gateway {
   ///
   /// - Parameter all: the outline of the instances that they lead to.
   func clusters(
-    of service: String, _ resolver: ServiceResolver?, _ all: InstanceOutline?, isOutsideMesh: Bool,
+    of service: ServiceName, _ resolver: ServiceResolver?, _ all: InstanceOutline?, isOutsideMesh: Bool,
     from inputs: inout some ProxyInputs
   ) -> [ProxyCluster] {
     var source = EndpointSource()
-    source.service = service
+    source.serviceName = service
     source.isOutsideMesh = isOutsideMesh
     let subsets = (resolver?.subsets ?? [:]).sorted { bytewiseLess($0.key, $1.key) }
     let usual = resolver.flatMap { $0.subsets[$0.defaultSubset] } ?? ServiceResolverSubset()
@@ -136,10 +136,10 @@ extension Gateway {
   }
 
   /// One cluster per address of an external destination. Transparent proxies encode the address in the SNI.
-  func clusters(of service: String, at destination: DestinationConfig) -> [ProxyCluster] {
+  func clusters(of service: ServiceName, at destination: DestinationConfig) -> [ProxyCluster] {
     destination.addresses.map { address in
       var source = EndpointSource()
-      source.service = service
+      source.serviceName = service
       source.isOutsideMesh = true
       let endpoint = ProxyEndpoint(address, destination.port, weight: 1)
       var cluster = cluster(scope.name(ofDestination: address, of: service), source, fixedAt: [endpoint])
@@ -164,7 +164,7 @@ extension Gateway {
     var cluster = ProxyCluster()
     cluster.name = name
     cluster.role = .forwarded
-    cluster.service = source.service
+    cluster.service = source.serviceName.label
     cluster.connectTimeout =
       options.connectTimeoutMs > 0
       ? GoDuration(configured: options.connectTimeoutMs) : DiscoveryChainCompiler.defaultConnectTimeout

@@ -6,14 +6,19 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Adds the listeners of an ingress gateway for the services in its config entry.
   mutating func addIngress(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    let links = (inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []).filter { $0.gatewayKind == kind }
-    guard let entry = inputs.entry(IngressGateway.self, gateway.name) else { return }
+    let links = (inputs.answer(CatalogGatewayServices(gateway: gateway.name), of: scope) ?? []).filter {
+      $0.gatewayKind == kind
+    }
+    guard let entry = inputs.entry(IngressGateway.self, gateway.registration.identity) else { return }
     for listener in entry.listeners {
-      let byName = Dictionary(listener.services.map { ($0.name.folded, $0) }) { first, _ in first }
+      let byName = Dictionary(listener.services.map { ($0.target(from: entry.scope).folded, $0) }) { first, _ in first }
       let services = links.filter { $0.port == listener.port }.compactMap { link -> IngressServiceParts? in
-        let name = link.service.name
+        let name = link.service
         // The wildcard can have settings too.
-        guard let settings = byName[name.folded] ?? byName["*"] else { return nil }
+        guard
+          let settings = byName[name.folded] ?? byName[ServiceName("*", in: name.scope)]
+            ?? byName[ServiceName("*", in: .allNamespaces)]
+        else { return nil }
         let config = settings.upstreamConfig(defaults: entry.defaults)
         return add(name, config, of: gateway, from: &inputs).map {
           IngressServiceParts(name: name, settings: settings, parts: $0)
@@ -25,7 +30,7 @@ extension ProxySnapshot {
         listeners += added
       } else if var chain = gateway.tcpChain(first.parts) {
         chain.tls = entry.tls(of: listener)
-        listeners += gateway.listeners(first.name, listener.port, [chain])
+        listeners += gateway.listeners(first.name.label, listener.port, [chain])
       }
     }
   }
@@ -36,7 +41,7 @@ extension ProxySnapshot {
   ) -> [ProxyListener] {
     let tls = entry.tls(of: settings)
     var chains = services.filter(\.hasCertificate).map { service in
-      let table = "\(settings.port)_\(service.name)"
+      let table = "\(settings.port)_\(service.name.label)"
       routeTables.append(gateway.routeTable(table, [service.host(port: settings.port)]))
       var chain = gateway.httpChain(settings.protocol, table, label: table)
       chain.match.serverNames = service.settings.hostNames
@@ -64,7 +69,7 @@ extension ProxySnapshot {
 
 /// A mesh service as exposed by an ingress gateway.
 private struct IngressServiceParts {
-  let name: String
+  let name: ServiceName
   let settings: IngressService
   let parts: ChainParts
 
@@ -73,8 +78,10 @@ private struct IngressServiceParts {
 
   func host(port: Int) -> VirtualHost {
     // DNS resolves these names to the gateways, in every datacenter and under any domain.
-    let hosts = settings.hosts.isEmpty ? ["\(name).ingress.*"] : settings.hosts
-    var host = VirtualHost(name, hosts, port: port, parts.routes)
+    let hosts =
+      settings.hosts.isEmpty
+      ? ["\(name.name).ingress.\(name.scope.isDefault ? "" : "\(name.scope).")*"] : settings.hosts
+    var host = VirtualHost(name.label, hosts, port: port, parts.routes)
     host.requestHeaders = settings.requestHeaders
     host.responseHeaders = settings.responseHeaders
     return host
@@ -146,6 +153,6 @@ extension IngressGateway {
   /// - Parameter domain: the cluster's DNS domain, without a trailing dot.
   func certifiedHosts(links: [GatewayService], datacenter: String, domain: String) -> [String] {
     let own = listeners.filter { listener in tls(of: listener).map { $0.secret == nil } ?? false }
-    return Self.dnsNames(of: own, links: links, datacenter: datacenter, domain: domain)
+    return dnsNames(of: own, links: links, datacenter: datacenter, domain: domain)
   }
 }

@@ -10,7 +10,7 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// - Returns: the filter chains for connections from and to peers.
   mutating func addPeers(of gateway: Gateway, from inputs: inout some ProxyInputs) -> [ListenerChain] {
-    let bundles = inputs.trustBundles(of: gateway.name, kind: ServiceKind.meshGateway)
+    let bundles = inputs.trustBundles(of: gateway.registration.identity, kind: ServiceKind.meshGateway)
     var chains: [ListenerChain] = []
     if !bundles.isEmpty {
       chains += addExports(of: gateway, to: bundles, from: &inputs)
@@ -25,13 +25,13 @@ extension ProxySnapshot {
   private mutating func addExports(
     of gateway: Gateway, to bundles: [TrustBundle], from inputs: inout some ProxyInputs
   ) -> [ListenerChain] {
-    let exports = inputs.answer(PeeredExports(), in: "", isRequired: false) ?? [:]
+    let exports = inputs.answerIfKnown(PeeredExports()) ?? [:]
     var consumers: [String: [TrustBundle]] = [:]
     for bundle in bundles {
       for service in exports[bundle.peerName] ?? [] { consumers[service.name, default: []].append(bundle) }
     }
     return consumers.sorted { bytewiseLess($0.key, $1.key) }.compactMap { name, peers in
-      guard let chain = try? inputs.answer(DiscoveryChainGet(name))?.get() else { return nil }
+      guard let chain = try? inputs.answer(DiscoveryChainGet(name), of: .default)?.get() else { return nil }
       var parts = ChainParts(chain: chain, config: UpstreamConfig(), scope: gateway.scope)
       parts.prefix = "exported~"
       return addExport(parts, to: peers, from: &inputs)
@@ -76,7 +76,7 @@ extension ProxySnapshot {
   /// For local proxies in the mode `local`. The last filter chain finds these clusters by SNI.
   private mutating func addImports(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     for service in inputs.importedServices() {
-      let imported = inputs.importedService(service.serviceName.name, at: service.peer)
+      let imported = inputs.importedService(service.serviceName, at: service.peer)
       guard let name = imported.serverName else { continue }
       var source = EndpointSource()
       source.service = service.serviceName.name
@@ -87,7 +87,7 @@ extension ProxySnapshot {
 
   /// Passes the replication streams on: those of dialers to the local servers, and those of the local servers to acceptors.
   private mutating func addStreams(of gateway: Gateway, from inputs: inout some ProxyInputs) -> [ListenerChain] {
-    let servers = (inputs.answer(HealthServiceNodes(service: "consul")) ?? []).compactMap { server in
+    let servers = (inputs.answer(HealthServiceNodes(service: "consul"), of: .default) ?? []).compactMap { server in
       let isAlive = server.checks.areHealthy(onlyPassing: false)
       return server.service.value.meta["grpc_tls_port"].flatMap { Int($0) }
         .map { ProxyEndpoint(server.node.value.address, $0, isHealthy: isAlive, weight: 1) }
@@ -95,7 +95,7 @@ extension ProxySnapshot {
     let own = gateway.scope.names.peeringServerName(datacenter: datacenter)
     var chains = [addStream(own, label: "mesh_gateway_local_peering_server.default.\(datacenter)", servers, gateway)]
     var names: Set = [own]
-    for peering in inputs.answer(PeeringList(), in: "", isRequired: false)?.peerings ?? [] where !peering.hasEnded {
+    for peering in inputs.answerIfKnown(PeeringList())?.peerings ?? [] where !peering.hasEnded {
       // The peer has chosen this name, and must not capture other connections with it.
       let name = peering.peerServerName
       let labels = name.split(separator: ".")

@@ -20,7 +20,7 @@ extension ProxySnapshot {
       return ListenerChain(passing: "*.\(name)", to: name, label: "mesh_gateway_remote.default.\(place)")
     }
     let own = "server.\(datacenter).\(domain)"
-    let servers = (inputs.answer(HealthServiceNodes(service: "consul")) ?? []).filter {
+    let servers = (inputs.answer(HealthServiceNodes(service: "consul"), of: .default) ?? []).filter {
       $0.service.value.id == "consul"
     }
     var all: [ProxyEndpoint] = []

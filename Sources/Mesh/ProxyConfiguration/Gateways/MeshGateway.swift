@@ -8,21 +8,23 @@ extension ProxySnapshot {
   /// Forwards connections from other datacenters to local services, and from local proxies to other datacenters'
   /// gateways. TLS stays end to end: the gateway reads only the SNI.
   mutating func addMesh(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    let services = inputs.answer(CatalogServiceList()) ?? []
-    let resolvers = (inputs.answer(ConfigEntryList(.serviceResolver))?.entries ?? []).compactMap {
+    let everywhere = gateway.registration.hasTenancy ? Scope.allNamespaces : .default
+    let services = inputs.answer(CatalogServiceList(), of: everywhere) ?? []
+    let resolvers = (inputs.answer(ConfigEntryList(.serviceResolver), of: everywhere)?.entries ?? []).compactMap {
       $0.as(ServiceResolver.self)
     }
-    let byName = Dictionary(resolvers.map { ($0.name.folded, $0) }) { first, _ in first }
+    let byName = Dictionary(resolvers.map { ($0.service.folded, $0) }) { first, _ in first }
     for service in services {
       // Most services in a datacenter are not in the mesh.
-      guard let all = inputs.outline(of: HealthServiceNodes(service: service.name, connect: true)), !all.isEmpty else {
+      guard let all = inputs.outline(of: HealthServiceNodes(service: service.name, connect: true), in: service.scope),
+        !all.isEmpty
+      else {
         continue
       }
-      clusters += gateway.clusters(
-        of: service.name, byName[service.name.folded], all, isOutsideMesh: false, from: &inputs)
-      clusters += gateway.portClusters(of: service.name, all, from: &inputs)
+      clusters += gateway.clusters(of: service, byName[service.folded], all, isOutsideMesh: false, from: &inputs)
+      clusters += gateway.portClusters(of: service, all, from: &inputs)
     }
-    let gateways = inputs.answer(FederationGateways(), in: "", isRequired: false) ?? [:]
+    let gateways = inputs.answerIfKnown(FederationGateways()) ?? [:]
     let ofPeers = addPeers(of: gateway, from: &inputs)
     let places = gateways.keys.filter { $0 != datacenter }.sorted(by: bytewiseLess)
     for place in places {
@@ -46,11 +48,11 @@ extension ProxySnapshot {
 
 extension Gateway {
   /// The clusters of a service's named ports, named by their SNIs.
-  fileprivate func portClusters(of service: String, _ all: InstanceOutline, from inputs: inout some ProxyInputs)
+  fileprivate func portClusters(of service: ServiceName, _ all: InstanceOutline, from inputs: inout some ProxyInputs)
     -> [ProxyCluster]
   {
     var source = EndpointSource()
-    source.service = service
+    source.serviceName = service
     return all.portNames.map { port in
       source.portName = port
       let name = scope.name(ofPort: port, of: service, in: scope.datacenter)

@@ -7,29 +7,29 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Adds the external services that a terminating gateway's config entry links. Callers select one by SNI.
   mutating func addLinkedServices(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    let links = inputs.answer(CatalogGatewayServices(gateway: gateway.name)) ?? []
-    let global = inputs.entry(ProxyDefaults.self, "global")
+    let links = inputs.answer(CatalogGatewayServices(gateway: gateway.name), of: scope) ?? []
+    let global = inputs.entry(ProxyDefaults.self, ServiceName("global", in: scope))
     var chains: [ListenerChain] = []
     for link in links where link.gatewayKind == kind {
-      let name = link.service.name
+      let name = link.service
       let defaults = inputs.entry(ServiceDefaults.self, name)
       let resolver = inputs.entry(ServiceResolver.self, name)
       let callers = CallerPolicy(of: name, gateway.registration, from: &inputs)
-      let instances = inputs.outline(of: HealthServiceNodes(service: name, connect: false))
+      let instances = inputs.outline(of: HealthServiceNodes(service: name.name, connect: false), in: name.scope)
       var clusters = gateway.clusters(of: name, resolver, instances, isOutsideMesh: true, from: &inputs)
       if link.serviceKind == "destination", let destination = defaults?.destination {
         clusters = gateway.clusters(of: name, at: destination)
       }
-      for provider in callers.tokenProviders(from: &inputs) where !tokenProviders.contains(provider) {
+      for provider in callers.tokenProviders(in: scope, from: &inputs) where !tokenProviders.contains(provider) {
         tokenProviders.append(provider)
       }
-      extensions += (defaults?.envoyExtensions ?? []).map { ProxyExtension($0, upstream: name) }
+      extensions += (defaults?.envoyExtensions ?? []).map { ProxyExtension($0, upstream: name.label) }
       // Callers expect the service's identity, not the gateway's.
       let leaf = inputs.certificate(of: name, hosts: [])
-      if let leaf { certificates.append(ProxyCertificate(name, leaf)) }
+      if let leaf { certificates.append(ProxyCertificate(name.label, leaf)) }
       let service = LinkedServiceParts(
         link: link, protocol: ServiceProtocol.of(defaults, global), resolver: resolver, callers: callers,
-        certificates: leaf == nil ? [] : [name], maxRequestHeadersKB: Int(defaults?.maxRequestHeadersKB ?? 0),
+        certificates: leaf == nil ? [] : [name.label], maxRequestHeadersKB: Int(defaults?.maxRequestHeadersKB ?? 0),
         scope: gateway.scope)
       checkRateLimits(of: defaults, protocol: service.protocol)
       let peers = link.serviceKind == "destination" ? [] : inputs.trustBundles(of: name)
@@ -90,7 +90,7 @@ private struct LinkedServiceParts {
     chain.tls?.requiresCaller = true
     chain.tls?.certificates = certificates
     chain.callers = callers
-    chain.label = "upstream.\(TargetAddress(service: link.service.name, datacenter: scope.datacenter).id)"
+    chain.label = "upstream.\(TargetAddress(service: link.service, datacenter: scope.datacenter).id)"
     guard hasRequests else {
       chain.cluster = cluster.name
       return chain

@@ -6,6 +6,8 @@ import ProconsulProxySpec
 
 /// The context shared by all parts of a snapshot: the proxy's location and the mesh entry.
 struct MeshScope {
+  /// The proxy's namespace.
+  var namespace = Scope.default
   /// The proxy's datacenter.
   var datacenter: String
   var trustDomain = ""
@@ -16,8 +18,8 @@ struct MeshScope {
   var names: MeshNames { MeshNames(trustDomain: trustDomain) }
 
   /// The SPIFFE id in the certificates of a service's proxies.
-  func identity(of service: String, in datacenter: String) -> String {
-    names.identity(ServiceName(service), datacenter: datacenter).uri
+  func identity(of service: ServiceName, in datacenter: String) -> String {
+    names.identity(service, datacenter: datacenter).uri
   }
 
   /// TLS settings for connections from other proxies.
@@ -54,6 +56,7 @@ extension ProxySnapshot {
     id = instance.id
     kind = instance.kind
     self.service = service
+    scope = instance.scope
     datacenter = registration.datacenter
     accessLogs = instance.proxy.value.accessLogs
     // A mesh gateway sees no requests, and a collector's cluster would be reachable by SNI.
@@ -63,19 +66,20 @@ extension ProxySnapshot {
     metricsAddress = options.envoyPrometheusBindAddr
     fetchTimeout = GoDuration(configured: options.xdsFetchTimeoutMs)
     extensions = instance.proxy.value.envoyExtensions.map { ProxyExtension($0) }
-    let roots = inputs.answer(ConnectCARoots())
+    let roots = inputs.answer(ConnectCARoots(), of: .default)
     trustDomain = roots?.trustDomain ?? ""
     identity.roots = roots?.roots.map(\.value.rootCert) ?? []
-    if let certificate = inputs.certificate(of: service, hosts: hosts) {
+    if let certificate = inputs.certificate(of: ServiceName(service, in: scope), hosts: hosts) {
       identity.certificate = certificate.certPEM
       identity.privateKey = certificate.privateKeyPEM
     }
   }
 
-  func scope(from inputs: inout some ProxyInputs) -> MeshScope {
-    let settings = inputs.entry(MeshDefaults.self, "mesh")
+  func meshScope(from inputs: inout some ProxyInputs) -> MeshScope {
+    let settings = inputs.entry(MeshDefaults.self, ServiceName("mesh", in: scope))
     return MeshScope(
-      datacenter: datacenter, trustDomain: trustDomain, settings: settings ?? MeshDefaults(), locality: locality)
+      namespace: scope, datacenter: datacenter, trustDomain: trustDomain, settings: settings ?? MeshDefaults(),
+      locality: locality)
   }
 }
 
@@ -88,8 +92,8 @@ extension ProxyExtension {
 }
 
 extension ProxyInputs {
-  /// A config entry; nil if it does not exist or the query is still pending.
-  mutating func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
-    (answer(ConfigEntryGet(Kind.kind, name)) ?? nil)?.as(kind)
+  /// A config entry; nil if it does not exist or the query is still pending. Each namespace has those that hold in all, too.
+  mutating func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: ServiceName) -> Kind? {
+    (answer(ConfigEntryGet(Kind.kind, name.name), of: name.scope) ?? nil)?.as(kind)
   }
 }

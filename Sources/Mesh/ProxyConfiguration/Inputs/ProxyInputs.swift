@@ -11,31 +11,38 @@ package protocol ProxyInputs {
   /// The latest result; nil while the query is pending, or if the proxy's token may not read it.
   ///
   /// - Parameters:
+  ///   - scope: the namespace; the default for what belongs to the whole datacenter.
   ///   - datacenter: "" for the local one.
   ///   - isRequired: whether the proxy must wait for the first result. Other datacenters may be unreachable.
-  mutating func answer<Query: CacheableQuery>(
-    _ query: Query, in datacenter: String, isRequired: Bool
-  ) -> Query.Reply?
+  mutating func answer<Query: CacheableQuery>(_ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool)
+    -> Query.Reply?
 
   /// Like `answer` in the local datacenter, but the builder runs again only when the outline of the result changes.
-  mutating func outline(of query: HealthServiceNodes) -> InstanceOutline?
+  mutating func outline(of query: HealthServiceNodes, in scope: Scope) -> InstanceOutline?
 
   /// The leaf certificate for a service or gateway name.
   ///
   /// - Parameter hosts: additional DNS names, which clients outside the mesh use.
-  mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate?
+  mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate?
 }
 
 extension ProxyInputs {
-  package mutating func answer<Query: CacheableQuery>(_ query: Query) -> Query.Reply? {
-    answer(query, in: "", isRequired: true)
+  package mutating func answer<Query: CacheableQuery>(_ query: Query, of scope: Scope) -> Query.Reply? {
+    answer(query, of: scope, in: "", isRequired: true)
   }
 
-  package mutating func outline(of query: HealthServiceNodes) -> InstanceOutline? {
-    answer(query).map(InstanceOutline.init)
+  /// The result of a query about the whole datacenter for which no proxy waits.
+  package mutating func answerIfKnown<Query: CacheableQuery>(_ query: Query) -> Query.Reply? {
+    answer(query, of: .default, in: "", isRequired: false)
   }
 
-  package mutating func certificate(of service: String) -> IssuedCertificate? { certificate(of: service, hosts: []) }
+  package mutating func outline(of query: HealthServiceNodes, in scope: Scope) -> InstanceOutline? {
+    answer(query, of: scope).map(InstanceOutline.init)
+  }
+
+  package mutating func certificate(of service: ServiceName) -> IssuedCertificate? {
+    certificate(of: service, hosts: [])
+  }
 }
 
 /// A proxy's service instance, merged with config entries and the paths of exposed checks.
@@ -52,6 +59,8 @@ package struct ProxyRegistration: Sendable, Equatable {
   package var tracing: ProxyTracing?
   /// Whether the proxy's applications may use IPv6 as well as IPv4. By default, whether its node has an IPv6 address.
   package var isDualStack: Bool
+  /// Whether the agent has namespaces.
+  package var hasTenancy = false
 
   package init(
     node: Node, service: NodeService, datacenter: String, allowsByDefault: Bool, domain: String = "consul",
@@ -65,6 +74,9 @@ package struct ProxyRegistration: Sendable, Equatable {
     self.tracing = tracing
     isDualStack = IPAddress(node.address)?.isIPv4 == false
   }
+
+  /// The service whose identity the proxy presents.
+  var identity: ServiceName { ServiceName(service.representedService ?? service.service, in: service.scope) }
 
   /// The default bind address: the registration's IP address, or else all interfaces.
   var listeningAddress: String {

@@ -5,8 +5,8 @@ import ProconsulProxySpec
 
 extension MeshScope {
   /// The SNI with which terminating gateways are asked for one address of an external destination.
-  func name(ofDestination address: String, of service: String) -> String {
-    names.serverName(ServiceName(service), destination: address, datacenter: datacenter)
+  func name(ofDestination address: String, of service: ServiceName) -> String {
+    names.serverName(service, destination: address, datacenter: datacenter)
   }
 }
 
@@ -19,25 +19,26 @@ extension ProxySnapshot {
   ) {
     /// The HTTP destinations, which are selected by the `Host` header, by port.
     var hosts: [Int: [VirtualHost]] = [:]
-    for service in inputs.answer(IntentionDestinations(service: sidecar.proxy.destinationServiceName)) ?? [] {
-      let chain = try? inputs.answer(DiscoveryChainGet(service.name))?.get()
-      let defaults = inputs.entry(ServiceDefaults.self, service.name)
+    for service in inputs.answer(IntentionDestinations(service: sidecar.proxy.destinationServiceName), of: scope) ?? []
+    {
+      let chain = try? inputs.answer(DiscoveryChainGet(service.name), of: service.scope)?.get()
+      let defaults = inputs.entry(ServiceDefaults.self, service)
       guard let chain, let destination = defaults?.destination, let target = chain.targets.values.first else {
         continue
       }
       let hasRequests = ServiceProtocol.hasRequests(chain.protocol)
       for address in destination.addresses {
         var cluster = ProxyCluster()
-        cluster.name = sidecar.scope.name(ofDestination: address, of: service.name)
+        cluster.name = sidecar.scope.name(ofDestination: address, of: service)
         cluster.source = EndpointSource(target, from: datacenter)
-        cluster.service = service.name
+        cluster.service = service.label
         cluster.protocol = chain.protocol
         cluster.connectTimeout = target.connectTimeout
         cluster.tls = sidecar.scope.tls(to: target)
         cluster.tls?.serverName = cluster.name
         clusters.append(cluster)
         var filterChain = ListenerChain()
-        filterChain.label = "upstream.\(TargetAddress(service: service.name, datacenter: datacenter).id)"
+        filterChain.label = "upstream.\(TargetAddress(service: service, datacenter: datacenter).id)"
         let isNamed = IPAddress(address) == nil
         if isNamed, hasRequests {
           var host = RouteTable(cluster.name, to: cluster.name).hosts[0]

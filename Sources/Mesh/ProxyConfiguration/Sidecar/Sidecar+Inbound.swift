@@ -22,7 +22,7 @@ extension Sidecar {
 
   private func serviceCluster(_ name: String, port: Int) -> ProxyCluster {
     var cluster = cluster(name, port: port, options.protocol)
-    cluster.service = proxy.destinationServiceName
+    cluster.service = registration.identity.label
     return cluster
   }
 
@@ -62,7 +62,7 @@ extension Sidecar {
     listener.chains[0].admit(peers, scope)
     for port in furtherPorts {
       var chain = meshChain("\(label)_\(port.name.folded)", to: clusterName(of: port), callers)
-      chain.match.serverNames = [scope.name(ofPort: port.name, of: proxy.destinationServiceName, in: scope.datacenter)]
+      chain.match.serverNames = [scope.name(ofPort: port.name, of: registration.identity, in: scope.datacenter)]
       listener.chains.append(chain)
       listener.readsServerName = true
     }

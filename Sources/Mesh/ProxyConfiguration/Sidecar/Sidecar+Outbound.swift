@@ -15,31 +15,35 @@ extension Sidecar {
     }
     if isTransparent {
       let whole = upstreams.filter { isInLocalDatacenter($0) && $0.destinationPort.isEmpty }
-      var known = Set(whole.map(\.destinationName.folded))
-      known.insert(proxy.destinationServiceName.folded)
+      var known = Set(whole.map { destination(of: $0).folded })
+      known.insert(registration.identity.folded)
       let settings = proxy.upstreams.filter { $0.centrallyConfigured && $0.destinationPeer.isEmpty }
-      for service in inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName)) ?? []
-      where known.insert(service.name.folded).inserted {
+      for service in inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName), of: scope.namespace) ?? []
+      where known.insert(service.folded).inserted {
         var upstream =
-          settings.first { $0.destinationName.isSameName(as: service.name) }
+          settings.first { destination(of: $0).folded == service.folded }
           ?? settings.first { $0.destinationName == anyService } ?? Upstream()
         upstream.destinationName = service.name
+        upstream.destinationNamespace = service.namespace
         upstreams.append(upstream)
       }
       upstreams += importedUpstreams(from: &inputs)
     }
-    return upstreams.map { UpstreamPlan($0, gateways: proxy.meshGateway) }
+    return upstreams.map(plan)
   }
 
   /// The imported services that have no listener of their own. The peers' intentions are unknown here, so these are all.
   private func importedUpstreams(from inputs: inout some ProxyInputs) -> [Upstream] {
     inputs.importedServices().compactMap { service in
       let name = service.serviceName.name
-      let own = proxy.upstreams.filter { $0.destinationPeer == service.peer && $0.destinationName.isSameName(as: name) }
+      let own = proxy.upstreams.filter {
+        $0.destinationPeer == service.peer && destination(of: $0).folded == service.serviceName.folded
+      }
       if own.contains(where: \.hasOwnListener) { return nil }
       var upstream =
         own.first ?? proxy.upstreams.first { $0.centrallyConfigured && $0.destinationName == anyService } ?? Upstream()
       upstream.destinationName = name
+      upstream.destinationNamespace = service.serviceName.namespace
       upstream.destinationPeer = service.peer
       return upstream
     }
@@ -65,7 +69,7 @@ extension ProxySnapshot {
           listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
         }
         if sidecar.isTransparent, plan.destination == .peer,
-          let address = inputs.importedService(plan.name, at: plan.upstream.destinationPeer).virtualAddress
+          let address = inputs.importedService(plan.service, at: plan.upstream.destinationPeer).virtualAddress
         {
           outbound.add(filterChain, to: [address])
         }
@@ -137,7 +141,7 @@ extension ProxySnapshot {
   {
     let cluster = plan.cluster(ofPort: port, parts)
     clusters.append(cluster)
-    extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.serviceName) }
+    extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.service.label) }
     var filterChain = plan.filterChain(to: cluster, tracing: sidecar.options.envoyListenerTracingJSON)
     filterChain.label = "upstream.\(parts.id)"
     return filterChain
@@ -146,7 +150,7 @@ extension ProxySnapshot {
   /// Adds the clusters and extensions of a discovery chain.
   mutating func add(_ parts: ChainParts) {
     clusters += parts.clusters
-    extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.serviceName) }
+    extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.service.label) }
   }
 
   /// Adds the clusters and routes of a chain.
@@ -186,14 +190,16 @@ extension ProxySnapshot {
       let allowsAll = target.transparentProxy.dialedDirectly
       // The outline comes first, so that the instances of other services can change without a new snapshot.
       let query = HealthServiceNodes(service: target.service, connect: true)
-      guard allowsAll || inputs.outline(of: query)?.hasDirectlyDialed == true else { continue }
+      guard allowsAll || inputs.outline(of: query, in: target.serviceName.scope)?.hasDirectlyDialed == true else {
+        continue
+      }
       let instances = (EndpointSource(target, from: datacenter).instances(from: &inputs) ?? [])
         .filter { allowsAll || $0.isDialedDirectly }
       if instances.isEmpty { continue }
       var cluster = ProxyCluster()
       cluster.name = "passthrough~\(target.name)"
       cluster.discovery = .original
-      cluster.service = target.service
+      cluster.service = target.serviceName.label
       cluster.connectTimeout = target.connectTimeout
       cluster.tls = parts.scope.tls(to: target)
       clusters.append(cluster)

@@ -12,6 +12,14 @@ struct Sidecar {
 
   var proxy: ConnectProxyConfig { registration.service.proxy.value }
   var isTransparent: Bool { proxy.knownMode == .transparent }
+
+  func destination(of upstream: Upstream) -> ServiceName {
+    upstream.destination(from: scope.namespace, hasTenancy: registration.hasTenancy)
+  }
+
+  func plan(of upstream: Upstream) -> UpstreamPlan {
+    UpstreamPlan(upstream, to: destination(of: upstream), gateways: proxy.meshGateway)
+  }
 }
 
 extension Sidecar {
@@ -39,7 +47,7 @@ extension Sidecar {
     let outbound = ["envoy_listener_json", "envoy_cluster_json"]
     for upstream in proxy.upstreams {
       guard let problem = UpstreamConfig.problem(about: outbound, in: upstream.config) else { continue }
-      let name = UpstreamPlan(upstream, gateways: proxy.meshGateway).id
+      let name = plan(of: upstream).id
       for listener in snapshot.listeners where listener.direction == .outbound && listener.name == name {
         closedParts.listeners[listener.id] = problem
       }
@@ -54,15 +62,15 @@ extension ProxySnapshot {
     var snapshot = ProxySnapshot(registration, for: proxy.destinationServiceName, from: &inputs)
     var options = ProxyOptions(opaque: proxy.config)
     options.protocol = options.protocol.lowercased()
-    let defaults = inputs.entry(ServiceDefaults.self, snapshot.service)
+    let defaults = inputs.entry(ServiceDefaults.self, registration.identity)
     snapshot.checkRateLimits(of: defaults, protocol: options.protocol)
     let sidecar = Sidecar(
-      registration: registration, options: options, scope: snapshot.scope(from: &inputs),
+      registration: registration, options: options, scope: snapshot.meshScope(from: &inputs),
       rateLimits: defaults?.rateLimits)
-    let callers = CallerPolicy(of: snapshot.service, registration, from: &inputs)
-    snapshot.tokenProviders = callers.tokenProviders(from: &inputs)
+    let callers = CallerPolicy(of: registration.identity, registration, from: &inputs)
+    snapshot.tokenProviders = callers.tokenProviders(in: snapshot.scope, from: &inputs)
     snapshot.clusters = [sidecar.localCluster] + sidecar.portClusters + sidecar.exposedClusters
-    let peers = inputs.trustBundles(of: snapshot.service)
+    let peers = inputs.trustBundles(of: registration.identity)
     snapshot.listeners = [sidecar.publicListener(callers, peers: peers)] + sidecar.exposedListeners
     if proxy.knownMutualTLSMode == .permissive, !sidecar.isTransparent {
       snapshot.problems.append("permissive mutual TLS has no effect, because the proxy is not transparent")
@@ -76,16 +84,16 @@ extension ProxySnapshot {
 
 extension CallerPolicy {
   /// Who may call a service.
-  init(of service: String, _ registration: ProxyRegistration, from inputs: inout some ProxyInputs) {
+  init(of service: ServiceName, _ registration: ProxyRegistration, from inputs: inout some ProxyInputs) {
     self.init()
-    let found = inputs.answer(IntentionMatch([service], as: .destination))?.first
+    let found = inputs.answer(IntentionMatch([service.name], as: .destination), of: service.scope)?.first
     // A proxy that may not read the intentions denies everything.
     allowsByDefault = registration.allowsByDefault && found != nil
     intentions = found ?? []
   }
 
   /// The distinct JWT providers that the intentions require.
-  func tokenProviders(from inputs: inout some ProxyInputs) -> [JWTProvider] {
-    tokenProviderNames.compactMap { inputs.entry(JWTProvider.self, $0) }
+  func tokenProviders(in scope: Scope, from inputs: inout some ProxyInputs) -> [JWTProvider] {
+    tokenProviderNames.compactMap { inputs.entry(JWTProvider.self, ServiceName($0, in: scope)) }
   }
 }

@@ -16,7 +16,7 @@ struct ChainParts {
   var checksAggregates = false
 
   /// The fully qualified name of the service.
-  var id: String { TargetAddress(service: chain.serviceName, datacenter: chain.datacenter).id }
+  var id: String { TargetAddress(service: chain.service, datacenter: chain.datacenter).id }
   /// Whether routes apply to requests, or only connections are forwarded.
   var hasRequests: Bool { ServiceProtocol.hasRequests(chain.protocol) }
 
@@ -51,7 +51,7 @@ struct ChainParts {
     whole.name = name
     whole.discovery = .failover
     whole.clusters = parts.map(\.name)
-    whole.service = target.service
+    whole.service = target.serviceName.label
     whole.connectTimeout = resolver.connectTimeout
     if checksAggregates { whole.passiveHealthCheck = config.passiveHealthCheck }
     return [whole] + parts
@@ -62,7 +62,7 @@ struct ChainParts {
     var cluster = ProxyCluster()
     cluster.name = name
     cluster.source = EndpointSource(target, from: scope.datacenter)
-    cluster.service = target.service
+    cluster.service = target.serviceName.label
     cluster.protocol = chain.protocol
     cluster.connectTimeout = target.connectTimeout
     cluster.limits = config.limits
@@ -88,7 +88,7 @@ struct ChainParts {
     guard let resolver = node.resolver, let target = chain.targets[resolver.target] else { return nil }
     if chain.isDefault, let name = envoyName(in: config.envoyClusterJSON) { return name }
     let imported = peers[target.id] ?? ImportedService()
-    let name = target.peer.isEmpty ? target.name : imported.clusterName(target.service, at: target.peer, scope)
+    let name = target.peer.isEmpty ? target.name : imported.clusterName(target.serviceName, at: target.peer, scope)
     return prefix + (chain.customizationHash.isEmpty ? name : "\(chain.customizationHash)~\(name)")
   }
 
@@ -159,7 +159,7 @@ extension EndpointSource {
   /// - Parameter home: the datacenter of the caller.
   init(_ target: DiscoveryTarget, from home: String) {
     self.init()
-    service = target.service
+    serviceName = target.serviceName
     peer = target.peer
     filter = target.subset.filter
     onlyPassing = target.subset.onlyPassing
@@ -190,7 +190,7 @@ extension MeshScope {
     var tls = ClusterTLS()
     tls.versions = outgoingTLS
     tls.serverName = target.sni
-    tls.identities = [identity(of: target.service, in: target.datacenter)]
+    tls.identities = [identity(of: target.serviceName, in: target.datacenter)]
     return tls
   }
 }

@@ -30,13 +30,13 @@ extension EndpointSource {
 
   private func meshGateways(areLocal: Bool, from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
     // A datacenter that is federated through its gateways cannot be asked for them.
-    let states = areLocal ? nil : inputs.answer(FederationGateways(), in: "", isRequired: false)
+    let states = areLocal ? nil : inputs.answerIfKnown(FederationGateways())
     let published = states?[datacenter]?.compactMap(\.instance) ?? []
     let exposing = published.filter(\.service.value.exposesServers)
     if gateways == .exposingServers { return exposing }
     if !exposing.isEmpty { return published }
     return inputs.answer(
-      ServiceDump(kind: ServiceKind.meshGateway), in: areLocal ? "" : datacenter, isRequired: areLocal)?
+      ServiceDump(kind: ServiceKind.meshGateway), of: .default, in: areLocal ? "" : datacenter, isRequired: areLocal)?
       .instances
   }
 
@@ -55,7 +55,7 @@ extension EndpointSource {
   func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
     var health = HealthServiceNodes(service: service, connect: !isOutsideMesh)
     health.peer = peer
-    var found = inputs.answer(health, in: datacenter, isRequired: datacenter.isEmpty)
+    var found = inputs.answer(health, of: scope, in: datacenter, isRequired: datacenter.isEmpty)
     // The sidecar of any other instance would pass the connection to the default port.
     if !portName.isEmpty { found?.removeAll { $0.service.value.meshPorts.named(portName) == nil } }
     if filter.isEmpty { return found }
@@ -67,7 +67,7 @@ extension EndpointSource {
   func execute(from inputs: inout some ProxyInputs) -> PreparedQueryExecute.Reply? {
     var execution = PreparedQueryExecute(query, agent: QuerySource(), source: QuerySource(), datacenter: "")
     execution.connect = true
-    return inputs.answer(execution, in: datacenter, isRequired: datacenter.isEmpty)
+    return inputs.answer(execution, of: .default, in: datacenter, isRequired: datacenter.isEmpty)
   }
 
   /// Sorted, because a prepared query shuffles its results.

@@ -23,7 +23,7 @@ struct ImportedService {
     return name
   }
 
-  func clusterName(_ service: String, at peer: String, _ scope: MeshScope) -> String {
+  func clusterName(_ service: ServiceName, at peer: String, _ scope: MeshScope) -> String {
     MeshNames(trustDomain: bundle?.trustDomain ?? scope.trustDomain)
       .clusterName(imported: PeeredServiceName(service, peer: peer))
   }
@@ -38,7 +38,7 @@ struct ImportedService {
       tls.roots = bundle.roots
       tls.identities = meta?.spiffeID.filter { $0.hasPrefix("spiffe://\(bundle.trustDomain)/") } ?? []
     }
-    if tls.identities.isEmpty { tls.identities = [scope.identity(of: "", in: "")] }
+    if tls.identities.isEmpty { tls.identities = [scope.identity(of: ServiceName(), in: "")] }
     cluster.tls = tls
     // Gateways are often behind a load balancer that has only a name.
     let hosts = gateways.filter { IPAddress($0.address) == nil }
@@ -54,19 +54,21 @@ struct ImportedService {
 // No proxy waits for what concerns peers, so that servers without peering hold none up.
 
 extension ProxyInputs {
-  mutating func importedService(_ name: String, at peer: String) -> ImportedService {
-    var query = HealthServiceNodes(service: name, connect: true)
+  mutating func importedService(_ service: ServiceName, at peer: String) -> ImportedService {
+    var query = HealthServiceNodes(service: service.name, connect: true)
     query.peer = peer
     return ImportedService(
-      bundle: answer(TrustBundleRead(peer: peer), in: "", isRequired: false)?.bundle, instances: answer(query) ?? [])
+      bundle: answerIfKnown(TrustBundleRead(peer: peer))?.bundle, instances: answer(query, of: service.scope) ?? [])
   }
 
   /// The peers that may call a service; for a mesh gateway, all peers.
-  mutating func trustBundles(of service: String, kind: String = "") -> [TrustBundle] {
-    answer(TrustBundlesOfService(service, kind: kind), in: "", isRequired: false)?.bundles ?? []
+  mutating func trustBundles(of service: ServiceName, kind: String = "") -> [TrustBundle] {
+    // Only the default namespace exports.
+    guard service.scope.isDefault else { return [] }
+    return answerIfKnown(TrustBundlesOfService(service.name, kind: kind))?.bundles ?? []
   }
 
-  mutating func importedServices() -> [PeeredServiceName] { answer(PeeredUpstreams(), in: "", isRequired: false) ?? [] }
+  mutating func importedServices() -> [PeeredServiceName] { answerIfKnown(PeeredUpstreams()) ?? [] }
 }
 
 extension ListenerChain {

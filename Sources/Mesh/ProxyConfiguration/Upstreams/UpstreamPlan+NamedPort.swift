@@ -5,8 +5,8 @@ import ProconsulProxySpec
 extension MeshScope {
   /// The SNI by which a caller asks for a named port: `_metrics.api.default.dc1.internal.…`. The port takes the place of a
   /// subset, whose name cannot have an underscore. Mesh gateways route by it like by any other SNI.
-  func name(ofPort port: String, of service: String, in datacenter: String) -> String {
-    names.serverName(ServiceName(service), subset: "_" + port, datacenter: datacenter).folded
+  func name(ofPort port: String, of service: ServiceName, in datacenter: String) -> String {
+    names.serverName(service, subset: "_" + port, datacenter: datacenter).folded
   }
 }
 
@@ -16,20 +16,21 @@ extension UpstreamPlan {
   func cluster(ofPort port: String, _ parts: ChainParts) -> ProxyCluster {
     let chain = parts.chain
     let own = chain.targets.values.sorted { $0.id < $1.id }.first {
-      $0.service.isSameName(as: name) && $0.datacenter == chain.datacenter && $0.peer.isEmpty
+      $0.serviceName.folded == service.folded && $0.datacenter == chain.datacenter && $0.peer.isEmpty
     }
     var target = DiscoveryTarget()
     target.service = own?.service ?? name
+    target.namespace = service.namespace
     target.datacenter = chain.datacenter
     target.meshGateway = own?.meshGateway ?? gateways
-    target.sni = parts.scope.name(ofPort: port, of: name, in: chain.datacenter)
+    target.sni = parts.scope.name(ofPort: port, of: service, in: chain.datacenter)
 
     var cluster = ProxyCluster()
     let usualName = chain.customizationHash.isEmpty ? target.sni : "\(chain.customizationHash)~\(target.sni)"
     cluster.name = envoyName(in: config.envoyClusterJSON) ?? usualName
     cluster.source = EndpointSource(target, from: parts.scope.datacenter)
     cluster.source?.portName = port.folded
-    cluster.service = name
+    cluster.service = service.label
     cluster.protocol = chain.protocol
     cluster.connectTimeout = own?.connectTimeout ?? connectTimeout
     cluster.limits = config.limits

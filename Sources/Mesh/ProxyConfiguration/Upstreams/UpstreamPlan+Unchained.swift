@@ -27,16 +27,18 @@ extension UpstreamPlan {
       let found = source.execute(from: &inputs).flatMap { try? $0.get() }
       let datacenter = found?.datacenter ?? ""
       tls.identities = [
-        scope.identity(of: found?.query.service.service ?? "", in: datacenter.isEmpty ? place : datacenter)
+        scope.identity(
+          of: found.map { ServiceName($0.query.service.service, in: $0.query.service.scope) } ?? ServiceName(),
+          in: datacenter.isEmpty ? place : datacenter)
       ]
       cluster.tls = tls
     case .peer:
-      source.service = name
+      source.serviceName = service
       source.peer = upstream.destinationPeer
       source.gateways = .toPeers(gateways)
-      imported = inputs.importedService(name, at: source.peer)
-      cluster.name = imported?.clusterName(name, at: source.peer, scope) ?? ""
-      cluster.service = name
+      imported = inputs.importedService(service, at: source.peer)
+      cluster.name = imported?.clusterName(service, at: source.peer, scope) ?? ""
+      cluster.service = service.label
       if cluster.protocol.isEmpty { cluster.protocol = imported?.meta?.protocol ?? "" }
     }
     cluster.name = envoyName(in: config.envoyClusterJSON) ?? cluster.name
@@ -60,7 +62,7 @@ extension UpstreamPlan {
   /// The filter chain for connections to such an upstream.
   func filterChain(to cluster: ProxyCluster, tracing: String) -> ListenerChain {
     var filterChain = ListenerChain()
-    let imported = MeshNames.shortName(imported: PeeredServiceName(name, peer: upstream.destinationPeer))
+    let imported = MeshNames.shortName(imported: PeeredServiceName(service, peer: upstream.destinationPeer))
     filterChain.label = destination == .query ? "upstream.prepared_query_\(name)" : "upstream_peered.\(imported)"
     guard ServiceProtocol.hasRequests(cluster.protocol) else {
       filterChain.cluster = cluster.name

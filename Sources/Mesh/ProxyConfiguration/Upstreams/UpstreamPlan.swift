@@ -9,13 +9,15 @@ struct UpstreamPlan {
   enum Destination: Equatable { case service, query, peer }
 
   let upstream: Upstream
+  let service: ServiceName
   var config: UpstreamConfig
   let destination: Destination
   /// Through which mesh gateways other datacenters are reached.
   let gateways: MeshGatewayConfig
 
   /// - Parameter gateways: the default for all upstreams of the proxy.
-  init(_ upstream: Upstream, gateways: MeshGatewayConfig) {
+  init(_ upstream: Upstream, to service: ServiceName, gateways: MeshGatewayConfig) {
+    self.service = service
     self.upstream = upstream
     var config = UpstreamConfig(opaque: upstream.config)
     config.protocol = config.protocol.lowercased()
@@ -38,8 +40,8 @@ struct UpstreamPlan {
   var id: String {
     switch destination {
     case .query: "prepared_query:\(name)"
-    case .peer: "\(name)?peer=\(upstream.destinationPeer)"
-    case .service: parameters.isEmpty ? name : "\(name)?\(parameters)"
+    case .peer: "\(service.label)?peer=\(upstream.destinationPeer)"
+    case .service: parameters.isEmpty ? service.label : "\(service.label)?\(parameters)"
     }
   }
 
@@ -56,10 +58,10 @@ struct UpstreamPlan {
       protocol: config.protocol, connectTimeout: GoDuration(configured: config.connectTimeoutMs), meshGateway: gateways)
     let place = upstream.datacenter == scope.datacenter ? "" : upstream.datacenter
     let query = DiscoveryChainGet(name, evaluateIn: place, overrides: overrides)
-    guard let chain = try inputs.answer(query)?.get() else { return nil }
+    guard let chain = try inputs.answer(query, of: service.scope)?.get() else { return nil }
     var parts = ChainParts(chain: chain, config: config, scope: scope)
     for target in chain.targets.values where !target.peer.isEmpty {
-      parts.peers[target.id] = inputs.importedService(target.service, at: target.peer)
+      parts.peers[target.id] = inputs.importedService(target.serviceName, at: target.peer)
     }
     return parts
   }

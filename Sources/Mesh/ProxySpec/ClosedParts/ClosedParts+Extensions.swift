@@ -50,7 +50,7 @@ extension ClosedParts {
       closeListeners(arguments["ListenerType"]) { ($0.http != nil) == (arguments["Protocol"] == "http") }
     case "builtin/property-override":
       for filter in arguments.list("Patches").map({ $0.at("ResourceFilter") }) {
-        let services = filter.list("Services").map { $0["Name"] }
+        let services = filter.list("Services").map { $0.service(from: snapshot.scope) }
         if filter["TrafficDirection"] == "outbound", !services.isEmpty {
           closeClusters(of: services)
         } else {

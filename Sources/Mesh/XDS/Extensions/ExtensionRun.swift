@@ -13,6 +13,8 @@ struct ExtensionRun {
   let upstream: String
   /// One of `ServiceKind`.
   let proxyKind: String
+  /// The proxy's namespace, which a service in the arguments has unless it names another.
+  let scope: Scope
   var messages: [EnvoyMessage]
   /// Warnings about valid settings that have no effect.
   var remarks: [String] = []
@@ -29,11 +31,12 @@ struct ExtensionRun {
   ]
 
   /// Applies the extension to the messages.
-  init(_ item: ProxyExtension, on messages: [EnvoyMessage], proxyKind: String) throws(ExtensionError) {
+  init(_ item: ProxyExtension, on messages: [EnvoyMessage], proxyKind: String, in scope: Scope) throws(ExtensionError) {
     arguments = ExtensionArguments(item.settings.arguments.members)
     isRequired = item.settings.required
     upstream = item.upstream
     self.proxyKind = proxyKind
+    self.scope = scope
     self.messages = messages
     guard let change = Self.builtIn[item.settings.name] else { throw ExtensionError("there is no such extension") }
     try change(&self)
@@ -84,7 +87,7 @@ struct ExtensionRun {
   mutating func cluster(
     _ target: ExtensionArguments, _ name: String, speaksGRPC: Bool
   ) throws(ExtensionError) -> String {
-    let service = target.at("Service")["Name"]
+    let service = target.at("Service").service(from: scope)
     if !service.isEmpty { return try cluster(of: service) }
     let address = target["URI"]
     guard let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...]) else {

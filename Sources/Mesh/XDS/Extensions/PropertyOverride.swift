@@ -27,7 +27,7 @@ extension ExtensionRun {
   private func concerns(_ filter: ExtensionArguments, _ message: EnvoyMessage) -> Bool {
     let side = filter["TrafficDirection"]
     guard isOn(side, message) else { return false }
-    let services = filter.list("Services").map { $0["Name"] }
+    let services = filter.list("Services").map { $0.service(from: scope) }
     if side == "outbound", !services.isEmpty { return services.contains(message.upstream) }
     // A passthrough cluster is not an upstream.
     return side != "outbound" || message.type != .cluster || !message.upstream.isEmpty

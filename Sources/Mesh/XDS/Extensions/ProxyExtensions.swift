@@ -13,11 +13,11 @@ extension [EnvoyMessage] {
   /// Applies the extensions in order. One that fails changes nothing.
   ///
   /// - Parameter proxyKind: one of `ServiceKind`
-  mutating func apply(_ extensions: [ProxyExtension], proxyKind: String) -> ExtensionFailures {
+  mutating func apply(_ extensions: [ProxyExtension], proxyKind: String, in scope: Scope) -> ExtensionFailures {
     var failures = ExtensionFailures()
     for item in extensions where item.applies(to: proxyKind) {
       do throws(ExtensionError) {
-        let run = try ExtensionRun(item, on: self, proxyKind: proxyKind)
+        let run = try ExtensionRun(item, on: self, proxyKind: proxyKind, in: scope)
         self = run.messages
         failures.problems += run.remarks.map { "extension \(item.settings.name): \($0)" }
       } catch {

@@ -58,7 +58,8 @@ extension ExtensionRun {
     let place = remote.at("HttpURI")
     return .message([
       "httpUri": [
-        "uri": .string(place["URI"]), "cluster": .string(try cluster(of: place.at("Service")["Name"])),
+        "uri": .string(place["URI"]),
+        "cluster": .string(try cluster(of: place.at("Service").service(from: scope))),
         "timeout": try .time(place["Timeout"], default: "1s"),
       ],
       "sha256": .string(remote["SHA256"]),

@@ -55,11 +55,11 @@ extension Translation {
     var decided: Set<Caller> = []
 
     for intention in callers.intentions {
-      let caller = Caller(name: intention.sourceName, peer: intention.sourcePeer)
-      guard !decided.contains(caller), !decided.contains(caller.anyone),
+      let caller = Caller(service: intention.source, peer: intention.sourcePeer)
+      guard decided.isDisjoint(with: caller.withWildcards),
         let identity = identity(caller, callers, readsRequests: readsRequests)
       else { continue }
-      let exempt = caller == caller.anyone ? earlier.filter { $0.caller.peer == caller.peer } : []
+      let exempt = caller.isWildcard ? earlier.filter { $0.caller.withWildcards.contains(caller) } : []
       var principal = Conditions.onCallers.all(
         [identity] + exempt.reversed().map { Conditions.onCallers.not($0.principal) })
       if readsRequests, !caller.peer.isEmpty { principal = Conditions.onCallers.all([meshGateway, principal]) }
@@ -107,8 +107,8 @@ extension Translation {
   /// mesh gateway, which puts that certificate first in a header.
   private func identity(_ caller: Caller, _ callers: CallerPolicy, readsRequests: Bool) -> Dynamic? {
     guard let domain = caller.peer.isEmpty ? snapshot.trustDomain : callers.peers[caller.peer] else { return nil }
-    let service = caller == caller.anyone ? "[^/]+" : caller.name.uriPattern
-    let namespace = ServiceName(caller.name).namespace
+    let service = caller.isWildcard ? "[^/]+" : caller.service.name.uriPattern
+    let namespace = caller.service.scope == .allNamespaces ? "[^/]+" : caller.service.namespace
     let pattern = "spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)"
     guard readsRequests, !caller.peer.isEmpty else { return authenticated(as: pattern) }
     // The gateway verifies only the first URI of a certificate, and a peer's CA chooses the text around it. With Consul's
@@ -129,8 +129,10 @@ extension Translation {
   /// Callers that would evade a denial: a peer's service that bypasses the mesh gateway's HTTP handling, and a local one that
   /// goes through it.
   private func strangers(_ callers: CallerPolicy) -> Dynamic {
-    let local = identity(Caller(name: "*", peer: ""), callers, readsRequests: true)
-    let peers = callers.peers.compactMap { identity(Caller(name: "*", peer: $0.key), callers, readsRequests: true) }
+    let local = identity(Caller(service: ServiceName("*", in: .allNamespaces), peer: ""), callers, readsRequests: true)
+    let peers = callers.peers.compactMap {
+      identity(Caller(service: ServiceName("*"), peer: $0.key), callers, readsRequests: true)
+    }
     let forwarded = Conditions.onCallers.all([meshGateway, Conditions.onCallers.any(peers)])
     return Conditions.onCallers.not(Conditions.onCallers.any([local, forwarded].compactMap(\.self)))
   }
@@ -163,11 +165,18 @@ extension ListenerChain {
 
 /// The source of an intention.
 private struct Caller: Hashable {
-  var name: String
+  var service: ServiceName
   /// "" for the local cluster.
   var peer: String
 
-  var anyone: Caller { Caller(name: "*", peer: peer) }
+  var isWildcard: Bool { service.name == "*" }
+
+  /// It, and the sources that include it.
+  var withWildcards: [Caller] {
+    [service, ServiceName("*", in: service.scope), ServiceName("*", in: .allNamespaces)].map {
+      Caller(service: $0, peer: peer)
+    }
+  }
 }
 
 /// Envoy combines principals and permissions in the same way, but with different field names.

@@ -19,6 +19,7 @@ final class LeaderTasks: Sendable {
   /// The settings of the subjects, and the services and tasks that they have created.
   let components: Components
   private let tasks: [any LeaderTask]
+  private let namespaces: NamespaceTasks
   private let loop: any EventLoop
   private let logger: Logger
   private let isLeading = Atomic(false)
@@ -39,11 +40,20 @@ final class LeaderTasks: Sendable {
     context.wallClock = wallClock
     context.components[FederatedDatacenters.self] = datacenters
     context.components[(any StateComparing).self] = comparer
-    for subject in Subjects.all { subject.addLeaderTasks(to: &context) }
+    for subject in Subjects.all {
+      subject.addLeaderTasks(to: &context)
+      subject.addNamespaceTasks(to: &context)
+    }
     components = context.components
-    tasks = context.tasks
+    namespaces = NamespaceTasks(context)
+    tasks = context.tasks + [namespaces]
     self.loop = loop
     logger = settings.logger
+  }
+
+  /// `components`, with the tasks of a namespace in place of those of the default.
+  func components(in scope: Scope) -> Components {
+    scope.isDefault ? components : namespaces.components(in: scope) ?? components
   }
 
   /// Called when this server has become leader and applied all earlier entries.
@@ -100,6 +110,7 @@ extension ServerNode.Settings {
     }
     components[AutoConfigService.self] = autoConfiguration
     components[PeeringSettings.self] = peering
+    components[Tenancy.self] = Tenancy(isEnabled: hasTenancy)
     components[[ConfigEntry].self] = initialConfigEntries
     return components
   }

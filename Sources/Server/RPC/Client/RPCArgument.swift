@@ -8,12 +8,26 @@ import ProconsulRPCFraming
 /// It always names a datacenter: Consul's servers do not default an empty one and would find no path to it.
 package struct RPCArgument: Sendable {
   let body: ByteBuffer
+  /// Set if the call has anything to do with namespaces. It becomes part of the method's name (`ScopedMethod`).
+  private(set) var scope: Scope?
 
   /// - Parameter own: the datacenter to use if the request names none.
   package init<Request: RPCRequest>(_ request: Request, in own: String) {
     var request = request
     request.complete(in: own)
-    body = .messagePack(request)
+    let encoded = ByteBuffer.encoding(request)
+    body = encoded.bytes
+    scope = encoded.hasOptInField ? .default : nil
+  }
+
+  /// The same for a call in a namespace.
+  func `in`(_ scope: Scope) -> RPCArgument { scope.isDefault ? self : keeping(scope) }
+
+  /// The same for a call that is passed on with the namespace that it came with.
+  func keeping(_ received: Scope?) -> RPCArgument {
+    var argument = self
+    argument.scope = received ?? scope
+    return argument
   }
 
   package init(_ question: some RPCGeneralRequest) { body = .messagePack(question) }
@@ -27,11 +41,11 @@ extension ClusterBackend {
   func argument(_ request: some RPCRequest) -> RPCArgument { RPCArgument(request, in: datacenter) }
 
   /// Makes the argument of a blocking query with another wait.
-  func shortening(_ request: some RPCReadRequest) -> @Sendable (GoDuration) -> RPCArgument {
+  func shortening(_ request: some RPCReadRequest, in scope: Scope?) -> @Sendable (GoDuration) -> RPCArgument {
     { [self] wait in
       var request = request
       request.options.maxTime = wait
-      return argument(request)
+      return argument(request).keeping(scope)
     }
   }
 

@@ -38,6 +38,8 @@ package final class RPCClient: Sendable {
     /// Why connecting is impossible at present; nil if it is possible. Calls then fail with this reason immediately.
     package var refusal: @Sendable () -> String? = { nil }
     package var yamux = YamuxSettings()
+    /// `tenancy.enabled`
+    package var hasTenancy = false
 
     package init() {}
   }
@@ -111,7 +113,9 @@ package final class RPCClient: Sendable {
       completion(.failure(.shutDown))
       return nil
     }
-    let call = RPCCall(method, argument.body, timeout: timeout ?? callTimeout, on: loop, connection, completion)
+    let call = RPCCall(
+      ScopedMethod(method, in: argument.scope).text, argument.body, timeout: timeout ?? callTimeout, on: loop,
+      connection, completion)
     connection.perform(call)
     return call
   }

@@ -65,6 +65,8 @@ extension ServerError {
       self = .signingLimit
     } else if text.contains(ServerError.meshDisabled.description) {
       self = .meshDisabled
+    } else if let refusal = NamespaceRefusal.description(in: text) {
+      self = .rejected(refusal)
     } else if text.contains(MatchedPhrase.rateLimitExceeded) {
       self = .rateLimited(elsewhere: false)
     } else {

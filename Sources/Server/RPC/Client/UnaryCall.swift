@@ -114,7 +114,7 @@ extension HPACKHeaders {
 
 extension QueryOptions {
   init(_ metadata: HPACKHeaders) {
-    self.init()
+    self.init(in: .default)
     token = metadata.first(name: "x-consul-token") ?? ""
     minIndex = metadata.first(name: "min-query-index").flatMap { UInt64($0) } ?? 0
     maxTime = metadata.first(name: "max-query-time").flatMap { GoDuration($0) } ?? .zero

@@ -11,16 +11,22 @@ struct BootstrapLookup: Sendable {
   private let backend: any Backend
   private let tokens: TokenCheck
   private let call: PublicCall
+  /// Nil until the token has told it.
+  private var scope: Scope?
 
   private var node: String { request.nodeName.isEmpty ? request.nodeID : request.nodeName }
   private var proxyID: String { request.proxyID.isEmpty ? request.serviceID : request.proxyID }
 
-  init(_ request: BootstrapRequest, _ call: PublicCall, backend: any Backend, tokens: TokenCheck) throws(GRPCStatus) {
+  init(_ request: BootstrapRequest, _ call: PublicCall, backend: any Backend, tokens: TokenCheck, hasTenancy: Bool)
+    throws(GRPCStatus)
+  {
     self.request = request
     self.backend = backend
     self.tokens = tokens
     self.call = call
-    try DefaultTenancy.require(namespace: request.namespace, partition: request.partition)
+    scope =
+      try Scope(namespace: request.namespace, partition: request.partition, hasTenancy: hasTenancy)
+      ?? (hasTenancy ? nil : .default)
     guard request.nodeName.isEmpty != request.nodeID.isEmpty else {
       throw GRPCStatus(.invalidArgument, "the request must name one node; set either node_name or node_id")
     }
@@ -29,9 +35,16 @@ struct BootstrapLookup: Sendable {
 
   /// Any server may answer, so that proxies start without a leader. Only the leader can confirm that one does not exist.
   func start(_ consistency: QueryOptions.Consistency = .stale) {
+    guard let scope else {
+      return tokens.resolve(call) { result in
+        var lookup = self
+        lookup.scope = (try? result.get())?.ownScope ?? .default
+        lookup.start()
+      }
+    }
     var query = CatalogNodeServices(node: node)
     query.mergesConfiguration = true
-    var options = QueryOptions()
+    var options = QueryOptions(in: scope)
     options.token = call.token
     options.consistency = consistency
     backend.query(query, options, on: call.loop) { result in
@@ -57,7 +70,8 @@ struct BootstrapLookup: Sendable {
     let proxy = service.proxy.value
     let identity = service.kind == ServiceKind.connectProxy ? proxy.destinationServiceName : service.service
     var response = BootstrapResponse(
-      service: identity, namespace: DefaultTenancy.name, partition: DefaultTenancy.name, datacenter: backend.datacenter,
+      service: identity, namespace: service.scope.namespace, partition: Scope.defaultName,
+      datacenter: backend.datacenter,
       config: proxy.config, nodeName: node.node, identity: identity)
     if proxy.accessLogs.enabled {
       do throws(JSONError) {
@@ -80,7 +94,8 @@ struct BootstrapLookup: Sendable {
     guard ACLToken.isAnonymous(secret: call.token) else { return call.fail(isFiltered ? hidden : missing) }
     // Anonymous callers are not told whether a result was filtered.
     tokens.resolve(call) { result in
-      let seesAll = (try? result.get()).map { $0.allows(.nodeReadAll) && $0.allows(.serviceReadAll) } ?? false
+      let seesAll =
+        (try? result.get().in(scope ?? .default)).map { $0.allows(.nodeReadAll) && $0.allows(.serviceReadAll) } ?? false
       call.fail(seesAll ? missing : hidden)
     }
   }

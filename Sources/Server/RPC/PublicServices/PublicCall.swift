@@ -11,6 +11,8 @@ struct PublicCall: Sendable {
 
   /// The secret ID; "" for the anonymous token.
   let token: String
+  /// The metadata `x-consul-namespace`.
+  let namespace: String
   let stream: GRPCServerCall
 
   var loop: any EventLoop { stream.loop }
@@ -35,7 +37,9 @@ extension GRPCServer {
     _ begin: @escaping @Sendable (Request, PublicCall) throws -> (any GRPCCallHandler)?
   ) {
     serverStreaming("/hashicorp.consul.\(method)") { head, message, stream in
-      let call = PublicCall(token: head.metadata.first(name: "x-consul-token") ?? "", stream: stream)
+      let call = PublicCall(
+        token: head.metadata.first(name: "x-consul-token") ?? "",
+        namespace: head.metadata.first(name: "x-consul-namespace") ?? "", stream: stream)
       do {
         guard message.readableBytes <= PublicCall.requestBytesMax else {
           throw GRPCStatus(.resourceExhausted, "the request is larger than \(PublicCall.requestBytesMax) bytes")
@@ -49,13 +53,15 @@ extension GRPCServer {
   }
 }
 
-/// The only namespace and admin partition.
-enum DefaultTenancy {
-  static let name = "default"
-
-  static func require(namespace: String, partition: String) throws(GRPCStatus) {
-    for (kind, value) in [("namespace", namespace), ("partition", partition)] where !value.isEmpty && value != name {
+extension Scope {
+  /// The namespace that a call names; nil if it names none. There is only one partition.
+  init?(namespace: String, partition: String, hasTenancy: Bool) throws(GRPCStatus) {
+    for (kind, value) in [("namespace", hasTenancy ? "" : namespace), ("partition", partition)]
+    where !value.isEmpty && value != Self.defaultName {
       throw GRPCStatus(.invalidArgument, "there is no \(kind) \(value.goQuoted); leave it empty, or use \"default\"")
     }
+    if namespace.isEmpty { return nil }
+    self.init(namespace: namespace)
+    if let nameProblem { throw GRPCStatus(.invalidArgument, nameProblem) }
   }
 }

@@ -1,3 +1,4 @@
+package import Model
 package import NIOCore
 package import ProconsulAuthorization
 package import ProconsulGRPC
@@ -17,6 +18,8 @@ package final class PublicServices: Sendable {
     /// "" if the caller has sent none.
     package let token: String
     package let client: SocketAddress?
+    /// For names without a namespace.
+    package let scope: Scope
   }
 
   /// Answers a query on the event loop where it is called; with nil if the message is not one.
@@ -29,6 +32,7 @@ package final class PublicServices: Sendable {
 
   private let backend: any Backend
   private let members: MemberTable
+  private let hasTenancy: Bool
   private let tokens: TokenCheck
   private let writes: PublicWrites
   private let servers: ServerWatches
@@ -46,9 +50,10 @@ package final class PublicServices: Sendable {
   ) {
     self.backend = backend
     self.members = members
+    hasTenancy = backend.hasTenancy
     self.dns = dns
     tokens = TokenCheck(resolver: isDryRun ? nil : resolver)
-    writes = PublicWrites(backend, resolver: resolver, audit: audit)
+    writes = PublicWrites(backend, resolver: resolver, audit: audit, hasTenancy: hasTenancy)
     servers = ServerWatches(members: members, server: backend.server, tokens: tokens)
     roots = RootWatches(backend: backend, tokens: tokens)
   }
@@ -63,8 +68,8 @@ package final class PublicServices: Sendable {
       return nil
     }
     grpc.publicMethod("dataplane.DataplaneService/GetEnvoyBootstrapParams", BootstrapRequest.self) {
-      [backend, tokens] in
-      try BootstrapLookup($0, $1, backend: backend, tokens: tokens).start()
+      [backend, tokens, hasTenancy] in
+      try BootstrapLookup($0, $1, backend: backend, tokens: tokens, hasTenancy: hasTenancy).start()
       return nil
     }
     grpc.publicMethod("serverdiscovery.ServerDiscoveryService/WatchServers", WatchServersRequest.self) { [servers] in
@@ -105,9 +110,10 @@ package final class PublicServices: Sendable {
       throw GRPCStatus(.invalidArgument, "the request names no known protocol; set PROTOCOL_TCP or PROTOCOL_UDP")
     }
     guard let dns else { throw GRPCStatus(.failedPrecondition, "DNS is disabled on this agent; set ports.dns") }
+    let scope = hasTenancy ? try Scope(namespace: call.namespace, partition: "", hasTenancy: true) : nil
     let question = DNSQuestion(
       message: request.message.bytes, isDatagram: transport == .udp, token: call.token,
-      client: call.stream.remoteAddress)
+      client: call.stream.remoteAddress, scope: scope ?? .default)
     dns(question, call.loop) { response in
       guard let response else { return call.fail(GRPCStatus(.invalidArgument, "msg is not a DNS query")) }
       call.answer(DNSExchange(message: .init(bytes: response)))

@@ -13,11 +13,13 @@ package struct PublicWrites: Sendable {
   private let backend: any Backend
   private let resolver: (any AuthorizerResolver)?
   private let audit: AuditLog?
+  private let hasTenancy: Bool
 
   /// - Parameters:
   ///   - resolver: names the caller in the audit log; nil without ACLs.
   ///   - audit: nil if calls are not audited.
-  package init(_ backend: any Backend, resolver: (any AuthorizerResolver)?, audit: AuditLog?) {
+  package init(_ backend: any Backend, resolver: (any AuthorizerResolver)?, audit: AuditLog?, hasTenancy: Bool) {
+    self.hasTenancy = hasTenancy
     self.backend = backend
     self.resolver = resolver
     self.audit = audit
@@ -39,9 +41,10 @@ package struct PublicWrites: Sendable {
   }
 
   private func login(_ request: LoginRequest, _ call: PublicCall) throws(GRPCStatus) {
-    try DefaultTenancy.require(namespace: request.namespace, partition: request.partition)
+    let scope =
+      try Scope(namespace: request.namespace, partition: request.partition, hasTenancy: hasTenancy) ?? .default
     let login = Login(authMethod: request.authMethod, bearerToken: request.bearerToken, meta: request.meta)
-    write(login, as: "ACLService.Login", in: request.datacenter, token: "", call) { result in
+    write(login, of: scope, as: "ACLService.Login", in: request.datacenter, token: "", call) { result in
       switch result {
       case .success(let token):
         call.answer(LoginResponse(token: .init(accessorID: token.accessorID, secretID: token.secretID)))
@@ -90,14 +93,16 @@ package struct PublicWrites: Sendable {
 
   /// The audit event has no body, since these messages carry secrets.
   private func write<Request: WriteRequest>(
-    _ request: Request, as method: String, in datacenter: String, token: String, _ call: PublicCall,
+    _ request: Request, of scope: Scope = .default, as method: String, in datacenter: String, token: String,
+    _ call: PublicCall,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     let audited = audit.map { log in
-      let event = AuditEvent(.rpc, method, from: call.stream.remoteAddress?.ipAddress ?? "")
+      var event = AuditEvent(.rpc, method, from: call.stream.remoteAddress?.ipAddress ?? "")
+      if !scope.isDefault { event.namespace = scope.namespace }
       return AuditedRequest(event, token: token, resolver, to: log)
     }
-    backend.write(request, datacenter: datacenter, token: token, on: call.loop) { result in
+    backend.write(request, in: scope, datacenter: datacenter, token: token, on: call.loop) { result in
       switch result {
       case .success: audited?.ended(.allowed, answer: [])
       case .failure(let error):

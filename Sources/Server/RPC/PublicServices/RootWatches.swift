@@ -1,3 +1,4 @@
+import Model
 import ProconsulCA
 import ProconsulGRPC
 import ProconsulKernel
@@ -20,7 +21,7 @@ struct RootWatches: Sendable {
 
   /// The first read is apart from the others, because the caller is told why it fails.
   private func read(for stream: Stream) {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = stream.call.token
     options.consistency = .stale
     backend.query(ConnectCARoots(), options, on: stream.call.loop) { result in
@@ -37,7 +38,7 @@ struct RootWatches: Sendable {
 
   private func follow(after index: UInt64, for stream: Stream) {
     let query = RepeatedQuery(
-      ConnectCARoots(), after: index, backend: backend, on: stream.call.loop, token: { stream.call.token }
+      ConnectCARoots(), in: .default, after: index, backend: backend, on: stream.call.loop, token: { stream.call.token }
     ) { answer, done in
       // A server that has lost its state has no roots until it has caught up.
       if !answer.value.activeID.isEmpty { stream.offer(WatchRootsResponse(answer.value)) }

@@ -30,7 +30,7 @@ struct TokenCheck: Sendable {
 
   /// Reports the caller's permissions on the call's loop.
   func resolve(_ call: PublicCall, _ completion: @escaping @Sendable (Result<any Authorizer, ServerError>) -> Void) {
-    let access = RequestAuthorization(call.token, resolver ?? OpenResolver())
+    let access = RequestAuthorization(call.token, in: .default, resolver ?? OpenResolver())
     let report: @Sendable () -> Void = { completion(Result { () throws(ServerError) in try access.authorizer() }) }
     if access.resolver.knows(call.token) { return report() }
     access.resolver.find(call.token) { call.loop.execute(report) }

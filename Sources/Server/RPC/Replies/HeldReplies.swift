@@ -29,8 +29,8 @@ package final class HeldReplies: Sendable {
   private let recent = RecentResults(limit: 32 << 20, sweepInterval: .seconds(60))
 
   /// Nil for a query whose results are not kept.
-  func offer(for query: some ReadQuery) -> Offer? {
-    query.heldReplyKey.map { Offer(key: $0, held: recent.find($0) as? Held) }
+  func offer(for query: some ReadQuery, in scope: Scope) -> Offer? {
+    (query.heldReplyKey?.in(scope)).map { Offer(key: $0, held: recent.find($0) as? Held) }
   }
 
   /// The answer that a server's response stands for. It may run on any thread.
@@ -39,7 +39,7 @@ package final class HeldReplies: Sendable {
   ) -> Result<Answer<Query.Reply>, ServerError> {
     let response: Query.Response
     do throws(MessagePackError) {
-      response = try Query.Response(decoding: body, whole: Query.isReplicated)
+      response = try Query.Response(decoding: body, whole: Query.isReplicated, acceptsOptInFields: true)
     } catch {
       return .failure(ServerError(RPCError.malformed("\(error)")))
     }

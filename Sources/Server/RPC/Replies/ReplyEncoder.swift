@@ -24,7 +24,12 @@ final class ReplyEncoder: Sendable {
     }
   }
 
-  private let recent = RecentResults(limit: 32 << 20, sweepInterval: .seconds(30))
+  private let forCallersWithNamespaces = RecentResults(limit: 32 << 20, sweepInterval: .seconds(30))
+  private let forOtherCallers = RecentResults(limit: 32 << 20, sweepInterval: .seconds(30))
+
+  private func recent(_ options: RPCQueryOptions) -> RecentResults {
+    options.knowsNamespaces ? forCallersWithNamespaces : forOtherCallers
+  }
 
   /// The response to a request without a filter expression. `done` runs on `loop`.
   func encode<Query: ReadQuery>(
@@ -32,7 +37,7 @@ final class ReplyEncoder: Sendable {
     _ done: @escaping RPCMethods.LocalCompletion
   ) {
     let key = Query.key(of: answer.value)
-    let known = key.flatMap { recent.find($0) as? Encoded }
+    let known = key.flatMap { recent(options).find($0) as? Encoded }
     let meta = RPCQueryMeta(answer)
     if let known, let body = Self.response(known, meta, options) { return done(.success(body)) }
     let reply = answer.value
@@ -43,16 +48,22 @@ final class ReplyEncoder: Sendable {
 
   /// The response with only the elements that match a filter expression.
   static func encode<Query: ReadQuery>(
-    _ reply: Query.Reply, of query: Query.Type, _ meta: RPCQueryMeta, filter: String = ""
+    _ reply: Query.Reply, of query: Query.Type, _ meta: RPCQueryMeta, for options: RPCQueryOptions
   ) throws(ServerError) -> ByteBuffer {
     var response = try Query.response(reply)
     do throws(FilterError) {
-      if !filter.isEmpty { try Query.filter(&response, by: filter) }
+      if !options.filter.isEmpty { try Query.filter(&response, by: options.filter) }
     } catch {
       throw .invalid("\(error)")
     }
     Query.setMeta(meta, of: &response)
-    return .messagePack(response)
+    let encoded = ByteBuffer.encoding(response)
+    if encoded.hasOptInField, !options.knowsNamespaces {
+      throw .invalid(
+        "the result of \(Query.method) involves namespaces, which the asking agent would misread: upgrade it, and set tenancy.enabled on it"
+      )
+    }
+    return encoded.bytes
   }
 
   /// The response, if it takes no encoding of the result.
@@ -74,23 +85,23 @@ final class ReplyEncoder: Sendable {
     _ key: RecentResults.Key?, _ known: Encoded?, on loop: any EventLoop
   ) -> Result<ByteBuffer, ServerError> {
     Result { () throws(ServerError) in
-      guard let key else { return try Self.encode(reply, of: query, meta) }
+      guard let key else { return try Self.encode(reply, of: query, meta, for: options) }
       var meta = meta
       var digest = known?.digest
       if options.wantsDigest, digest == nil {
         // Without metadata, so that all servers give the same digest for the same result.
-        let plain = try Self.encode(reply, of: query, RPCQueryMeta())
+        let plain = try Self.encode(reply, of: query, RPCQueryMeta(), for: options)
         digest = Bytes(Array(plain.withUnsafeReadableBytes { SHA256.hash(data: $0) }))
         let encoded = Encoded(reply, digest: digest, response: nil)
         if let body = Self.response(encoded, meta, options) {
           // The rows take about as much memory as their encoding.
-          recent.store(encoded, key, size: plain.readableBytes, on: loop)
+          recent(options).store(encoded, key, size: plain.readableBytes, on: loop)
           return body
         }
       }
       if options.wantsDigest, let digest { meta.digest = digest }
-      let body = try Self.encode(reply, of: query, meta)
-      recent.store(Encoded(reply, digest: digest, response: (meta, body)), key, size: body.capacity, on: loop)
+      let body = try Self.encode(reply, of: query, meta, for: options)
+      recent(options).store(Encoded(reply, digest: digest, response: (meta, body)), key, size: body.capacity, on: loop)
       return body
     }
   }

@@ -11,7 +11,7 @@ extension ClusterBackend {
   /// The query to send to the primary datacenter instead; nil if this datacenter answers it.
   func forPrimary<Query: ReadQuery>(_ query: Query, _ options: QueryOptions) -> (query: Query, options: QueryOptions)? {
     guard let secondary = server?.secondary, isOwn(options.datacenter) else { return nil }
-    var here = secondary.view
+    var here = secondary.view(in: options.scope)
     here.token = options.token
     guard let redirected = query.forPrimary(here) else { return nil }
     var options = options
@@ -20,8 +20,10 @@ extension ClusterBackend {
   }
 
   /// The datacenter that executes a write: the requested one, or the primary.
-  func executingDatacenter<Request: WriteRequest>(of request: Request, _ datacenter: String) -> String {
-    guard let secondary = server?.secondary, isOwn(datacenter), request.isForwardedToPrimary(secondary.view) else {
+  func executingDatacenter<Request: WriteRequest>(of request: Request, in scope: Scope, _ datacenter: String) -> String
+  {
+    guard let secondary = server?.secondary, isOwn(datacenter), request.isForwardedToPrimary(secondary.view(in: scope))
+    else {
       return datacenter
     }
     return secondary.primary.name
@@ -30,17 +32,19 @@ extension ClusterBackend {
   // MARK: requests that arrived as bytes
 
   /// - Returns: whether the target datacenter or the token has changed.
-  func redirect<Query: ReadQuery>(_ type: Query.Type, _ request: inout Query.Request) -> Bool {
+  func redirect<Query: ReadQuery>(_ type: Query.Type, _ request: inout Query.Request, in scope: Scope) -> Bool {
     guard server?.secondary != nil, isOwn(request.datacenter) else {
       return !isOwn(request.datacenter) && redact(&request.options.token, from: request.datacenter)
     }
-    return redirectInSecondary(type, &request)
+    return redirectInSecondary(type, &request, in: scope)
   }
 
   /// Not inlined: each generic type in a function costs a lookup at its start, also on paths that do not use it.
   @inline(never)
-  private func redirectInSecondary<Query: ReadQuery>(_ type: Query.Type, _ request: inout Query.Request) -> Bool {
-    let options = request.options.queryOptions(datacenter: request.datacenter)
+  private func redirectInSecondary<Query: ReadQuery>(
+    _ type: Query.Type, _ request: inout Query.Request, in scope: Scope
+  ) -> Bool {
+    let options = request.options.queryOptions(in: scope, datacenter: request.datacenter)
     guard let query = try? Query(request: request), let (redirected, remoteOptions) = forPrimary(query, options) else {
       return false
     }
@@ -52,10 +56,11 @@ extension ClusterBackend {
     return true
   }
 
-  func redirect<Request: WriteRequest>(_ type: Request.Type, _ request: inout Request.Request) -> Bool {
+  func redirect<Request: WriteRequest>(_ type: Request.Type, _ request: inout Request.Request, in scope: Scope) -> Bool
+  {
     guard server?.secondary != nil, isOwn(request.datacenter) else { return redactToken(&request) }
     guard let write = try? Request(request: request) else { return false }
-    let executingDatacenter = executingDatacenter(of: write, request.datacenter)
+    let executingDatacenter = executingDatacenter(of: write, in: scope, request.datacenter)
     if isOwn(executingDatacenter) { return false }
     request.datacenter = executingDatacenter
     _ = redactToken(&request)

@@ -55,13 +55,13 @@ extension ClusterBackend {
     overGRPC request: Request, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<any Sendable, ServerError>) -> Void
   ) {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     _ = route(
       RouteRequirements(write: Request.method, datacenter: ""), on: loop,
       { completion($0.mapError(\.serverError).flatMap { (outcome: Outcome<any Sendable>) in outcome }) },
       local: { [server] done in
-        server?.write(request, datacenter: "", token: token, on: loop) { done($0.map { .success($0) }) }
+        server?.write(request, in: .default, datacenter: "", token: token, on: loop) { done($0.map { .success($0) }) }
         return nil
       },
       remote: { [self, options] address, done in

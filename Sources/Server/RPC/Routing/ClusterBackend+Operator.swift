@@ -45,7 +45,8 @@ extension ClusterBackend {
     request.options = RPCQueryOptions(options)
     if let server, isOwn(options.datacenter) {
       return server.whenResolved(options.token, on: loop) { [request] in
-        completion(Result { () throws(ServerError) in try request.decisions(server.requestAccess(options.token)) })
+        completion(
+          Result { () throws(ServerError) in try request.decisions(server.requestAccess(options.token, in: .default)) })
       }
     }
     request.options.token = tokenForOtherDatacenter(options.token)

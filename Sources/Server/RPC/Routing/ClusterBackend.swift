@@ -245,7 +245,7 @@ extension ClusterBackend: Backend {
     if Query.usesGRPC, let query = query as? any GRPCQuery {
       return routed(overGRPC: query, requirements.continuing(options), on: loop) { completion($0.flatMap(Self.typed)) }
     }
-    let offer = knowsOwnFields(options.datacenter) ? replies.offer(for: query) : nil
+    let offer = knowsOwnFields(options.datacenter) ? replies.offer(for: query, in: options.scope) : nil
     return route(
       requirements, on: loop,
       { [replies] (result: Result<ReadOutcome, RouteError>) in
@@ -296,8 +296,9 @@ extension ClusterBackend: Backend {
     }
     if request.datacenter.isEmpty || !isOwn(options.datacenter) { request.datacenter = options.datacenter }
     if !isOwn(request.datacenter) { sent.token = tokenForOtherDatacenter(options.token) }
+    sent.knowsNamespaces = client.settings.hasTenancy && !servers.includesConsul
     request.options = sent
-    return argument(request)
+    return argument(request).in(options.scope)
   }
 
   @inline(never)
@@ -322,22 +323,22 @@ extension ClusterBackend: Backend {
   }
 
   package func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     let requirements = RouteRequirements(
-      write: Request.method, datacenter: executingDatacenter(of: request, datacenter))
+      write: Request.method, datacenter: executingDatacenter(of: request, in: scope, datacenter))
     guard let server, case .local = destination(of: requirements) else {
-      return routed(request, requirements, token: token, on: loop, completion)
+      return routed(request, in: scope, requirements, token: token, on: loop, completion)
     }
-    server.write(request, datacenter: "", token: token, on: loop) { [self] result in
+    server.write(request, in: scope, datacenter: "", token: token, on: loop) { [self] result in
       guard case .failure(.noLeader) = result else { return completion(result) }
-      routed(request, requirements, token: token, on: loop, completion)
+      routed(request, in: scope, requirements, token: token, on: loop, completion)
     }
   }
 
   private func routed<Request: WriteRequest>(
-    _ request: Request, _ requirements: RouteRequirements, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, _ requirements: RouteRequirements, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     if Request.usesGRPC, let request = request as? any GRPCWrite {
@@ -352,14 +353,14 @@ extension ClusterBackend: Backend {
           done(.failure(.noServers))
           return nil
         }
-        server.write(request, datacenter: "", token: token, on: loop, done)
+        server.write(request, in: scope, datacenter: "", token: token, on: loop, done)
         return nil
       },
       remote: { [self] address, done in
         var arguments = request.request
         arguments.datacenter = datacenter
         arguments.token = isOwn(datacenter) ? token : tokenForOtherDatacenter(token)
-        return client.call(Request.method, argument(arguments), to: address, on: loop) { result in
+        return client.call(Request.method, argument(arguments).in(scope), to: address, on: loop) { result in
           done(result.flatMap { Self.reply(to: request, $0) })
         }
       })
@@ -378,4 +379,8 @@ extension ClusterBackend: Backend {
       return .failure(.malformed("\(error)"))
     }
   }
+}
+
+extension ClusterBackend {
+  package var hasTenancy: Bool { client.settings.hasTenancy }
 }

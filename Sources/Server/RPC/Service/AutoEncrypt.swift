@@ -66,7 +66,9 @@ private struct AutoEncryptCall: Sendable {
     } catch {
       return completion(.failure(error))
     }
-    backend.write(ConnectCASign(signingRequest: request.csr), datacenter: "", token: request.token, on: loop) {
+    backend.write(
+      ConnectCASign(signingRequest: request.csr), in: .default, datacenter: "", token: request.token, on: loop
+    ) {
       result in
       switch result {
       case .failure(let error): completion(.failure(error))
@@ -76,7 +78,7 @@ private struct AutoEncryptCall: Sendable {
   }
 
   private func addRoots(to issued: IssuedCertificate) {
-    backend.query(ConnectCARoots(), QueryOptions(), on: loop) { result in
+    backend.query(ConnectCARoots(), QueryOptions(in: .default), on: loop) { result in
       completion(
         result.map { answer in
           var reply = AutoEncryptReply()

@@ -21,27 +21,29 @@ struct CallObserver: Sendable {
   private let start = MetricClock.now
 
   /// Nil if none of these is enabled.
-  init?(_ header: RPCRequestHeader, _ body: ByteBuffer, from peer: String, _ methods: RPCMethods) {
+  ///
+  /// - Parameter method: without its namespace, which only the audit log has.
+  init?(_ header: RPCRequestHeader, _ method: String, _ body: ByteBuffer, from peer: String, _ methods: RPCMethods) {
     let isMeasured = MetricsRegistry.shared.recordsCalls
-    guard isMeasured || methods.settings.audit != nil || !header.traceParent.isEmpty, methods.has(header.method) else {
+    guard isMeasured || methods.settings.audit != nil || !header.traceParent.isEmpty, methods.has(method) else {
       return nil
     }
     let server = methods.backend.server
-    span = Tracer.shared.serving(header.method, beginsTrace: false) {
+    span = Tracer.shared.serving(method, beginsTrace: false) {
       "\($0)" == "traceparent" ? header.traceParent : nil
     }
     labels =
       isMeasured
       ? [
-        MetricLabel("method", header.method), MetricLabel("rpc_type", "net/rpc"),
+        MetricLabel("method", method), MetricLabel("rpc_type", "net/rpc"),
         MetricLabel("leader", String(server?.isLeader == true)),
       ] : nil
     // Agents ping servers and report coordinates constantly.
-    let isRoutine = header.method.hasPrefix("Status.") || header.method == CoordinateUpdate.method
+    let isRoutine = method.hasPrefix("Status.") || method == CoordinateUpdate.method
     audited = (isRoutine ? nil : methods.settings.audit).map { log in
       var event = AuditEvent(.rpc, header.method, from: peer)
       event.body = Array(body.readableBytesView)
-      let isConfigEntry = [ConfigEntryApply.method, ConfigEntryDelete.method].contains(header.method)
+      let isConfigEntry = [ConfigEntryApply.method, ConfigEntryDelete.method].contains(method)
       // Requests with a config entry have their own encoding.
       guard isConfigEntry, let request = try? ConfigEntryApply.Request(decoding: body) else {
         let token = (try? Credentials(decoding: body))?.token

@@ -37,7 +37,9 @@ package struct GRPCMethods: Sendable {
 
   func register<Request: GRPCWrite>(write request: Request.Type, in grpc: inout GRPCServer) {
     serve(request, in: &grpc) { [backend] request, options, call, done in
-      backend.write(request, datacenter: "", token: options.token, on: call.loop) { done($0.map { $0.protobuf() }) }
+      backend.write(request, in: .default, datacenter: "", token: options.token, on: call.loop) {
+        done($0.map { $0.protobuf() })
+      }
       return nil
     }
   }

@@ -51,7 +51,7 @@ extension RPCMethodTable {
     anyServer("ACL.Authorize") { (request: RemoteACLAuthorizationRequest, call) in
       call.complete(
         Result { () throws(ServerError) in
-          RPCList(try request.decisions(call.server.requestAccess(request.options.token)))
+          RPCList(try request.decisions(call.server.requestAccess(request.options.token, in: .default)))
         })
     }
   }

@@ -14,7 +14,8 @@ extension RPCMethodTable {
         return completion(
           .failure(.invalid("this server is not in datacenter \(wanted): correct auto_config.server_addresses")))
       }
-      backend.write(InitialConfiguration(call.message), datacenter: "", token: call.token, on: loop) { result in
+      backend.write(InitialConfiguration(call.message), in: .default, datacenter: "", token: call.token, on: loop) {
+        result in
         completion(result.map { AutoConfigReply($0) })
       }
     }

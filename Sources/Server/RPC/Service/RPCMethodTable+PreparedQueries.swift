@@ -17,7 +17,7 @@ extension RPCMethodTable {
         return nil
       }
       let forwarded = backend.forwarded(&request, body)
-      let options = request.options.queryOptions(datacenter: request.datacenter)
+      let options = request.options.queryOptions(in: .default, datacenter: request.datacenter)
       return backend.route(RouteRequirements(PreparedQueryExecute.method, options), forwarded, on: loop, completion) {
         [request] completion in
         var query = request.query

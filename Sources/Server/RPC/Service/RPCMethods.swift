@@ -26,10 +26,13 @@ package final class RPCMethods: Sendable {
 
   typealias Completion = @Sendable (Result<ByteBuffer, RPCFailure>) -> Void
   typealias Method = @Sendable (ByteBuffer, any EventLoop, @escaping Completion) -> (any PendingQuery)?
+  /// The first parameter is `ScopedMethod.scope`.
+  typealias NamespacedMethod =
+    @Sendable (Scope?, ByteBuffer, any EventLoop, @escaping Completion) -> (any PendingQuery)?
 
   let settings: Settings
   let backend: ClusterBackend
-  private let methods: [String: Method]
+  private let methods: [String: NamespacedMethod]
   private let services: Set<String>
   /// The reads that may be refused under overload.
   let dispensable: Set<String>
@@ -70,9 +73,10 @@ package final class RPCMethods: Sendable {
   /// Executes a call. `completion` runs on `loop`, once.
   /// - Returns: the pending query of a blocking call.
   func perform(
-    _ name: String, _ body: ByteBuffer, on loop: any EventLoop, _ completion: @escaping Completion
+    _ name: String, in scope: Scope? = nil, _ body: ByteBuffer, on loop: any EventLoop,
+    _ completion: @escaping Completion
   ) -> (any PendingQuery)? {
-    if let method = methods[name] { return method(body, loop, completion) }
+    if let method = methods[name] { return method(scope, body, loop, completion) }
     let parts = name.split(separator: ".", omittingEmptySubsequences: false)
     if parts.count != 2 {
       completion(.failure(.illFormed(name)))
@@ -90,7 +94,7 @@ typealias RPCAnswer<Reply> = @Sendable (Result<Reply, ServerError>) -> Void
 struct RPCMethodTable {
   let backend: ClusterBackend
   let server: ServerNode
-  private(set) var methods: [String: RPCMethods.Method] = [:]
+  private(set) var methods: [String: RPCMethods.NamespacedMethod] = [:]
   private(set) var reads: Set<String> = []
   private let replies = ReplyEncoder()
 
@@ -100,6 +104,14 @@ struct RPCMethodTable {
   }
 
   mutating func register(_ name: String, _ method: @escaping RPCMethods.Method) {
+    register(namespaced: name) { scope, body, loop, completion in
+      if scope?.isDefault ?? true { return method(body, loop, completion) }
+      completion(.failure(RPCFailure(.notNamespaced(name))))
+      return nil
+    }
+  }
+
+  private mutating func register(namespaced name: String, _ method: @escaping RPCMethods.NamespacedMethod) {
     precondition(methods[name] == nil, "\(name) is registered twice")
     methods[name] = method
   }
@@ -112,7 +124,7 @@ struct RPCMethodTable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func read<Query: ReadQuery>(_ query: Query.Type) {
     reads.insert(Query.method)
-    register(Query.method) { [backend, server, replies] body, loop, completion in
+    register(namespaced: Query.method) { [backend, server, replies] scope, body, loop, completion in
       var request: Query.Request
       do throws(MessagePackError) {
         request = try Query.Request(decoding: body)
@@ -120,12 +132,12 @@ struct RPCMethodTable {
         completion(.failure(.undecodable(error)))
         return nil
       }
-      let isChanged = backend.redirect(Query.self, &request)
-      let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
+      let isChanged = backend.redirect(Query.self, &request, in: scope ?? .default)
+      let forwarded = backend.forwarded(&request, body, isChanged: isChanged).keeping(scope)
       let received = request.options
-      let options = received.queryOptions(datacenter: request.datacenter)
+      let options = received.queryOptions(in: scope ?? .default, datacenter: request.datacenter)
       let requirements = RouteRequirements(Query.method, options)
-      let shortened = options.minIndex == 0 ? nil : backend.shortening(request)
+      let shortened = options.minIndex == 0 ? nil : backend.shortening(request, in: scope)
       return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) { [request] done in
         do throws(ServerError) {
           return server.query(try Query(request: request), requirements.continuing(options), on: loop) { result in
@@ -152,7 +164,7 @@ struct RPCMethodTable {
   ) {
     FilterThreads.run(for: [options.token, Query.method], server.settings.overload, on: loop, then: done) {
       Result { () throws(ServerError) in
-        try ReplyEncoder.encode(answer.value, of: query, RPCQueryMeta(answer), filter: options.filter)
+        try ReplyEncoder.encode(answer.value, of: query, RPCQueryMeta(answer), for: options)
       }
     }
   }
@@ -160,7 +172,7 @@ struct RPCMethodTable {
   /// A write, executed by the leader.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Request: WriteRequest>(_ type: Request.Type) {
-    write(Request.method, redirect: { $0.redirect(Request.self, &$1) }) { (request: Request.Request, call) in
+    write(Request.method, redirect: { $0.redirect(Request.self, &$1, in: $2) }) { (request: Request.Request, call) in
       call.perform { () throws(ServerError) in try Request(request: request) }
     }
   }
@@ -170,24 +182,27 @@ struct RPCMethodTable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Arguments: RPCWriteRequest>(
     _ name: String,
-    redirect: @escaping @Sendable (ClusterBackend, inout Arguments) -> Bool = { $0.redactToken(&$1) },
+    redirect: @escaping @Sendable (ClusterBackend, inout Arguments, Scope) -> Bool = { backend, request, _ in
+      backend.redactToken(&request)
+    },
     _ choose: @escaping @Sendable (Arguments, RPCWriteCall) throws(ServerError) -> Void
   ) {
-    register(name) { [backend, server] body, loop, completion in
+    register(namespaced: name) { [backend, server] scope, body, loop, completion in
       var request: Arguments
       do throws(MessagePackError) {
-        request = try Arguments(decoding: body, whole: true)
+        request = try Arguments(decoding: body, whole: true, acceptsOptInFields: scope != nil)
       } catch {
         completion(.failure(.undecodable(error)))
         return nil
       }
-      let isChanged = redirect(backend, &request)
-      let forwarded = backend.forwarded(&request, body, isChanged: isChanged)
+      let isChanged = redirect(backend, &request, scope ?? .default)
+      let forwarded = backend.forwarded(&request, body, isChanged: isChanged).keeping(scope)
       return backend.route(
         RouteRequirements(write: name, datacenter: request.datacenter), forwarded, on: loop, completion
       ) {
         [request] completion in
-        let call = RPCWriteCall(server: server, token: request.token, loop: loop, completion: completion)
+        let call = RPCWriteCall(
+          server: server, scope: scope ?? .default, token: request.token, loop: loop, completion: completion)
         server.whenResolved(request.token, on: loop) {
           do throws(ServerError) {
             try choose(request, call)
@@ -255,7 +270,7 @@ struct RPCMethodTable {
         completion(.failure(.undecodable(error)))
         return nil
       }
-      let options = request.options.queryOptions(datacenter: request.datacenter)
+      let options = request.options.queryOptions(in: .default, datacenter: request.datacenter)
       let forwarded = backend.forwarded(&request, body)
       return backend.route(RouteRequirements(aboutServers: name, options), forwarded, on: loop, completion) {
         [request] completion in
@@ -277,7 +292,7 @@ extension ServerNode {
   /// Checks the permission for a request that is neither a query nor a write.
   /// - Throws: `ServerError.denied` or `.tokenNotFound`.
   func require(_ permission: Permission, token: String) throws(ServerError) {
-    try requestAccess(token)?.require(permission)
+    try requestAccess(token, in: .default)?.require(permission)
   }
 }
 
@@ -288,6 +303,7 @@ extension RPCMethods {
 /// A received write that this server executes.
 struct RPCWriteCall: Sendable {
   let server: ServerNode
+  let scope: Scope
   let token: String
   let loop: any EventLoop
   let completion: RPCMethods.LocalCompletion
@@ -297,7 +313,7 @@ struct RPCWriteCall: Sendable {
   func perform<Request: WriteRequest>(_ make: () throws(ServerError) -> Request) {
     do throws(ServerError) {
       let request = try make()
-      server.write(request, datacenter: "", token: token, on: loop) { [completion] result in
+      server.write(request, in: scope, datacenter: "", token: token, on: loop) { [completion] result in
         do throws(ServerError) {
           completion(.success(.messagePack(try request.response(try result.get()))))
         } catch {

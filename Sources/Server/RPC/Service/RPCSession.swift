@@ -129,7 +129,8 @@ final class RPCSession {
   }
 
   private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
-    let observer = CallObserver(header, body, from: peer, methods)
+    let method = ScopedMethod(received: header.method)
+    let observer = CallObserver(header, method.name, body, from: peer, methods)
     let done: RPCMethods.Completion = loop.confined { [self] result in
       if case .failure(let failure) = result {
         observer?.ended(error: failure.text)
@@ -139,10 +140,10 @@ final class RPCSession {
       answer(header, result)
     }
     func perform() {
-      let pending = (observer?.span).asParent { methods.perform(header.method, body, on: loop, done) }
+      let pending = (observer?.span).asParent { methods.perform(method.name, in: method.scope, body, on: loop, done) }
       if case .busy = state { state = .busy(waiting: pending) }
     }
-    guard let load, methods.dispensable.contains(header.method) else { return perform() }
+    guard let load, methods.dispensable.contains(method.name) else { return perform() }
     if !load.run(for: [peer, header.method].hashValue, perform) {
       done(.failure(RPCFailure(.overloaded(elsewhere: true))))
     }

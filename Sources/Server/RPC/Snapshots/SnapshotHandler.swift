@@ -115,7 +115,7 @@ final class SnapshotHandler: ChannelInboundHandler {
 
   private func save(_ request: SnapshotRequest) {
     state = .answering
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.datacenter = request.datacenter
     options.token = request.token
     options.consistency = request.allowStale ? .stale : .leaseBased

@@ -48,7 +48,7 @@ package enum AuthMethodStubsContent: IndexedContent {
 }
 
 /// Creates an auth method, or updates the one with the same name.
-package struct AuthMethodSet: DescribedWrite {
+package struct AuthMethodSet: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.AuthMethodSet"
   package static let duration = RequestMetrics.duration("acl.authmethod.upsert")
   package var record = ACLAuthMethod()
@@ -79,6 +79,7 @@ package struct AuthMethodSet: DescribedWrite {
     do throws(AuthenticationError) {
       let method = try AuthMethod(record)
       _ = try TokenName.of(method.template, by: record)
+      try NamespaceRules.check(record, method.template, areAllowed: context.hasTenancy && context.state.scope.isDefault)
       settings = method.verifySettings()
     } catch {
       throw .invalid("Invalid Auth Method: \(error)")
@@ -102,7 +103,7 @@ package struct AuthMethodSet: DescribedWrite {
 }
 
 /// Deletes an auth method with its binding rules and its tokens. Returns false if it does not exist.
-package struct AuthMethodDelete: DescribedWrite {
+package struct AuthMethodDelete: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.AuthMethodDelete"
   package static let duration = RequestMetrics.duration("acl.authmethod.delete")
   package var name = ""

@@ -53,7 +53,7 @@ package enum BindingRulesContent: IndexedContent {
 }
 
 /// Creates a binding rule, or changes the one with its id.
-package struct BindingRuleSet: DescribedWrite {
+package struct BindingRuleSet: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.BindingRuleSet"
   package static let duration = RequestMetrics.duration("acl.bindingrule.upsert")
   package var rule = ACLBindingRule()
@@ -103,7 +103,7 @@ package struct BindingRuleSet: DescribedWrite {
 }
 
 /// Deletes a binding rule. Returns false if it does not exist.
-package struct BindingRuleDelete: DescribedWrite {
+package struct BindingRuleDelete: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.BindingRuleDelete"
   package static let duration = RequestMetrics.duration("acl.bindingrule.delete")
   package var id = ""

@@ -4,8 +4,9 @@ package import ProconsulKernel
 
 /// Starts a browser login and returns the provider's URL to open. Nothing is committed, but the leader keeps the login's
 /// state, so the request is routed like a write.
-package struct OIDCAuthURL: WriteRequest {
+package struct OIDCAuthURL: NamespacedWrite {
   package static let method = "ACL.OIDCAuthURL"
+  package static var isOpenToOutsiders: Bool { true }
   package var authMethod: String
   package var redirectURI: String
   /// A nonce chosen by the client, which repeats it to complete the login.
@@ -26,7 +27,8 @@ package struct OIDCAuthURL: WriteRequest {
     var generator = SystemRandomNumberGenerator()
     let random = (0..<96).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
     let login = BrowserLogin(
-      method: authMethod, redirectURI: redirectURI, clientNonce: clientNonce, meta: meta, random: random)
+      method: context.state.qualified(authMethod), redirectURI: redirectURI, clientNonce: clientNonce, meta: meta,
+      random: random)
     let now = context.now
     return try method.begin(login, known.memory, now: now).write(on: logins.transport) { url in
       logins.begin(login, now: now)
@@ -51,10 +53,11 @@ package struct OIDCAuthURL: WriteRequest {
 }
 
 /// Completes a browser login: exchanges the provider's authorization code for an ACL token.
-package struct OIDCCallback: WriteRequest {
+package struct OIDCCallback: NamespacedWrite {
   package static let method = "ACL.OIDCCallback"
   /// Authorized by the identity that the provider asserts.
   package static var authorizesItself: Bool { true }
+  package static var isOpenToOutsiders: Bool { true }
   package var authMethod: String
   package var state: String
   package var code: Secret
@@ -72,7 +75,7 @@ package struct OIDCCallback: WriteRequest {
     let known = try logins.method(authMethod, context.state).known
     let method = try known.method.requireOIDC(authMethod)
     let login = try logins.finish(
-      state: state, method: authMethod, clientNonce: clientNonce, now: context.now)
+      state: state, method: context.state.qualified(authMethod), clientNonce: clientNonce, now: context.now)
     let progress = method.finish(login, code: code.revealed, known.memory, now: context.now)
     return try progress.write(on: logins.transport) { (identity) throws(ServerError) in
       try LoginToken(authMethod: authMethod, identity: identity, meta: login.meta).command(context, way: "OIDC login")

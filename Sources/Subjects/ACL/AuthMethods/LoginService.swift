@@ -40,21 +40,21 @@ package final class LoginService: Sendable {
       metadata: [
         "accessor": "\(token.accessorID)", "auth_method": "\(token.authMethod)",
         "bindings": "\(bindings.joined(separator: ","))", "local": "\(token.local)",
-      ])
+      ].merging(token.scope.isDefault ? [:] : ["namespace": "\(token.scope)"]) { $1 })
   }
 
   /// The auth method with this name. Its provider metadata stays cached until the method changes.
   func method(_ name: String, _ state: StateSnapshot) throws(ServerError) -> (record: ACLAuthMethod, known: Known) {
     guard let record = state.aclAuthMethod(name).value?.value else {
-      known.withLock { $0[name] = nil }
+      known.withLock { $0[state.qualified(name)] = nil }
       throw .accessObjectNotFound("auth method \(name.goQuoted) not found")
     }
-    let found = known.withLock { $0[name] }
+    let found = known.withLock { $0[state.qualified(name)] }
     if let found, found.modifyIndex == record.modifyIndex { return (record, found) }
     do throws(AuthenticationError) {
       let fresh = Known(
         method: try AuthMethod(record), memory: ProviderMemory(), modifyIndex: record.modifyIndex)
-      known.withLock { $0[name] = fresh }
+      known.withLock { $0[state.qualified(name)] = fresh }
       return (record, fresh)
     } catch {
       throw .invalid("\(error)")
@@ -119,4 +119,9 @@ extension RequestFlow {
 
 extension ServerError {
   init(_ error: AuthenticationError) { self = .invalid("\(error)") }
+}
+
+extension StateSnapshot {
+  /// The name of an auth method that is unique in the datacenter.
+  func qualified(_ method: String) -> String { "\(scope)/\(method)" }
 }

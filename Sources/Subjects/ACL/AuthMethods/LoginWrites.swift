@@ -7,11 +7,12 @@ import ProconsulStore
 package import ProconsulTelemetry
 
 /// Exchanges a bearer token that an auth method can verify for an ACL token.
-package struct Login: DescribedWrite {
+package struct Login: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.Login"
   package static let duration = RequestMetrics.duration("acl.login")
   /// Authorized by the bearer token's identity.
   package static var authorizesItself: Bool { true }
+  package static var isOpenToOutsiders: Bool { true }
   private var credentials: ACLLoginParams?
 
   package init() {}
@@ -75,7 +76,16 @@ struct LoginToken {
     token.local = method.tokenLocality != "global"
     token.authMethod = method.name
     token.expirationTTL = method.maxTokenTTL
-    try bind(&token, context)
+    let rules = context.state.aclBindingRules(authMethod: authMethod).value.map(\.value)
+    do throws(AuthenticationError) {
+      if let scope = try NamespaceRules.namespace(of: identity, by: method), scope != method.scope {
+        token.authMethodNamespace = method.scope.namespace
+        context = context.in(scope)
+      }
+    } catch {
+      throw ServerError(error)
+    }
+    try bind(&token, by: rules, context)
     try TokenSet.begin(&token, context, isLogin: true)
     try TokenSet.complete(&token, context.state)
     token.hash = token.contentHash
@@ -85,7 +95,8 @@ struct LoginToken {
     request.prohibitUnprivileged = true
     let current = context.current
     let logins = try context.requireLogins()
-    return .command(Command(AccessControlCommand.setTokens(request))) { [token] (result) throws(ServerError) in
+    return .command(Command(AccessControlCommand.setTokens(request)).in(context.state.scope)) {
+      [token] (result) throws(ServerError) in
       _ = try result.success(prefix: "")
       guard let stored = current().aclToken(accessor: token.accessorID).value else {
         throw .permissionDenied("")
@@ -102,8 +113,7 @@ struct LoginToken {
   }
 
   /// - Throws: `.permissionDenied` if no binding rule grants the identity anything.
-  private func bind(_ token: inout ACLToken, _ context: WriteContext) throws(ServerError) {
-    let rules = context.state.aclBindingRules(authMethod: authMethod).value.map(\.value)
+  private func bind(_ token: inout ACLToken, by rules: [ACLBindingRule], _ context: WriteContext) throws(ServerError) {
     let bindings: [Binding]
     do throws(AuthenticationError) {
       bindings = try BindingRules.bindings(of: identity, by: rules)
@@ -157,7 +167,9 @@ package struct Logout: DescribedWrite {
       throw .tokenNotFound
     }
     if found.authMethod.isEmpty { throw .permissionDenied(MatchedPhrase.Recorded.notALoginToken) }
-    return .command(Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([found.accessorID])))) {
+    return .command(
+      Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([found.accessorID]))).in(found.scope)
+    ) {
       (result) throws(ServerError) in
       let isGone = try result.success(prefix: "")
       logins.log("logout", of: found)

@@ -9,26 +9,28 @@ import Synchronization
 /// Replicates the primary datacenter's policies, roles and global tokens while this server leads a secondary one.
 ///
 /// Each kind has its own blocking query. After a change, the differences are fetched and committed in batches.
-package final class Replicator: Sendable {
+package final class Replicator: LeaderTask {
   package typealias Propose =
     @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
 
   private let secondary: SecondaryDatacenter
-  private let store: StateStore
+  private let scope: Scope
+  private let current: @Sendable () -> StateSnapshot
   private let loop: any EventLoop
   private let logger: Logger
   private let propose: Propose
   private let progress: Mutex<ACLReplicationStatus>
   private let tasks = Mutex<[ReplicationRounds]>([])
 
-  init(
-    _ secondary: SecondaryDatacenter, store: StateStore, loop: any EventLoop, logger: Logger, propose: @escaping Propose
-  ) {
+  /// Nil in the primary datacenter.
+  init?(_ leader: LeaderContext) {
+    guard let secondary = leader.secondary else { return nil }
     self.secondary = secondary
-    self.store = store
-    self.loop = loop
-    self.logger = logger
-    self.propose = propose
+    scope = leader.scope
+    current = leader.current
+    loop = leader.loop
+    logger = leader.logger
+    propose = leader.proposals.proposeOrDefer
     var status = ACLReplicationStatus()
     status.enabled = true
     status.sourceDatacenter = secondary.primary.name
@@ -39,7 +41,7 @@ package final class Replicator: Sendable {
   var status: ACLReplicationStatus { progress.withLock { $0 } }
 
   /// Starts or restarts replication: the state may have been replaced.
-  func startLeading() {
+  package func startLeading() {
     stop()
     progress.withLock { $0.running = true }
     var started = [replicate(ReplicatedPolicies.self), replicate(ReplicatedRoles.self)]
@@ -52,7 +54,7 @@ package final class Replicator: Sendable {
     if status.running { startLeading() }
   }
 
-  func stopLeading() {
+  package func stopLeading() {
     stop()
     progress.withLock { $0.running = false }
   }
@@ -67,7 +69,7 @@ package final class Replicator: Sendable {
 
   private func replicate<Kind: ReplicatedKind>(_ kind: Kind.Type) -> ReplicationRounds {
     let failure = "failed to replicate ACL \(Kind.name) changes"
-    let rounds = ReplicationRounds(secondary, of: Kind.subject, failure: failure, logger: logger)
+    let rounds = ReplicationRounds(secondary, of: Kind.subject, in: scope, failure: failure, logger: logger)
     rounds.start { [self] (index, _) async throws(ServerError) in
       do throws(ServerError) {
         let new = try await round(kind, since: index)
@@ -96,11 +98,11 @@ package final class Replicator: Sendable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   private func round<Kind: ReplicatedKind>(_ kind: Kind.Type, since index: UInt64) async throws(ServerError) -> UInt64 {
     let answer = try await query(Kind.list, since: index)
-    let plan = ReplicationPlan(local: Kind.stubs(store.current), primary: Kind.stubs(answer.value))
+    let plan = ReplicationPlan(local: Kind.stubs(current()), primary: Kind.stubs(answer.value))
     for ids in ReplicationBatches.ids(plan.deletions) { try await log(Kind.deletion(ids)) }
     for ids in ReplicationBatches.ids(plan.upserts) {
       let items = try Kind.items(try await query(Kind.batch(ids)).value)
-      if !Kind.areComplete(items, store.current) {
+      if !Kind.areComplete(items, current()) {
         // The objects have arrived before the ones that they link to.
         _ = try await round(ReplicatedPolicies.self, since: 0)
         if Kind.self == ReplicatedTokens.self { _ = try await round(ReplicatedRoles.self, since: 0) }
@@ -120,7 +122,7 @@ package final class Replicator: Sendable {
   private func query<Query: ReadQuery>(
     _ query: Query, since index: UInt64 = 0
   ) async throws(ServerError) -> Answer<Query.Reply> {
-    var options = QueryOptions()
+    var options = QueryOptions(in: scope)
     options.token = secondary.replicationToken.revealed
     options.minIndex = index
     let call = CancellableCall<Answer<Query.Reply>>()

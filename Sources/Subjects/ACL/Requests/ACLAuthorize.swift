@@ -7,6 +7,7 @@ package struct ACLAuthorizationRequest: Record {
   package var resource = ""
   package var segment = ""
   package var access = ""
+  package var scope = Scope.default
 
   package init() {}
 
@@ -23,6 +24,7 @@ package struct ACLAuthorizationRequest: Record {
     $0.field("Resource", \.resource)
     $0.field("Segment", \.segment, .omitEmpty)
     $0.field("Access", \.access)
+    $0.field("Namespace", \.scope, .optIn)
   }
 }
 
@@ -55,7 +57,7 @@ package struct RemoteACLAuthorizationRequest: RPCReadRequest {
       let permission = try question.permission()
       var decision = ACLAuthorizationResponse()
       decision.question = question
-      decision.allow = reader?.allows(permission) ?? true
+      decision.allow = reader?.in(question.scope).allows(permission) ?? true
       decisions.append(decision)
     }
     return decisions

@@ -6,7 +6,7 @@ package import ProconsulStore
 // What the requests about policies, roles, auth methods and binding rules have in common.
 
 /// A read that needs `acl:read`.
-package protocol ACLQuery: SinglePermissionQuery {}
+package protocol ACLQuery: SinglePermissionQuery, NamespacedQuery {}
 
 extension ACLQuery {
   package var requiredPermission: Permission { .aclRead }

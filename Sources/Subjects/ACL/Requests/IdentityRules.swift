@@ -1,6 +1,6 @@
-import Model
+package import Model
 import ProconsulAuthorization
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
 
 /// Validates and normalizes the policy links and identities of tokens and roles.
@@ -67,6 +67,9 @@ struct IdentityRules {
   }
 
   func nodes(_ identities: [ACLNodeIdentity]) throws(ServerError) -> [ACLNodeIdentity] {
+    if !identities.isEmpty, !state.scope.isDefault {
+      throw .invalid("only a \(holder) of the default namespace can have a node identity")
+    }
     var found: [ACLNodeIdentity] = []
     for identity in identities {
       if identity.nodeName.isEmpty {
@@ -117,4 +120,29 @@ struct IdentityRules {
   }
 
   static let allowedCharacters = TemplateRules.allowedCharacters
+}
+
+extension WriteContext {
+  /// Resolves the links of a namespace's defaults. Any change needs `acl:write` in the default namespace: a new link hands out its
+  /// permissions, and a removed one may lift a denial.
+  ///
+  /// - Parameter old: the defaults so far.
+  package func resolve(_ defaults: Namespace.Defaults, replacing old: Namespace.Defaults) throws(ServerError)
+    -> Namespace.Defaults
+  {
+    let known = state.withCurrentLinks(old)
+    func areKnown(_ links: [ACLLink], _ known: [ACLLink]) -> Bool {
+      links.allSatisfy { link in known.contains { link.id.isEmpty ? $0.name == link.name : $0.id == link.id } }
+    }
+    let areOld = areKnown(defaults.policies, known.policies) && areKnown(defaults.roles, known.roles)
+    if !areOld { try require(.aclWrite) }
+    let rules = IdentityRules(state: state, holder: "namespace")
+    var resolved = defaults
+    resolved.policies = try rules.policies(defaults.policies)
+    resolved.roles = try rules.roles(defaults.roles)
+    if resolved.policies.count < known.policies.count || resolved.roles.count < known.roles.count {
+      try require(.aclWrite)
+    }
+    return resolved
+  }
 }

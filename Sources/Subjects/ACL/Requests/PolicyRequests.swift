@@ -93,7 +93,7 @@ package enum PoliciesContent: IndexedContent {
 }
 
 /// Creates a policy, or changes the one with its id.
-package struct PolicySet: DescribedWrite {
+package struct PolicySet: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.PolicySet"
   package static let duration = RequestMetrics.duration("acl.policy.upsert")
   package var policy = ACLPolicy()
@@ -108,7 +108,12 @@ package struct PolicySet: DescribedWrite {
     var policy = policy
     if policy.name.isEmpty { throw .invalid(MatchedPhrase.Recorded.policyNameRequired) }
     if policy.id.isEmpty { try begin(&policy, context.state) } else { try adopt(&policy, context.state) }
-    do throws(RuleError) { _ = try PolicyRules(policy.rules) } catch { throw .invalid(error.description) }
+    do throws(RuleError) {
+      let rules = try PolicyRules(
+        policy.rules, readsBlocks: context.hasTenancy || context.state.usesNamespaces(policy.id))
+      try rules.requireConfined(to: context.state.scope)
+      policy.appliesNamespaceBlocks = !rules.blocks.isEmpty
+    } catch { throw .invalid(error.description) }
     policy.hash = policy.contentHash
     return .committing(.setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved") {
       [policy] in context.current().aclPolicy(id: policy.id).value?.value ?? policy
@@ -148,7 +153,7 @@ package struct PolicySet: DescribedWrite {
 }
 
 /// Deletes a policy. Returns its name, or "" if it does not exist.
-package struct PolicyDelete: DescribedWrite {
+package struct PolicyDelete: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.PolicyDelete"
   package static let duration = RequestMetrics.duration("acl.policy.delete")
   package var id = ""
@@ -169,4 +174,19 @@ package struct PolicyDelete: DescribedWrite {
   }
 
   package static let arguments = describe("structs.ACLPolicyDeleteRequest") { $0.field("PolicyID", \.write.id) }
+}
+
+extension StateSnapshot {
+  /// A leader whose configuration lacks namespaces must not take the force from blocks that already count.
+  fileprivate func usesNamespaces(_ policy: String) -> Bool {
+    tables.hasNamespaces || aclPolicy(id: policy).value?.value.appliesNamespaceBlocks == true
+  }
+}
+
+extension ACLPolicy {
+  /// Whether it has `namespace` or `partition` blocks that grant nothing, because it was stored without namespaces.
+  package var hasDormantBlocks: Bool {
+    guard !appliesNamespaceBlocks, (try? PolicyRules(rules)) != nil else { return false }
+    return (try? PolicyRules(rules, readsBlocks: true))?.blocks.isEmpty != true
+  }
 }

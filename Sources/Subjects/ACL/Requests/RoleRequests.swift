@@ -95,7 +95,7 @@ package enum RolesContent: IndexedContent {
 }
 
 /// Creates a role, or changes the one with its id.
-package struct RoleSet: DescribedWrite {
+package struct RoleSet: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.RoleSet"
   package static let duration = RequestMetrics.duration("acl.role.upsert")
   package var role = ACLRole()
@@ -146,7 +146,7 @@ package struct RoleSet: DescribedWrite {
 }
 
 /// Deletes a role. Returns its name, or "" if it does not exist.
-package struct RoleDelete: DescribedWrite {
+package struct RoleDelete: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.RoleDelete"
   package static let duration = RequestMetrics.duration("acl.role.delete")
   package var id = ""

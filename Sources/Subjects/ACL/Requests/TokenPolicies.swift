@@ -8,11 +8,22 @@ package struct TokenPolicies {
   /// Without duplicates, in the token's order; only those that are valid in the datacenter.
   package private(set) var policies: [ACLPolicy] = []
   package private(set) var roles: [ACLRole] = []
+  /// Those that it has as defaults of its namespace.
+  private(set) var defaults: [ACLPolicy] = []
   private var seen: Set<String> = []
   private let datacenter: String?
 
   /// - Parameter datacenter: nil includes the policies of all datacenters.
   package init(_ token: ACLToken, in snapshot: StateSnapshot, datacenter: String?) {
+    self.init(linksOf: token, in: snapshot.in(token.scope), datacenter: datacenter)
+    guard let links = snapshot.tables.record(of: token.scope)?.defaults else { return }
+    var holder = ACLToken()
+    holder.policies = links.policies
+    holder.roles = links.roles
+    defaults = TokenPolicies(linksOf: holder, in: snapshot.in(.default), datacenter: datacenter).policies
+  }
+
+  private init(linksOf token: ACLToken, in snapshot: StateSnapshot, datacenter: String?) {
     self.datacenter = datacenter
     roles = token.roles.compactMap { snapshot.aclRole(id: $0.id).value }
     for link in token.policies + roles.flatMap(\.policies) {
@@ -26,6 +37,7 @@ package struct TokenPolicies {
     var policies = (token.serviceIdentities + roles.flatMap(\.serviceIdentities)).map(\.policy)
     policies += (token.nodeIdentities + roles.flatMap(\.nodeIdentities)).map(\.policy)
     policies += (token.templatedPolicies + roles.flatMap(\.templatedPolicies)).compactMap(\.policy)
+    for place in policies.indices { policies[place].scope = token.scope }
     return policies
   }
 
@@ -54,12 +66,19 @@ extension ACLPolicy {
 extension CompiledRules {
   /// The merged rules of all policies. An unparsable policy might deny something, so a token that has one is denied
   /// everything.
-  package static func compile(_ policies: [ACLPolicy], fallback: Fallback) -> CompiledRules {
-    var sources: [PolicySource] = []
-    for policy in policies {
-      guard let rules = try? PolicyRules(policy.rules) else { return CompiledRules([], fallback: .deny) }
-      sources.append(PolicySource(id: policy.id, name: policy.name, rules: rules.rules))
+  package static func compile(
+    _ policies: [ACLPolicy], defaults: [ACLPolicy] = [], of scope: Scope = .default, fallback: Fallback
+  ) -> CompiledRules {
+    guard var sources = try? (policies + defaults).map(PolicySource.init) else {
+      return CompiledRules([], of: scope, fallback: .deny)
     }
-    return CompiledRules(sources, fallback: fallback)
+    for place in sources.indices.suffix(defaults.count) { sources[place].isNamespaceDefault = true }
+    return CompiledRules(sources, of: scope, fallback: fallback)
+  }
+
+  /// Equal for tokens that have the same rules.
+  static func version(of policies: [ACLPolicy], defaults: [ACLPolicy], in scope: Scope) -> [String] {
+    let own = policies.map(\.version)
+    return scope.isDefault && defaults.isEmpty ? own : own + ["in \(scope)"] + defaults.map(\.version)
   }
 }

@@ -5,7 +5,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One token, by its accessor or by its secret.
-package struct TokenRead: KeptQuery {
+package struct TokenRead: KeptQuery, NamespacedQuery {
   package static let method = "ACL.TokenRead"
 
   package enum Name: Sendable {
@@ -18,6 +18,9 @@ package struct TokenRead: KeptQuery {
     package var token: ACLToken
     package var policies: [ACLPolicy]
     package var roles: [ACLRole]
+    /// The policies that it has as defaults of its namespace, and the links that lead to them.
+    var defaults: [ACLPolicy] = []
+    var defaultLinks = Namespace.Defaults()
     /// The datacenter that stores the token; "" from releases that do not report it.
     package var sourceDatacenter = ""
 
@@ -33,8 +36,10 @@ package struct TokenRead: KeptQuery {
     ///   - datacenter: policies that are limited to other datacenters are ignored.
     package func authorizer(fallback: CompiledRules.Fallback, in datacenter: String) -> PolicyAuthorizer {
       let valid = policies.filter { $0.isValid(in: datacenter) }
+      let defaults = defaults.filter { $0.isValid(in: datacenter) }
       return PolicyAuthorizer(
-        accessorID: token.accessorID, rules: CompiledRules.compile(valid, fallback: fallback))
+        accessorID: token.accessorID, of: token.scope,
+        rules: CompiledRules.compile(valid, defaults: defaults, of: token.scope, fallback: fallback))
     }
   }
 
@@ -42,6 +47,8 @@ package struct TokenRead: KeptQuery {
   package var datacenter: String
   /// The datacenter that responds, which may be the primary instead of the requested one.
   private var sourceDatacenter = ""
+  /// An agent without namespaces can do without defaults that only grant more than its default policy. Servers still apply them.
+  private var callerKnowsNamespaces = true
 
   package init(_ name: Name, datacenter: String) {
     self.name = name
@@ -66,7 +73,14 @@ package struct TokenRead: KeptQuery {
       // A caller that resolves a secret may use it in another datacenter, and filters the policies itself.
       let place: String? = if case .accessor = name { datacenter } else { nil }
       let all = TokenPolicies(token, in: state, datacenter: place)
-      return Found(token: token, policies: all.policies, roles: all.roles, sourceDatacenter: sourceDatacenter)
+      var found = Found(token: token, policies: all.policies, roles: all.roles, sourceDatacenter: sourceDatacenter)
+      if callerKnowsNamespaces || all.defaults.contains(where: \.deniesAnything),
+        let links = state.tables.record(of: token.scope)?.defaults
+      {
+        found.defaults = all.defaults
+        found.defaultLinks = links
+      }
+      return found
     }
   }
 
@@ -98,6 +112,7 @@ package struct TokenRead: KeptQuery {
     self.init(
       request.tokenIDType == "accessor" ? .accessor(request.tokenID.revealed) : .secret(request.tokenID),
       datacenter: request.datacenter)
+    callerKnowsNamespaces = request.options.knowsNamespaces
   }
 
   package static func response(_ reply: Found?) -> ACLTokenResponse {
@@ -106,6 +121,9 @@ package struct TokenRead: KeptQuery {
     response.sourceDatacenter = reply?.sourceDatacenter ?? ""
     response.expandedPolicies = reply?.policies ?? []
     response.expandedRoles = reply?.roles ?? []
+    response.namespaceDefaults = reply?.defaults ?? []
+    response.namespaceDefaultPolicyIDs = reply?.defaultLinks.policies.map(\.id) ?? []
+    response.namespaceDefaultRoleIDs = reply?.defaultLinks.roles.map(\.id) ?? []
     return response
   }
 
@@ -113,9 +131,12 @@ package struct TokenRead: KeptQuery {
     guard var token = response.token else { return nil }
     // Servers of older releases have tokens with rules of their own.
     let rules = token.replaceOwnRules().map { [$0] } ?? []
+    var links = Namespace.Defaults()
+    links.policies = response.namespaceDefaultPolicyIDs.map { ACLLink(id: $0) }
+    links.roles = response.namespaceDefaultRoleIDs.map { ACLLink(id: $0) }
     return Found(
       token: token, policies: response.expandedPolicies + rules, roles: response.expandedRoles,
-      sourceDatacenter: response.sourceDatacenter)
+      defaults: response.namespaceDefaults, defaultLinks: links, sourceDatacenter: response.sourceDatacenter)
   }
 }
 
@@ -151,7 +172,8 @@ package struct ACLTokenResponse: RPCReply {
   package var agentDefaultPolicy = ""
   package var agentDownPolicy = ""
   package var resolvedByAgent = ""
-  /// Always empty: there are no namespaces.
+  /// The policies that the defaults of the token's namespace amount to.
+  var namespaceDefaults: [ACLPolicy] = []
   package var namespaceDefaultPolicyIDs: [String] = []
   package var namespaceDefaultRoleIDs: [String] = []
   package var meta = RPCQueryMeta()
@@ -164,6 +186,7 @@ package struct ACLTokenResponse: RPCReply {
     $0.field("ResolvedByAgent", \.resolvedByAgent)
     $0.field("NamespaceDefaultPolicyIDs", \.namespaceDefaultPolicyIDs)
     $0.field("NamespaceDefaultRoleIDs", \.namespaceDefaultRoleIDs)
+    $0.field("NamespaceDefaults", \.namespaceDefaults, .optIn)
     $0.field("Token", \.token)
     $0.field("Redacted", \.redacted)
     $0.field("SourceDatacenter", \.sourceDatacenter)
@@ -174,7 +197,7 @@ package struct ACLTokenResponse: RPCReply {
 }
 
 /// Lists tokens, except expired ones.
-package struct TokenList: DescribedQuery {
+package struct TokenList: DescribedQuery, NamespacedQuery {
   package static let method = "ACL.TokenList"
   /// Whether to include local tokens, and global ones.
   package var includesLocal = true
@@ -235,7 +258,7 @@ package enum TokensContent: IndexedContent {
 }
 
 /// Tokens with their secrets, by accessor. Used by token replication.
-package struct TokenBatchRead: DescribedQuery {
+package struct TokenBatchRead: DescribedQuery, NamespacedQuery {
   package static let method = "ACL.TokenBatchRead"
   package static var isReplicated: Bool { true }
   package var accessors: [String] = []
@@ -290,4 +313,8 @@ extension [ACLToken] {
     for place in indices { self[place].secretID = .hidden }
     return true
   }
+}
+
+extension ACLPolicy {
+  fileprivate var deniesAnything: Bool { (try? PolicySource(self))?.rules.contains { $0.level == .deny } ?? true }
 }

@@ -6,7 +6,7 @@ package import ProconsulStore
 package import ProconsulTelemetry
 
 /// Creates or updates a token and returns it.
-package struct TokenSet: DescribedWrite {
+package struct TokenSet: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.TokenSet"
   package static let duration = RequestMetrics.duration("acl.token.upsert")
 
@@ -51,6 +51,7 @@ package struct TokenSet: DescribedWrite {
   package static func begin(_ token: inout ACLToken, _ context: WriteContext, isLogin: Bool = false) throws(ServerError)
   {
     if !isLogin, !token.authMethod.isEmpty { throw .invalid("only a login sets a token's AuthMethod: omit the field") }
+    if !isLogin { token.authMethodNamespace = "" }
     if token.accessorID.isEmpty {
       token.accessorID = ACLIdentifiers.unused { context.state.aclToken(accessor: $0).value != nil }
     } else {
@@ -122,6 +123,7 @@ package struct TokenSet: DescribedWrite {
     token.accessorID = old.accessorID
     token.expirationTime = old.expirationTime
     token.createTime = old.createTime
+    token.authMethodNamespace = old.authMethodNamespace
   }
 
   package static func complete(_ token: inout ACLToken, _ state: StateSnapshot) throws(ServerError) {
@@ -135,7 +137,7 @@ package struct TokenSet: DescribedWrite {
 }
 
 /// Copies a token, with a new accessor and secret.
-package struct TokenClone: WriteRequest {
+package struct TokenClone: NamespacedWrite {
   package static let method = "ACL.TokenClone"
   package static let duration = RequestMetrics.duration("acl.token.clone")
   package var accessor: String
@@ -184,7 +186,7 @@ package struct TokenClone: WriteRequest {
 }
 
 /// Deletes a token. Returns false if it does not exist.
-package struct TokenDelete: DescribedWrite {
+package struct TokenDelete: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.TokenDelete"
   package static let duration = RequestMetrics.duration("acl.token.delete")
   package var accessor = ""

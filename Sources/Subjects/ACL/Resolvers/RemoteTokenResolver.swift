@@ -148,7 +148,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   /// Any server may answer, but only the leader can confirm that a token does not exist.
   private func fetch(_ secret: Secret, _ consistency: QueryOptions.Consistency) {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = secret == ACLToken.anonymousSecret ? "" : secret.revealed
     options.consistency = consistency
     let query = TokenRead(.secret(secret), datacenter: datacenter)
@@ -173,7 +173,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   }
 
   private func store(_ found: TokenRead.Found?, _ secret: Secret) {
-    let policies = found.map { $0.policies.map(\.version) } ?? []
+    let policies = found.map { CompiledRules.version(of: $0.policies, defaults: $0.defaults, in: $0.token.scope) } ?? []
     let before = cache.withLock { $0.known[secret] }
     var authorizer: PolicyAuthorizer?
     if let found {

@@ -116,19 +116,21 @@ package final class TokenResolver: AuthorizerResolver {
         throw settings.primary == nil && snapshot.awaitsBootstrap ? .notBootstrapped : .notFound
       }
       return CachedToken(
-        authorizer: PolicyAuthorizer(accessorID: ACLToken.anonymousAccessor, rules: rules(of: [])), expiration: nil)
+        authorizer: PolicyAuthorizer(
+          accessorID: ACLToken.anonymousAccessor, rules: rules(of: [], defaults: [], in: .default)), expiration: nil)
     }
     if token.isExpired(at: now()) { throw .notFound }
-    let policies = TokenPolicies(token, in: snapshot, datacenter: datacenter).policies
+    let all = TokenPolicies(token, in: snapshot, datacenter: datacenter)
+    let rules = rules(of: all.policies, defaults: all.defaults, in: token.scope)
     return CachedToken(
-      authorizer: PolicyAuthorizer(accessorID: token.accessorID, rules: rules(of: policies)),
+      authorizer: PolicyAuthorizer(accessorID: token.accessorID, of: token.scope, rules: rules),
       expiration: token.expirationTime)
   }
 
-  private func rules(of policies: [ACLPolicy]) -> CompiledRules {
-    let key = policies.map(\.version)
+  private func rules(of policies: [ACLPolicy], defaults: [ACLPolicy], in scope: Scope) -> CompiledRules {
+    let key = CompiledRules.version(of: policies, defaults: defaults, in: scope)
     if let known = cache.withLock({ $0.rules.use(key) }) { return known }
-    let compiled = CompiledRules.compile(policies, fallback: settings.fallback)
+    let compiled = CompiledRules.compile(policies, defaults: defaults, of: scope, fallback: settings.fallback)
     return cache.withLock { cache in
       if let known = cache.rules[key] { return known }
       cache.rules.insert(compiled, for: key) { _ in .ordinary }

@@ -14,26 +14,30 @@ extension Endpoints {
     [
       Endpoint(
         "/v1/acl/bootstrap", [],
-        Route(.put, .open, ACL.bootstrap, doc: .init("Creates the first management token; works only once."))),
+        Route(
+          .put, .open, in: .datacenter, ACL.bootstrap,
+          doc: .init("Creates the first management token; works only once."))),
       Endpoint(
         "/v1/acl/replication", [],
         Route(
-          .get, .open, ACL.replication, doc: .init("Shows the status of ACL replication from the primary datacenter."))),
+          .get, .open, in: .datacenter, ACL.replication,
+          doc: .init("Shows the status of ACL replication from the primary datacenter."))),
       Endpoint(
         "/v1/internal/acl/authorize", [],
         Route(
-          .post, .handler, ACLAuthorize.authorize, doc: .init("Checks up to 64 permissions for the request's token."))),
+          .post, .handler, in: .namespace, ACLAuthorize.authorize,
+          doc: .init("Checks up to 64 permissions for the request's token."))),
       Endpoint(
         "/v1/acl/explain", [],
         Route(
-          .post, .handler, ACLExplain.explain,
+          .post, .handler, in: .namespace, ACLExplain.explain,
           doc: .init(
             "Explains why a token has or lacks a permission.", needs: "acl:read to name a token by its accessor",
             isAddition: true))),
       Endpoint(
         "/v1/acl/dry-run", [],
         Route(
-          .get, read, ACLDryRun.list,
+          .get, read, in: .datacenter, ACLDryRun.list,
           doc: .init(
             "Lists the requests that would have been denied without `acl.dry_run`.", needs: "acl:read", isAddition: true
           ))),
@@ -43,28 +47,29 @@ extension Endpoints {
     Endpoint(
       "/v1/acl/tokens", .metaOnFailure,
       Route(
-        .get, read, ACLTokens.list,
+        .get, read, in: .namespaceOrAll, ACLTokens.list,
         doc: .init(
           "Lists tokens, narrowed by at most one parameter.", needs: "acl:read",
-          parameters: ["policy", "role", "servicename", "authmethod", "filter"]))),
+          parameters: ["policy", "role", "servicename", "authmethod", "authmethod-ns", "filter"]))),
     Endpoint(
-      "/v1/acl/token", [], Route(.put, write, ACLTokens.create, doc: .init("Creates a token.", needs: "acl:write"))),
+      "/v1/acl/token", [],
+      Route(.put, write, in: .namespace, ACLTokens.create, doc: .init("Creates a token.", needs: "acl:write"))),
     Endpoint(
       "/v1/acl/token/self", .metaOnFailure,
-      Route(.get, .open, ACLTokens.readSelf, doc: .init("Shows the request's own token."))),
+      Route(.get, .open, in: .datacenter, ACLTokens.readSelf, doc: .init("Shows the request's own token."))),
     Endpoint(
       "/v1/acl/token/", [.metaOnFailure, .essentialDeletes],
       Route(
-        .get, read, ACLTokens.read,
+        .get, read, in: .namespace, ACLTokens.read,
         doc: .init(
           "Shows a token; with `expanded`, also its policies and roles.", suffix: ":accessor", needs: "acl:read",
           parameters: ["expanded"])),
       Route(
-        .put, write, ACLTokens.update,
+        .put, write, in: .namespace, ACLTokens.update,
         doc: .init(
           "Updates a token, or copies it if the path ends in `/clone`.", suffix: ":accessor", needs: "acl:write")),
       Route(
-        .delete, write, unknownToken: ACLTokens.nothingToDelete, ACLTokens.delete,
+        .delete, write, in: .namespace, unknownToken: ACLTokens.nothingToDelete, ACLTokens.delete,
         doc: .init("Deletes a token.", suffix: ":accessor", needs: "acl:write"))),
   ]
 
@@ -86,23 +91,25 @@ extension Endpoints {
       Endpoint(
         all, .metaOnFailure,
         Route(
-          .get, read, Items.list,
+          .get, read, in: .namespaceOrAll, Items.list,
           doc: .init("Lists all \(Items.plural).", needs: "acl:read", parameters: Items.listParameters))),
       Endpoint(
         one, [],
-        Route(.put, write, Items.create, doc: .init("Creates \(Items.article) \(Items.noun).", needs: "acl:write"))),
+        Route(
+          .put, write, in: .namespace, Items.create,
+          doc: .init("Creates \(Items.article) \(Items.noun).", needs: "acl:write"))),
       Endpoint(
         "\(one)/", traits.union(.metaOnFailure),
         Route(
-          .get, read, Items.read,
+          .get, read, in: .namespace, Items.read,
           doc: .init(
             "Shows \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:read")),
         Route(
-          .put, write, Items.update,
+          .put, write, in: .namespace, Items.update,
           doc: .init(
             "Updates \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write")),
         Route(
-          .delete, write, unknownToken: Items.nothingToDelete, Items.delete,
+          .delete, write, in: .namespace, unknownToken: Items.nothingToDelete, Items.delete,
           doc: .init(
             "Deletes \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write"))),
     ]
@@ -112,41 +119,48 @@ extension Endpoints {
     Endpoint(
       path, .metaOnFailure,
       Route(
-        .get, read, Items.readByName,
+        .get, read, in: .namespace, Items.readByName,
         doc: .init("Shows \(Items.article) \(Items.noun) by name.", suffix: ":name", needs: "acl:read")))
   }
 
   private static let logins: [Endpoint] = [
     Endpoint(
       "/v1/acl/login", [],
-      Route(.post, .open, ACLLogin.login, doc: .init("Exchanges an auth method's bearer token for an ACL token."))),
+      Route(
+        .post, .open, in: .namespace, ACLLogin.login,
+        doc: .init("Exchanges an auth method's bearer token for an ACL token."))),
     Endpoint(
       "/v1/acl/logout", [],
-      Route(.post, .open, ACLLogin.logout, doc: .init("Deletes the request's token, which must come from a login."))),
+      Route(
+        .post, .open, in: .datacenter, ACLLogin.logout,
+        doc: .init("Deletes the request's token, which must come from a login."))),
     Endpoint(
       "/v1/acl/oidc/auth-url", [],
       Route(
-        .post, .open, ACLLogin.authURL,
+        .post, .open, in: .namespace, ACLLogin.authURL,
         doc: .init("Starts an OIDC login and returns the provider's URL.", isAddition: true))),
     Endpoint(
       "/v1/acl/oidc/callback", [],
       Route(
-        .post, .open, ACLLogin.callback, doc: .init("Completes an OIDC login and returns a token.", isAddition: true))),
+        .post, .open, in: .namespace, ACLLogin.callback,
+        doc: .init("Completes an OIDC login and returns a token.", isAddition: true))),
   ]
 
   private static let templates: [Endpoint] = [
     Endpoint(
       "/v1/acl/templated-policies", [],
-      Route(.get, read, ACLTemplates.list, doc: .init("Lists the policy templates.", needs: "acl:read"))),
+      Route(.get, read, in: .namespace, ACLTemplates.list, doc: .init("Lists the policy templates.", needs: "acl:read"))
+    ),
     Endpoint(
       "/v1/acl/templated-policy/name/", [],
       Route(
-        .get, read, ACLTemplates.readByName, doc: .init("Shows a policy template.", suffix: ":name", needs: "acl:read"))
+        .get, read, in: .namespace, ACLTemplates.readByName,
+        doc: .init("Shows a policy template.", suffix: ":name", needs: "acl:read"))
     ),
     Endpoint(
       "/v1/acl/templated-policy/preview/", [],
       Route(
-        .post, read, ACLTemplates.preview,
+        .post, read, in: .namespace, ACLTemplates.preview,
         doc: .init("Renders a policy template with the variables in the body.", suffix: ":name", needs: "acl:read"))),
   ]
 }
@@ -166,7 +180,7 @@ package enum ACL {
     let failure = what.hasPrefix("Failed") ? "\(what): " : "\(what) decoding failed: "
     let json = try request.json(failure: failure)
     do throws(DecodingError) {
-      return try Value(from: json, DecodingContext(.api, refusesUnknown: true))
+      return try Value(from: json, request.context(DecodingContext(.api, refusesUnknown: true)))
     } catch {
       if case .unknownField(_, let name) = error, let feature = unsupportedFeature(name) {
         throw .badRequest("\(failure)\(error). \(feature) are not supported; remove the field")

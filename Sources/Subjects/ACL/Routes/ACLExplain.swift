@@ -12,26 +12,42 @@ enum ACLExplain {
   static func explain(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let question = try ACL.decode(ExplainRequest.self, request, what: "Request")
-    let permissions = try permissions(question, api, exchange)
+    let asked = Question(
+      permissions: try permissions(question, api, exchange),
+      scope: try RequestPermissions.scope(in: question.request, api) ?? (request.namesScope ? request.scope : nil))
     if !question.secretID.isEmpty {
       _ = exchange.permissions
-      return find(question.secretID.revealed, permissions, exchange)
+      return find(question.secretID.revealed, asked, exchange)
     }
     if question.accessorID.isEmpty {
       // Any token may ask about itself.
       _ = exchange.permissions
-      return find(exchange.token, permissions, exchange)
+      return find(exchange.token, asked, exchange)
     }
+    // A token of the default namespace may be asked about another.
+    let places =
+      [request.scope]
+      + (request.scope.isDefault || !exchange.permissions.in(.default).allows(.aclRead) ? [] : [.default])
     try exchange.permissions.require(.aclRead)
-    var options = QueryOptions()
+    find(accessor: question.accessorID, in: places[...], asked, exchange)
+  }
+
+  private struct Question {
+    var permissions: [Permission]
+    /// Nil for the namespace of the token.
+    var scope: Scope?
+  }
+
+  private static func find(accessor: String, in places: ArraySlice<Scope>, _ asked: Question, _ exchange: Exchange) {
+    guard let scope = places.first else { return exchange.fail(HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist)) }
+    let api = exchange.api
+    var options = QueryOptions(in: scope)
     options.token = exchange.token
-    exchange.read(TokenRead(.accessor(question.accessorID), datacenter: api.backend.datacenter), options) { answer in
-      guard let found = answer.value else {
-        return exchange.fail(HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist))
-      }
+    exchange.read(TokenRead(.accessor(accessor), datacenter: api.backend.datacenter), options) { answer in
+      guard let found = answer.value else { return find(accessor: accessor, in: places.dropFirst(), asked, exchange) }
       // The caller may not see the token's secret, but may see its permissions.
       let fallback: CompiledRules.Fallback = api.settings.defaultPolicy == "allow" ? .allow : .deny
-      show(found.authorizer(fallback: fallback, in: api.backend.datacenter), permissions, exchange)
+      show(found.authorizer(fallback: fallback, in: api.backend.datacenter), asked, exchange)
     }
   }
 
@@ -49,13 +65,13 @@ enum ACLExplain {
   }
 
   /// Responds once the token is resolved.
-  private static func find(_ token: String, _ permissions: [Permission], _ exchange: Exchange) {
+  private static func find(_ token: String, _ asked: Question, _ exchange: Exchange) {
     let resolver = exchange.api.resolver
-    if resolver.knows(token) { return answer(token, permissions, exchange) }
-    resolver.find(token) { exchange.loop.execute { answer(token, permissions, exchange) } }
+    if resolver.knows(token) { return answer(token, asked, exchange) }
+    resolver.find(token) { exchange.loop.execute { answer(token, asked, exchange) } }
   }
 
-  private static func answer(_ token: String, _ permissions: [Permission], _ exchange: Exchange) {
+  private static func answer(_ token: String, _ asked: Question, _ exchange: Exchange) {
     let resolver = exchange.api.resolver
     let found: any Authorizer
     do throws(AccessControlError) {
@@ -70,15 +86,20 @@ enum ACLExplain {
     guard let authorizer = found as? PolicyAuthorizer else {
       return exchange.fail(.server("this token's permissions do not come from policy rules"))
     }
-    show(authorizer, permissions, exchange)
+    show(authorizer, asked, exchange)
   }
 
-  private static func show(_ authorizer: PolicyAuthorizer, _ permissions: [Permission], _ exchange: Exchange) {
-    let explanations = permissions.map { Explanation($0, authorizer.rules) }
+  private static func show(_ authorizer: PolicyAuthorizer, _ asked: Question, _ exchange: Exchange) {
+    let scope = asked.scope ?? authorizer.ownScope
+    let explanations = asked.permissions.map { Explanation($0, authorizer, in: scope) }
     exchange.json { writer in
       writer.beginObject()
       writer.member("AccessorID")
       writer.string(authorizer.accessorID)
+      if exchange.api.hasTenancy {
+        writer.member("Namespace")
+        writer.string(scope.namespace)
+      }
       writer.member("Allow")
       writer.bool(explanations.allSatisfy(\.isAllowed))
       writer.member("DefaultPolicy")
@@ -172,7 +193,7 @@ enum RequestPermissions {
     guard case .endpoint(let index, _) = found.0, let query = found.2,
       let route = api.router.endpoints[index].route(head.method)
     else { throw .badRequest("no such endpoint: \(line.goQuoted)") }
-    let request = Request(incoming: incoming, query: query, options: QueryOptions(), suffix: found.1)
+    let request = Request(incoming: incoming, query: query, options: QueryOptions(in: .default), suffix: found.1)
     switch route.authorization {
     case .open: return [.open]
     case .requires(let permission), .servers(let permission):
@@ -184,6 +205,13 @@ enum RequestPermissions {
     throw .badRequest(
       "what \(name) \(path) needs depends on more than the request line: ask about a resource and an access level instead"
     )
+  }
+
+  /// The namespace that a request line names.
+  static func scope(in line: String, _ api: API) throws(HTTPError) -> Scope? {
+    guard api.hasTenancy, let mark = line.firstIndex(of: "?") else { return nil }
+    let name = Array(line[mark...].dropFirst().utf8).withUnsafeBytes { QueryParameters($0)?["ns"] } ?? ""
+    return name.isEmpty ? nil : try Namespaces.scope(named: name)
   }
 
   /// The usual permissions of routes that check each element, or what their body names.
@@ -239,6 +267,10 @@ extension DryRunLedger.Denial {
     ] {
       writer.member(name)
       writer.string(value)
+    }
+    if !scope.isDefault {
+      writer.member("Namespace")
+      writer.string(scope.namespace)
     }
     writer.member("Count")
     writer.integer(count)

@@ -85,7 +85,7 @@ enum ACLAuthorize {
       do throws(PermissionError) {
         let permission = try Permission(
           resource: question.resource, access: question.access, name: question.segment)
-        answers.append((question, permissions.allows(permission)))
+        answers.append((question, permissions.in(question.scope(in: exchange)).allows(permission)))
       } catch {
         throw .badRequest(error.description)
       }
@@ -110,6 +110,7 @@ extension ACLAuthorize {
       request.resource = question.resource
       request.segment = question.segment
       request.access = question.access
+      request.scope = question.scope(in: exchange)
       return request
     }
     exchange.respond(api.aclServers.authorize(requests, options, on: exchange.loop)) { answers in
@@ -123,12 +124,18 @@ struct ACLQuestion: Record {
   var resource = ""
   var segment = ""
   var access = ""
+  var namespace = ""
 
   init() {}
+
+  fileprivate func scope(in exchange: Exchange) -> Scope {
+    namespace.isEmpty || !exchange.api.hasTenancy ? exchange.scope : Scope(namespace: namespace)
+  }
 
   static let schema = Schema<ACLQuestion>("structs.ACLAuthorizationRequest") {
     $0.field("Resource", \.resource)
     $0.field("Segment", \.segment, .omitEmpty)
     $0.field("Access", \.access)
+    $0.field("Namespace", \.namespace, .optIn)
   }
 }

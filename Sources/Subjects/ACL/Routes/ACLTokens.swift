@@ -18,8 +18,10 @@ enum ACLTokens {
     let options = request.readOptions(exchange)
     let selection = try selection(request)
     let filter = try FilterParameter<TokenList.Reply.Element>(request)
+    let methodScope = request.query["authmethod-ns"].flatMap { $0.isEmpty ? nil : Scope(namespace: $0) }
     exchange.read(TokenList(selection), options) { answer in
-      filter.select(from: answer.value, for: exchange) { found in
+      let tokens = methodScope.map { scope in answer.value.filter { $0.authMethodScope == scope } } ?? answer.value
+      filter.select(from: tokens, for: exchange) { found in
         exchange.list(exchange.head(answer, options), found) { $1.encodeJSON(&$0) }
       }
     }
@@ -63,7 +65,9 @@ enum ACLTokens {
       let token = found.token
       exchange.json(exchange.head(answer, options)) { writer in
         if isExpanded {
-          ExpandedToken(token: token, policies: found.policies, roles: found.roles).encodeJSON(&writer, api)
+          ExpandedToken(
+            token: token, policies: found.policies + found.defaults, roles: found.roles, defaults: found.defaultLinks
+          ).encodeJSON(&writer, api)
         } else {
           token.encodeJSON(&writer)
         }
@@ -140,6 +144,7 @@ private struct ExpandedToken {
   let token: ACLToken
   let policies: [ACLPolicy]
   let roles: [ACLRole]
+  let defaults: Namespace.Defaults
 
   func encodeJSON(_ writer: inout JSONWriter, _ api: API) {
     writer.beginObject()
@@ -148,9 +153,11 @@ private struct ExpandedToken {
     policies.encodeJSON(&writer, .nullWhenEmpty)
     writer.member("ExpandedRoles")
     roles.encodeJSON(&writer, .nullWhenEmpty)
-    for name in ["NamespaceDefaultPolicyIDs", "NamespaceDefaultRoleIDs"] {
+    for (name, links) in [
+      ("NamespaceDefaultPolicyIDs", defaults.policies), ("NamespaceDefaultRoleIDs", defaults.roles),
+    ] {
       writer.member(name)
-      writer.null()
+      links.map(\.id).encodeJSON(&writer, .nullWhenEmpty)
     }
     for (name, value) in [
       ("AgentACLDefaultPolicy", api.settings.defaultPolicy), ("AgentACLDownPolicy", api.settings.downPolicy),

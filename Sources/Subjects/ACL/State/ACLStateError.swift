@@ -11,6 +11,7 @@ package enum ACLStateError: Error, Equatable, CustomStringConvertible {
   /// Another "policy" or "role" has the name.
   case nameTaken(kind: String, name: String)
   case secretTaken
+  case accessorTaken
   case unknownOperation(String)
 
   package var description: String {
@@ -23,6 +24,7 @@ package enum ACLStateError: Error, Equatable, CustomStringConvertible {
     case .missingAuthMethod(let name): "auth method \"\(name)\" does not exist"
     case .nameTaken(let kind, let name): "another \(kind) is named \(name.goQuoted): choose a different name"
     case .secretTaken: "the SecretID is already in use: omit it to have one generated"
+    case .accessorTaken: "the AccessorID is already in use: omit it to have one generated"
     case .unknownOperation(let operation): "unknown ACL operation '\(operation)'"
     }
   }

@@ -1,4 +1,5 @@
 package import Model
+import ProconsulKernel
 package import ProconsulStore
 
 extension StateSnapshot {
@@ -14,9 +15,10 @@ extension StateSnapshot {
     tokenResult(tables.aclTokens[.of(accessor)])
   }
 
-  /// A token by its secret.
+  /// A token of any namespace by its secret.
   package func aclToken(secret: Secret) -> QueryResult<ACLToken?> {
-    tokenResult(aclTokenRow(secret: secret))
+    let row = aclTokenRow(secret: secret)
+    return read(in: row?.value.scope ?? .default) { $0.tokenResult(row) }
   }
 
   private func tokenResult(_ row: Row<ACLToken>?) -> QueryResult<ACLToken?> {
@@ -62,20 +64,19 @@ extension StateSnapshot {
     Array(tables.aclTokens.index(index).values(prefix: .of(name, closed: true)))
   }
 
-  /// The accessors of expired tokens, at most `limit`.
-  package func expiredTokens(at now: Timestamp, limit: Int) -> [String] {
-    var accessors: [String] = []
-    for row in tables.aclTokens.index(Schemas.ACLTokenIndex.expiration).values {
-      guard row.value.isExpired(at: now), accessors.count < limit else { break }
-      accessors.append(row.value.accessorID)
-    }
-    return accessors
+  /// Expired tokens of all namespaces, at most twice `limit`.
+  package func expiredTokens(at now: Timestamp, limit: Int) -> [ACLToken] {
+    expiringTokens.flatMap { $0.values.prefix(limit).map(\.value).filter { $0.isExpired(at: now) } }
   }
 
   /// The next expiration time of any token.
-  package var nextTokenExpiration: Timestamp? {
-    for row in tables.aclTokens.index(Schemas.ACLTokenIndex.expiration).values { return row.value.expirationTime }
-    return nil
+  package var nextTokenExpiration: Timestamp? { expiringTokens.compactMap { $0.first?.value.expirationTime }.min() }
+
+  private var expiringTokens: [RadixTree<Row<ACLToken>>] {
+    [
+      tables.aclTokens.index(Schemas.ACLTokenIndex.expiration),
+      tables.namespaceTokens.index(Schemas.NamespaceTokenIndex.expiration),
+    ]
   }
 
   /// The index of the last ACL bootstrap; 0 if there was none.
@@ -161,6 +162,20 @@ extension StateSnapshot {
     return role
   }
 
+  // MARK: Defaults of namespaces
+
+  /// The same links with current names, and without those to deleted objects.
+  package func withCurrentLinks(_ defaults: Namespace.Defaults) -> Namespace.Defaults {
+    var holder = ACLToken()
+    holder.policies = defaults.policies
+    holder.roles = defaults.roles
+    holder = self.in(.default).withCurrentLinks(holder)
+    var current = defaults
+    current.policies = holder.policies
+    current.roles = holder.roles
+    return current
+  }
+
   // MARK: Auth methods and binding rules
 
   package func aclAuthMethod(_ name: String) -> QueryResult<Row<ACLAuthMethod>?> {
@@ -205,8 +220,17 @@ extension ACLToken {
 
 extension Tables {
   package func aclToken(_ secret: Secret) -> Row<ACLToken>? {
+    guard let row = tokenInAnyNamespace(secret) else { return nil }
+    return row.value.scope.isDefault || record(of: row.value.scope)?.deletedAt == nil ? row : nil
+  }
+
+  /// Also one whose namespace is being deleted.
+  func tokenInAnyNamespace(_ secret: Secret) -> Row<ACLToken>? {
     if secret.isEmpty { return nil }
-    let row = aclTokens.index(Schemas.ACLTokenIndex.secret).value(Schemas.secretKey(secret))
+    let key = Schemas.secretKey(secret)
+    let row =
+      self[shared: Schemas.aclTokens].index(Schemas.ACLTokenIndex.secret).value(key)
+      ?? namespaceTokens.index(Schemas.NamespaceTokenIndex.secret).values(prefix: key).first { _ in true }
     return row.flatMap { $0.value.secretID == secret ? $0 : nil }
   }
 }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulStore
 
 extension StateTransaction {
@@ -52,7 +52,14 @@ extension StateTransaction {
   }
 
   private func requireFreeSecret(of token: ACLToken) throws(ACLStateError) {
-    guard followsConsul, let holder = storedToken(secret: token.secretID) else { return }
+    // Logs name a token by its accessor alone, so one team must not take that of another's token.
+    let elsewhere = tables.namespaceTokens.rows.values(prefix: .of(token.accessorID, closed: true)).contains {
+      $0.value.scope != scope
+    }
+    if elsewhere || (!scope.isDefault && tables[shared: Schemas.aclTokens][.of(token.accessorID)] != nil) {
+      throw .accessorTaken
+    }
+    guard followsConsul, let holder = tables.tokenInAnyNamespace(token.secretID) else { return }
     if holder !== stored(token) { throw .secretTaken }
   }
 
@@ -65,10 +72,11 @@ extension StateTransaction {
 
   private mutating func setToken(_ token: ACLToken, allowsMissingLinks: Bool) throws(ACLStateError) {
     var token = token
+    token.scope = scope
     if !allowsMissingLinks {
       for link in token.policies where tables.aclPolicies[.of(link.id)] == nil { throw .missingPolicy(id: link.id) }
       for link in token.roles where tables.aclRoles[.of(link.id)] == nil { throw .missingRole(id: link.id) }
-      if !token.authMethod.isEmpty, tables.aclAuthMethods[.of(token.authMethod)] == nil {
+      if !token.authMethod.isEmpty, tables.in(token.authMethodScope).aclAuthMethods[.of(token.authMethod)] == nil {
         throw .missingAuthMethod(name: token.authMethod)
       }
     }
@@ -117,13 +125,16 @@ extension StateTransaction {
     if token.accessorID.isEmpty { token.accessorID = token.substituteAccessor }
     if let policy = token.replaceOwnRules() { store(policy) }
     if token.hash.bytes.isEmpty { token.hash = token.contentHash }
-    let old = tables.aclTokens.put(Row(token), owner: owner)
+    let row = Row(token)
+    let old = tables.aclTokens.put(row, owner: owner)
+    if !scope.isDefault { tables.namespaceTokens.put(row, owner: owner) }
     accessChanged(IndexName.aclTokens, .aclToken(token.secretID))
     if let old { notifyWatchers(of: .aclToken(old.value.secretID)) }
   }
 
-  private mutating func deleteToken(_ accessor: String) {
+  mutating func deleteToken(_ accessor: String) {
     guard let old = tables.aclTokens.remove(.of(accessor), owner: owner) else { return }
+    if !scope.isDefault { tables.namespaceTokens.remove(row: old, owner: owner) }
     accessChanged(IndexName.aclTokens, .aclToken(old.value.secretID))
   }
 
@@ -163,6 +174,7 @@ extension StateTransaction {
     var policy = policy
     policy.createIndex = tables.aclPolicies[.of(policy.id)]?.value.createIndex ?? index
     policy.modifyIndex = index
+    policy.scope = scope
     store(policy)
   }
 
@@ -185,6 +197,7 @@ extension StateTransaction {
     }
     role.createIndex = tables.aclRoles[.of(role.id)]?.value.createIndex ?? index
     role.modifyIndex = index
+    role.scope = scope
     store(role)
   }
 
@@ -206,6 +219,7 @@ extension StateTransaction {
     var rule = rule
     rule.createIndex = tables.aclBindingRules[.of(rule.id)]?.value.createIndex ?? index
     rule.modifyIndex = index
+    rule.scope = scope
     store(rule)
   }
 
@@ -222,6 +236,7 @@ extension StateTransaction {
     var method = method
     method.createIndex = tables.aclAuthMethods[.of(method.name)]?.value.createIndex ?? index
     method.modifyIndex = index
+    method.scope = scope
     store(method)
   }
 
@@ -239,14 +254,27 @@ extension StateTransaction {
     for rule in Array(rules.values(prefix: .of(name, closed: true))) { deleteBindingRule(rule.value.id) }
     let tokens = tables.aclTokens.index(Schemas.ACLTokenIndex.authMethod)
     let makesGlobal = method.value.tokenLocality == "global"
-    for token in Array(tokens.values(prefix: .of(name, closed: true))) where token.value.local || makesGlobal {
-      deleteToken(token.value.accessorID)
+    var made = tokens.values(prefix: .of(name, closed: true)).filter { $0.value.authMethodScope == scope }
+    if scope.isDefault {
+      made += tables.namespaceTokens.index(Schemas.NamespaceTokenIndex.authMethod).values(
+        prefix: .of(name, closed: true))
     }
+    for token in made where token.value.local || makesGlobal {
+      within(token.value.scope) { $0.deleteToken(token.value.accessorID) }
+    }
+  }
+
+  /// Call it when the defaults of a namespace have changed, or its deletion has ended all its tokens.
+  package mutating func permissionsOfAllTokensChanged(in scope: Scope) {
+    tables.accessChanges &+= 1
+    bumpIndex(IndexName.aclInNamespaces)
+    within(scope) { $0.notifyAllWatchers() }
   }
 
   private mutating func accessChanged(_ table: String, _ row: WatchPoint) {
     tables.accessChanges &+= 1
     bumpIndex(table)
     notifyWatchers(of: row)
+    if !scope.isDefault { within(.default) { $0.bumpIndex(IndexName.aclInNamespaces) } }
   }
 }

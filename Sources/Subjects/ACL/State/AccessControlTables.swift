@@ -7,6 +7,12 @@ extension Tables {
     _modify { yield &self[Schemas.aclTokens] }
   }
 
+  /// The tokens of all namespaces but the default once more, since a request brings only a secret.
+  var namespaceTokens: Table<Row<ACLToken>> {
+    _read { yield self[shared: Schemas.namespaceTokens] }
+    _modify { yield &self[shared: Schemas.namespaceTokens] }
+  }
+
   var aclPolicies: Table<Row<ACLPolicy>> {
     _read { yield self[Schemas.aclPolicies] }
     _modify { yield &self[Schemas.aclPolicies] }
@@ -50,6 +56,24 @@ extension Schemas {
 
   static func secretKey(_ secret: Secret) -> Key { BLAKE2b.digest(secret.revealed) }
 
+  enum NamespaceTokenIndex {
+    static let secret = 0
+    /// Only tokens from an auth method of the default namespace.
+    static let authMethod = 1
+    static let expiration = 2
+  }
+
+  /// Each key ends with the namespace: a secondary datacenter may get a token before the deletion of one with the same secret.
+  static let namespaceTokens = TableKey<Row<ACLToken>>(
+    primary: { $0.value.datacenterKey },
+    indexes: [
+      .init { [secretKey($0.value.secretID) + $0.value.datacenterKey] },
+      .init {
+        $0.value.authMethodNamespace.isEmpty ? [] : [Key.of($0.value.authMethod, closed: true) + $0.value.datacenterKey]
+      },
+      .init { token in token.value.expirationTime.map { [timeKey($0) + token.value.datacenterKey] } ?? [] },
+    ])
+
   /// Preserves the order of times after year 1.
   static func timeKey(_ time: Timestamp) -> Key {
     let seconds = UInt64(clamping: time.seconds)
@@ -85,6 +109,15 @@ extension IndexName {
   static let aclRoles = "acl-roles"
   static let aclBindingRules = "acl-binding-rules"
   static let aclAuthMethods = "acl-auth-methods"
+  /// The last change of a token, policy or role in another namespace, or of the defaults of any.
+  static let aclInNamespaces = "acl-in-namespaces"
   /// The index of the ACL bootstrap, which a bootstrap reset must specify.
   static let aclBootstrap = "acl-token-bootstrap"
+}
+
+extension ACLToken {
+  fileprivate var datacenterKey: Key { .of(accessorID, scope.namespace) }
+
+  /// The namespace of its auth method.
+  var authMethodScope: Scope { authMethodNamespace.isEmpty ? scope : Scope(namespace: authMethodNamespace) }
 }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 package import ProconsulStore
 
 extension StateSnapshot {
@@ -11,7 +12,17 @@ extension StateSnapshot {
   package func accessWatch(of token: String) -> [WatchPoint] {
     let secret = Self.secret(in: token)
     // It may be a token of the primary datacenter that links to replicated policies and roles.
-    guard let row = aclTokenRow(secret: secret) else { return Self.accessWatch }
+    guard let row = aclTokenRow(secret: secret) else { return Self.accessWatch + [.index(IndexName.aclInNamespaces)] }
+    let scope = row.value.scope
+    var points = self.in(scope).watch(of: row)
+    if !scope.isDefault { points = points.map { $0.in(scope) } }
+    return hasDefaults(scope) ? points + [.index(IndexName.aclPolicies), .index(IndexName.aclRoles)] : points
+  }
+
+  private func hasDefaults(_ scope: Scope) -> Bool { tables.record(of: scope)?.defaults.isEmptyValue == false }
+
+  private func watch(of row: Row<ACLToken>) -> [WatchPoint] {
+    let secret = row.value.secretID
     let roles = row.value.roles
     let policies = row.value.policies + roles.flatMap { tables.aclRoles[.of($0.id)]?.value.policies ?? [] }
     if roles.count + policies.count > Self.linkMax {
@@ -24,18 +35,24 @@ extension StateSnapshot {
   package var accessIndex: UInt64 {
     max(
       tables.index(of: IndexName.aclTokens), tables.index(of: IndexName.aclPolicies),
-      tables.index(of: IndexName.aclRoles))
+      tables.index(of: IndexName.aclRoles), tables.index(of: IndexName.aclInNamespaces))
   }
 
   /// Whether a token may have other permissions than it had at an earlier `accessIndex`. False if that is 0, for unknown.
   package func permissions(of token: String, mayDifferSince earlier: UInt64) -> Bool {
     guard earlier > 0, earlier < accessIndex else { return false }
+    let lastShared = max(tables.index(of: IndexName.aclRoles), tables.index(of: IndexName.aclPolicies))
+    guard let token = aclTokenRow(secret: Self.secret(in: token))?.value else {
+      return max(lastShared, tables.index(of: IndexName.aclInNamespaces)) > earlier
+    }
+    if tables.record(of: token.scope)?.modifyIndex ?? 0 > earlier || (hasDefaults(token.scope) && lastShared > earlier)
+    {
+      return true
+    }
+    let tables = tables.in(token.scope)
     // What is missing may have been deleted by the last change to its table.
     let lastOfRoles = tables.index(of: IndexName.aclRoles)
     let lastOfPolicies = tables.index(of: IndexName.aclPolicies)
-    guard let token = aclTokenRow(secret: Self.secret(in: token))?.value else {
-      return max(lastOfRoles, lastOfPolicies) > earlier
-    }
     let roles = token.roles.map { tables.aclRoles[.of($0.id)]?.value }
     let policies = (token.policies + roles.flatMap { $0?.policies ?? [] }).map { tables.aclPolicies[.of($0.id)]?.value }
     return token.modifyIndex > earlier
@@ -56,6 +73,7 @@ extension WatchPoint {
     let key = Schemas.secretKey(Secret(secret))
     let index = Schemas.ACLTokenIndex.secret
     return old.aclTokens.index(index).value(key) !== new.aclTokens.index(index).value(key)
+      || old.namespaceRecords[exact: old.scope.namespace] !== new.namespaceRecords[exact: new.scope.namespace]
   }
   private static let policyTopic = WatchTopic { old, new, id, _ in
     old.aclPolicies[.of(id)] !== new.aclPolicies[.of(id)]

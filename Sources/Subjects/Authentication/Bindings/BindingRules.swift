@@ -102,7 +102,7 @@ package enum BindingRules {
   }
 
   /// Attributes are inserted in lower case, like names of services and nodes.
-  private static func interpolate(
+  static func interpolate(
     _ text: String, _ variables: [String: String]
   ) throws(Interpolation.Problem) -> String {
     // Text without a complete expression is used literally.

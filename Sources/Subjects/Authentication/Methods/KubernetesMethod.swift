@@ -17,6 +17,7 @@ package struct KubernetesMethod: Sendable {
     let host = reader.string("Host")
     let authority = reader.string("CACert")
     let reviewer = reader.string("ServiceAccountJWT")
+    _ = NamespaceRules.Mirroring(&reader)
     try reader.finish()
     if host.isEmpty { throw .setting("Config.Host is required") }
     if authority.isEmpty { throw .setting("Config.CACert is required") }

@@ -1,7 +1,7 @@
 import Model
 package import ProconsulKernel
 package import ProconsulRoutes
-import ProconsulStore
+package import ProconsulStore
 import ProconsulSubjectAPI
 
 /// Nodes, service instances and their health checks.
@@ -33,5 +33,13 @@ package enum CatalogSubject: Subject {
       Set(tables.services.rows.values.lazy.flatMap(\.service.value.features))
         .union(tables.checks.rows.values.lazy.flatMap(\.value.storedFeatures))
     }
+    .namespaced
   ]
+
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    while limit > 0, let entry = transaction.tables.services.rows.first {
+      transaction.removeService(entry.service.value.id, node: NodeKey(entry.nodeName))
+      limit -= 1
+    }
+  }
 }

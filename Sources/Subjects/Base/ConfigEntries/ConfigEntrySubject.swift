@@ -3,7 +3,7 @@ import ProconsulACL
 import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulRoutes
-import ProconsulStore
+package import ProconsulStore
 import ProconsulSubjectAPI
 
 /// Config entries, and what follows from them: intentions, discovery chains, gateways and the topology of the mesh.
@@ -28,12 +28,19 @@ package enum ConfigEntrySubject: Subject {
     leader.add(
       GatewayController(datacenter: leader.datacenter, store: leader.store, loop: leader.loop) { proposals.propose($0) }
     )
+  }
+
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    transaction.removeConfigEntries(limit: &limit)
+  }
+
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
     guard let secondary = leader.secondary else { return }
     let needsToken = leader.components[AccessControlSettings.self]?.fallback == .deny
     leader.add(
       ConfigEntryReplicator(
-        secondary, datacenter: leader.datacenter, needsToken: needsToken, store: leader.store, loop: leader.loop,
-        logger: leader.logger, propose: proposals.proposeOrDefer))
+        secondary, datacenter: leader.datacenter, needsToken: needsToken, current: leader.current, loop: leader.loop,
+        logger: leader.logger, propose: leader.proposals.proposeOrDefer))
   }
 
   private static let entrySection = SnapshotSection(
@@ -47,7 +54,7 @@ package enum ConfigEntrySubject: Subject {
     }
   } restore: { request, transaction in
     transaction.store(request.entry)
-  }
+  }.namespaced
 
   /// Such intentions are collected, and converted when all config entries are known.
   private static var legacyIntentionSection: SnapshotSection {

@@ -11,20 +11,23 @@ extension Endpoints {
     Endpoint(
       "/v1/coordinate/datacenters", [],
       Route(
-        .get, .open, Coordinates.datacenters, doc: .init("Lists the WAN coordinates of the servers in each datacenter.")
+        .get, .open, in: .datacenter, Coordinates.datacenters,
+        doc: .init("Lists the WAN coordinates of the servers in each datacenter.")
       )),
     Endpoint(
       "/v1/coordinate/nodes", .metaOnFailure,
       Route(
-        .get, .servers, Coordinates.nodes,
+        .get, .servers, in: .datacenter, Coordinates.nodes,
         doc: .init("Lists the LAN coordinates of all nodes.", needs: "node:read", parameters: ["segment", "filter"]))),
     Endpoint(
       "/v1/coordinate/update", [],
-      Route(.put, .servers, Coordinates.update, doc: .init("Sets a node's coordinate.", needs: "node:write"))),
+      Route(
+        .put, .servers, in: .datacenter, Coordinates.update,
+        doc: .init("Sets a node's coordinate.", needs: "node:write"))),
     Endpoint(
       "/v1/coordinate/node/", .metaOnFailure,
       Route(
-        .get, .servers, Coordinates.node,
+        .get, .servers, in: .datacenter, Coordinates.node,
         doc: .init("Shows a node's LAN coordinate.", suffix: ":node", needs: "node:read", parameters: ["segment"]))),
   ]
 }

@@ -38,8 +38,8 @@ extension IndexName {
 
 extension Tables {
   fileprivate var historyID: String {
-    guard index(of: IndexName.historyBeginning) > index(of: IndexName.restore) else { return "" }
-    return String(index(of: IndexName.historyID), radix: 16)
+    guard sharedIndex(of: IndexName.historyBeginning) > sharedIndex(of: IndexName.restore) else { return "" }
+    return String(sharedIndex(of: IndexName.historyID), radix: 16)
   }
 }
 
@@ -50,6 +50,6 @@ extension StateSnapshot {
   /// Whether the keys are known to have come from those at an index by changes alone. A leader that runs Consul does not tell of
   /// its restores.
   package func hasNoRestore(since index: UInt64) -> Bool {
-    index >= restoredAt && tables.index(of: IndexName.consulTerm) == 0
+    index >= restoredAt && tables.sharedIndex(of: IndexName.consulTerm) == 0
   }
 }

@@ -13,24 +13,24 @@ extension Endpoints {
     Endpoint(
       "/v1/kv/", [],
       Route(
-        .get, .servers(KV.readPermission), KV.get,
+        .get, .servers(KV.readPermission), in: .namespaceOrAll, KV.get,
         doc: .init(
           "Reads a key, or with `recurse` or `keys` everything under a prefix.", suffix: ":key", needs: "key:read",
           parameters: ["raw", "recurse", "keys", "separator"])),
       Route(
-        .put, .servers { _, request in .keyWrite(request.suffix) }, bodyLimit: .value, KV.put,
+        .put, .servers { _, request in .keyWrite(request.suffix) }, in: .namespace, bodyLimit: .value, KV.put,
         doc: .init(
           "Sets a key to the body, optionally with check-and-set or a lock.", suffix: ":key", needs: "key:write",
           parameters: ["flags", "cas", "acquire", "release"])),
       Route(
-        .delete, .servers(KV.deletePermission), KV.delete,
+        .delete, .servers(KV.deletePermission), in: .namespace, KV.delete,
         doc: .init(
           "Deletes a key, or with `recurse` everything under a prefix.", suffix: ":key", needs: "key:write",
           parameters: ["recurse", "cas"]))),
     Endpoint(
       "/v1/kv-ttl/", [],
       Route(
-        .put, .servers { _, request in .keyWrite(request.suffix) }, bodyLimit: .value, KV.putExpiring,
+        .put, .servers { _, request in .keyWrite(request.suffix) }, in: .namespace, bodyLimit: .value, KV.putExpiring,
         doc: .init(
           "Sets a key to the body, and deletes it after `ttl`.", suffix: ":key", needs: "key:write",
           parameters: ["ttl", "flags", "cas"], isAddition: true))),
@@ -51,6 +51,9 @@ package enum KV {
   static func get(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try request.checkKeyName(api.settings)
     let options = request.readOptions(exchange)
+    if request.scope == .allNamespaces, request.query.has("keys") || !request.query.has("recurse") {
+      throw .badRequest("Only ?recurse reads the keys of all namespaces; add it, or name one namespace")
+    }
     if request.query.has("keys") { return keys(request, options, exchange) }
     if request.query.has("recurse") { return list(request, options, exchange) }
     try requireKey(request)

@@ -34,6 +34,7 @@ extension StateTransaction {
   /// Stores an entry unless it is unchanged.
   private mutating func store(_ entry: KVEntry, old: Row<KVEntry>?) {
     var entry = entry
+    entry.scope = scope
     entry.createIndex = old?.value.createIndex ?? index
     if let old {
       entry.modifyIndex = old.value.modifyIndex

@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One key.
-package struct KVGet: DescribedQuery {
+package struct KVGet: DescribedQuery, NamespacedQuery {
   package static let method = "KVS.Get"
   package var key = ""
 
@@ -22,7 +22,7 @@ package struct KVGet: DescribedQuery {
 }
 
 /// All keys under a prefix, with their values.
-package struct KVList: DescribedQuery {
+package struct KVList: DescribedQuery, NamespacedQuery {
   package static let method = "KVS.List"
   package var prefix = ""
 
@@ -41,13 +41,20 @@ package struct KVList: DescribedQuery {
   package func permission(_ reader: Reader) -> Permission? { reader.listsKeysByPolicy ? .keyList(prefix) : nil }
   package func limit(_ reply: inout Listing<Row<KVEntry>>, to reader: Reader) -> Bool { false }
 
+  package static func joined(_ parts: [Listing<Row<KVEntry>>]) -> Listing<Row<KVEntry>>? {
+    Listing {
+      var entries = parts.joined().makeIterator()
+      return { entries.next() }
+    }
+  }
+
   package static let arguments = describe("structs.KeyRequest") { $0.field("Key", \.query.prefix) }
   package static func response(_ reply: Listing<Row<KVEntry>>) -> IndexedEntries { IndexedEntries(Array(reply)) }
   package static func reply(_ response: IndexedEntries) -> Listing<Row<KVEntry>> { Listing(response.value) }
 }
 
 /// The key names under a prefix, truncated after the first separator that follows it.
-package struct KVKeys: DescribedQuery {
+package struct KVKeys: DescribedQuery, NamespacedQuery {
   package static let method = "KVS.ListKeys"
   package var prefix = ""
   /// "" for no truncation.

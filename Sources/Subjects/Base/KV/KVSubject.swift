@@ -17,19 +17,23 @@ package enum KVSubject: Subject {
     } restore: { entry, transaction in
       transaction.restore(entry)
     }
-    .withFeatures(ofRecord: \KVEntry.features) { $0.expiringKeys.isEmpty ? [] : [.expiringKeys] },
+    .withFeatures(ofRecord: \KVEntry.features) { $0.expiringKeys.isEmpty ? [] : [.expiringKeys] }
+    .namespaced,
     SnapshotSection(SnapshotRecord.tombstone, of: KVEntry.self, feature: nil, indexes: [IndexName.tombstones]) {
       tables, writer in
       for tombstone in tables.tombstones.rows.values { try writer.add(KVEntry(tombstone)) }
     } restore: { entry, transaction in
       transaction.restoreTombstone(entry)
-    },
+    }.namespaced,
   ]
 
   package static func addLeaderTasks(to leader: inout LeaderContext) {
+    leader.add(InitialRecords(leader) { HistoryBeginning.missing(in: $0) })
+  }
+
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
     leader.add(TombstoneReaper(leader))
     leader.add(KeyReaper(leader))
-    leader.add(InitialRecords(leader) { HistoryBeginning.missing(in: $0) })
   }
 }
 
@@ -51,7 +55,8 @@ extension StateTransaction {
   /// Stores a key unchanged, with its own indexes.
   fileprivate mutating func restore(_ entry: KVEntry) {
     bumpIndex(IndexName.kvs, to: entry.modifyIndex)
-    tables.kv.put(Row(entry), owner: owner)
+    let row = Row(entry)
+    countKey(from: tables.kv.put(row, owner: owner), to: row)
   }
 
   fileprivate mutating func restoreTombstone(_ entry: KVEntry) {

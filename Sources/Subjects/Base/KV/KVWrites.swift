@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulTelemetry
 
 /// Changes one key, or deletes all under a prefix.
-package struct KVApply: WriteRequest {
+package struct KVApply: NamespacedWrite {
   package static let method = "KVS.Apply"
   package static let duration = RequestMetrics.duration("kvs.apply", isHot: true)
   package var op: KVOp

@@ -1,4 +1,5 @@
 package import Model
+import ProconsulKernel
 package import ProconsulStore
 
 /// Sees each change of a key within its transaction. No replicated table may depend on what it does.
@@ -8,8 +9,8 @@ package typealias KeyObserver =
 extension Tables {
   /// Snapshots do not contain it.
   package var keyObserver: KeyObserver? {
-    get { self[Schemas.keyObserver].observer }
-    set { self[Schemas.keyObserver].observer = newValue }
+    get { self[shared: Schemas.keyObserver].observer }
+    set { self[shared: Schemas.keyObserver].observer = newValue }
   }
 }
 
@@ -25,7 +26,17 @@ extension Schemas {
 extension StateTransaction {
   /// Every change of the table of keys passes through here.
   mutating func keyChanged(_ key: String, from old: Row<KVEntry>?, to new: Row<KVEntry>?) {
+    countKey(from: old, to: new)
     guard let observer = tables.keyObserver else { return }
     observer(&self, key, old, new)
+  }
+
+  mutating func countKey(from old: Row<KVEntry>?, to new: Row<KVEntry>?) {
+    countUsage { usage in
+      for case (let row?, let sign) in [(old, -1), (new, 1)] {
+        usage.keys += sign
+        usage.bytes += sign * (row.value.key.withWireBytes(\.count) + row.value.value.count)
+      }
+    }
   }
 }

@@ -15,7 +15,7 @@ final class TombstoneReaper: LeaderTask {
   private static let duration = MetricsRegistry.shared.sample("leader.reapTombstones")
 
   private let datacenter: String
-  private let store: StateStore
+  private let current: @Sendable () -> StateSnapshot
   private let proposals: LeaderProposals
   private let loop: any EventLoop
   private let now: @Sendable () -> UInt64
@@ -23,13 +23,13 @@ final class TombstoneReaper: LeaderTask {
 
   init(_ leader: LeaderContext) {
     datacenter = leader.datacenter
-    store = leader.store
+    current = leader.current
     proposals = leader.proposals
     loop = leader.loop
     now = leader.now
   }
 
-  func startLeading() { recordDeletion(index: store.current.tombstoneIndex) }
+  func startLeading() { recordDeletion(index: current().tombstoneIndex) }
 
   func stopLeading() {
     state.withLock {
@@ -48,7 +48,7 @@ final class TombstoneReaper: LeaderTask {
   /// Commands of other subjects delete keys, too: transactions, and whatever ends a session.
   func applied(_ batch: AppliedBatch) {
     guard let first = batch.entries.first(where: { $0.command.as(TombstoneRequest.self) == nil }) else { return }
-    let newest = store.current.tombstoneIndex
+    let newest = current().tombstoneIndex
     if newest >= first.index { recordDeletion(index: newest) }
   }
 

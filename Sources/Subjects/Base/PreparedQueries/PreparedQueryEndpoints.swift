@@ -10,26 +10,30 @@ extension Endpoints {
   static let preparedQueries: [Endpoint] = [
     Endpoint(
       "/v1/query", [.metaOnFailure, .consistency],
-      Route(.get, .servers, PreparedQueries.list, doc: .init("Lists prepared queries.", needs: "query:read")),
-      Route(.post, .servers, PreparedQueries.create, doc: .init("Creates a prepared query.", needs: "query:write"))),
+      Route(
+        .get, .servers, in: .datacenter, PreparedQueries.list,
+        doc: .init("Lists prepared queries.", needs: "query:read")),
+      Route(
+        .post, .servers, in: .namespace, PreparedQueries.create,
+        doc: .init("Creates a prepared query.", needs: "query:write"))),
     Endpoint(
       "/v1/query/", [.metaOnFailure, .consistency],
       Route(
-        .get, .servers, PreparedQueries.get,
+        .get, .servers, in: .datacenter, PreparedQueries.get,
         doc: .init(
           "Shows a query. With `/execute` after its ID or name, runs it; with `/explain`, shows it rendered.",
           suffix: ":id", needs: "query:read to show or explain", parameters: ["near", "limit", "connect", "cached"])),
       Route(
-        .post, .servers, isOffered: false, PreparedQueries.refuse,
+        .post, .servers, in: .datacenter, isOffered: false, PreparedQueries.refuse,
         doc: .init("Responds with 405 and the methods that the path allows.", suffix: ":id")),
       Route(
-        .put, .servers, PreparedQueries.update,
+        .put, .servers, in: .namespace, PreparedQueries.update,
         doc: .init("Updates a prepared query.", suffix: ":id", needs: "query:write")),
       Route(
-        .delete, .servers, PreparedQueries.delete,
+        .delete, .servers, in: .datacenter, PreparedQueries.delete,
         doc: .init("Deletes a prepared query.", suffix: ":id", needs: "query:write")),
       Route(
-        .options, .open, isOffered: false, PreparedQueries.options,
+        .options, .open, in: .datacenter, isOffered: false, PreparedQueries.options,
         doc: .init("Lists the methods that the path allows.", suffix: ":id"))),
   ]
 }
@@ -126,7 +130,10 @@ enum PreparedQueries {
     _ op: PreparedQueryOp, _ query: PreparedQuery, _ datacenter: String, _ exchange: Exchange,
     _ done: @escaping @Sendable (String) -> Void
   ) {
-    exchange.write(PreparedQueryApply(op, query), datacenter: datacenter, done)
+    // The query belongs to the datacenter, and only its service to a namespace.
+    var query = query
+    query.service.scope = exchange.scope
+    exchange.write(PreparedQueryApply(op, query), in: .default, datacenter: datacenter, done)
   }
 
   // MARK: execution

@@ -153,6 +153,7 @@ package struct PreparedQueryExecuteRemote: DescribedQuery {
 /// The result of a prepared query on the wire. It includes only the parts of the query that callers see.
 package struct PreparedQueryExecuteResponse: SingleValueReply {
   private var service = ""
+  private var scope = Scope.default
   package private(set) var nodes: [CheckServiceNode] = []
   private var dns = QueryDNSOptions()
   package private(set) var datacenter = ""
@@ -164,6 +165,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
 
   package init(_ value: PreparedQueryResult) {
     service = value.query.service.service
+    scope = value.query.service.scope
     nodes = value.instances.map { CheckServiceNode($0) }
     dns = value.query.dns
     datacenter = value.datacenter
@@ -174,6 +176,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
   package var value: PreparedQueryResult {
     var query = PreparedQuery()
     query.service.service = service
+    query.service.scope = scope
     query.dns = dns
     var result = PreparedQueryResult(query: query)
     result.instances = nodes.compactMap(\.instance)
@@ -185,6 +188,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
 
   package static let schema = Schema<PreparedQueryExecuteResponse>("structs.PreparedQueryExecuteResponse") {
     $0.field("Service", \.service)
+    $0.scope(\.scope)
     $0.field("Nodes", \.nodes, .neverNil)
     $0.field("DNS", \.dns)
     $0.field("Datacenter", \.datacenter)
@@ -223,7 +227,7 @@ private struct ServiceSearch {
     self.query = query
     self.connect = connect || query.service.connect
     self.datacenter = datacenter
-    self.reader = query.token.isEmpty ? reader : reader?.with(token: query.token)
+    self.reader = (query.token.isEmpty ? reader : reader?.with(token: query.token))?.in(query.service.scope)
     isBlind = reader != nil && self.reader == nil
     let tags = query.service.tags.map { $0.lowercased() }
     wanted = tags.filter { !$0.hasPrefix("!") }
@@ -234,7 +238,9 @@ private struct ServiceSearch {
     var result = PreparedQueryResult(query: query)
     result.peer = query.service.peer
     if result.peer.isEmpty { result.datacenter = datacenter }
-    let found = state.healthServiceNodes(query.service.service, peer: result.peer, connect: connect).value
+    let found = state.in(query.service.scope, for: reader).healthServiceNodes(
+      query.service.service, peer: result.peer, connect: connect
+    ).value
     let matching = found.filter { isHealthy($0) && hasMeta($0) && hasTags($0) }
     let visible = matching.filter(isVisible)
     result.isFiltered = visible.count < matching.count

@@ -46,6 +46,10 @@ extension PreparedQueryResult {
     writer.beginObject()
     writer.member("Service")
     writer.string(query.service.service)
+    if writer.showsZeroOptInFields {
+      writer.member("Namespace")
+      writer.string(query.service.scope.namespace)
+    }
     writer.member("Nodes")
     writer.array(instances) { $1.encodeRaw(&$0) }
     writer.member("DNS")

@@ -28,6 +28,9 @@ package struct PreparedQueryApply: WriteRequest {
     }
     // Authorize first, so that other errors reveal nothing to a caller without permission.
     if query.hasName { try context.require(.queryWrite(query.name)) }
+    if !query.service.scope.isDefault, !context.hasTenancy {
+      throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers")
+    }
     if op != .create { try Self.checkExists(query.id, in: context.state) }
     if op != .delete {
       if let problem = PreparedQueryRules.problem(query) { throw .invalid("Invalid prepared query: \(problem)") }

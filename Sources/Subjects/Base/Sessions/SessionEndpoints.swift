@@ -10,27 +10,31 @@ extension Endpoints {
   static let sessions: [Endpoint] = [
     Endpoint(
       "/v1/session/create", [],
-      Route(.put, .servers, Sessions.create, doc: .init("Creates a session.", needs: "session:write"))),
+      Route(.put, .servers, in: .namespace, Sessions.create, doc: .init("Creates a session.", needs: "session:write"))),
     Endpoint(
       "/v1/session/destroy/", [],
       Route(
-        .put, .servers, Sessions.destroy,
+        .put, .servers, in: .namespace, Sessions.destroy,
         doc: .init("Destroys a session and releases its locks.", suffix: ":id", needs: "session:write"))),
     Endpoint(
       "/v1/session/renew/", .essentialUpdates,
       Route(
-        .put, .servers, Sessions.renew, doc: .init("Resets a session's TTL.", suffix: ":id", needs: "session:write"))),
+        .put, .servers, in: .namespace, Sessions.renew,
+        doc: .init("Resets a session's TTL.", suffix: ":id", needs: "session:write"))),
     Endpoint(
       "/v1/session/info/", .metaOnFailure,
-      Route(.get, .servers, Sessions.info, doc: .init("Shows a session.", suffix: ":id", needs: "session:read"))),
+      Route(
+        .get, .servers, in: .namespace, Sessions.info,
+        doc: .init("Shows a session.", suffix: ":id", needs: "session:read"))),
     Endpoint(
       "/v1/session/node/", .metaOnFailure,
       Route(
-        .get, .servers, Sessions.ofNode,
+        .get, .servers, in: .namespaceOrAll, Sessions.ofNode,
         doc: .init("Lists the sessions of a node.", suffix: ":node", needs: "session:read"))),
     Endpoint(
       "/v1/session/list", .metaOnFailure,
-      Route(.get, .servers, Sessions.list, doc: .init("Lists all sessions.", needs: "session:read"))),
+      Route(
+        .get, .servers, in: .namespaceOrAll, Sessions.list, doc: .init("Lists all sessions.", needs: "session:read"))),
   ]
 }
 
@@ -56,7 +60,7 @@ enum Sessions {
   private static func fill(_ session: inout Session, from request: borrowing Request) throws(HTTPError) {
     let value = try request.json()
     if case .null = value { return }
-    try Namespaces.check(body: value)
+    if !request.acceptsNamespaces { try Namespaces.check(body: value) }
     guard let members = value.object else {
       throw .badRequest(
         "Request decode failed: "

@@ -23,10 +23,10 @@ package final class SessionLeaderTask: LeaderTask {
   private static let invalidation = MetricsRegistry.shared.sample("session_ttl.invalidate")
 
   package let timers: SessionTimers
-  private let store: StateStore
+  private let current: @Sendable () -> StateSnapshot
 
   init(_ leader: LeaderContext) {
-    store = leader.store
+    current = leader.current
     timers = SessionTimers(loop: leader.loop, now: leader.now) {
       [proposals = leader.proposals, holdsLease = leader.holdsLease, datacenter = leader.datacenter] id, completion in
       // Without the lease, renewals are refused: their absence says nothing about the session's owner.
@@ -42,7 +42,7 @@ package final class SessionLeaderTask: LeaderTask {
   /// Number of sessions with a TTL.
   package var activeCount: Int { timers.activeCount }
 
-  package func startLeading() { timers.startLeading(store.current.sessions().value) }
+  package func startLeading() { timers.startLeading(current().sessions().value) }
   package func stopLeading() { timers.stopLeading() }
   /// Nothing is pending, and a restart would extend every TTL.
   package func resume() {}
@@ -50,7 +50,7 @@ package final class SessionLeaderTask: LeaderTask {
   package func applied(_ batch: AppliedBatch) {
     for id in batch.destroyedSessions { timers.disarm(id) }
     for id in batch.createdSessions {
-      if let session = store.current.session(id).value { timers.arm(session) }
+      if let session = current().session(id).value { timers.arm(session) }
     }
   }
 }

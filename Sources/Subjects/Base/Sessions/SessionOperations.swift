@@ -23,7 +23,7 @@ extension StateTransaction {
     let node = NodeKey(session.node)
     guard nodeEntry(node) != nil else { throw .missingNode }
     for id in session.allChecks {
-      guard let check = checkRow(id, node: node) else { throw .missingCheck(id: id) }
+      guard let check = checkRow(id, node: node) ?? nodeCheck(id, node: node) else { throw .missingCheck(id: id) }
       // Such a check is critical until its session exists.
       if followsConsul, check.value.followsSession { continue }
       if check.value.status == CheckStatus.critical.rawValue { throw .criticalCheck(id: id) }
@@ -39,7 +39,9 @@ extension StateTransaction {
   }
 
   mutating func store(_ session: Session) {
-    tables.sessions.put(Row(session), owner: owner)
+    var session = session
+    session.scope = scope
+    if tables.sessions.put(Row(session), owner: owner) == nil { countUsage { $0.sessions += 1 } }
     sessionChanged(session)
   }
 
@@ -50,12 +52,14 @@ extension StateTransaction {
     var ending = [id]
     while let id = ending.popLast() {
       guard let session = tables.sessions.remove(.of(id), owner: owner)?.value else { continue }
+      countUsage { $0.sessions -= 1 }
       sessionChanged(session)
       releaseLocks(of: session)
       deletePreparedQueries(of: session)
       for check in checks(following: session) {
         report(.critical, MatchedPhrase.Stored.sessionCheckOutput(session: session.id, isValid: false), to: check)
         ending += sessions(ofCheck: check.checkID, node: check.nodeKey)
+        destroySessionsInNamespaces(of: check)
       }
     }
   }
@@ -81,11 +85,18 @@ extension StateTransaction {
     notifyWatchers(of: .sessions)
     notifyWatchers(of: .session(session.id.folded))
     notifyWatchers(of: .nodeSessions(NodeKey(session.node)))
+    updatePresence(on: NodeKey(session.node))
   }
 
   /// Destroys the sessions that depend on a check.
   mutating func destroySessions(ofCheck check: String, node: NodeKey) {
     for id in sessions(ofCheck: check, node: node) { destroySession(id) }
+  }
+
+  /// Destroys the sessions of other namespaces that depend on a check of a node.
+  mutating func destroySessionsInNamespaces(of check: HealthCheck) {
+    guard check.serviceID.isEmpty else { return }
+    inNamespaces(on: check.nodeKey) { $0.destroySessions(ofCheck: check.checkID, node: check.nodeKey) }
   }
 
   private func sessions(ofCheck check: String, node: NodeKey) -> [String] {

@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One session.
-package struct SessionGet: ReadQuery {
+package struct SessionGet: NamespacedQuery {
   package static let method = "Session.Get"
   package var id: String
 
@@ -19,7 +19,7 @@ package struct SessionGet: ReadQuery {
 }
 
 /// All sessions.
-package struct SessionList: ReadQuery {
+package struct SessionList: NamespacedQuery {
   package static let method = "Session.List"
 
   package init() {}
@@ -32,7 +32,7 @@ package struct SessionList: ReadQuery {
 }
 
 /// The sessions of one node.
-package struct NodeSessions: LocalNodeQuery {
+package struct NodeSessions: LocalNodeQuery, NamespacedQuery {
   package static let method = "Session.NodeSessions"
   package var node: String
 

@@ -19,10 +19,17 @@ package enum SessionSubject: Subject {
       try writer.add(rows: tables.sessions.rows.values)
     } restore: { session, transaction in
       transaction.store(session)
-    }
+    }.namespaced
   ]
 
-  package static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    while limit > 0, let session = transaction.tables.sessions.rows.first {
+      transaction.destroySession(session.value.id)
+      limit -= 1
+    }
+  }
+
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
     let task = SessionLeaderTask(leader)
     leader.add(task)
     leader.components[(any SessionRenewing).self] = task.timers

@@ -5,7 +5,7 @@ package import ProconsulStore
 package import ProconsulTelemetry
 
 /// Creates a session and returns its id.
-package struct SessionCreate: WriteRequest {
+package struct SessionCreate: NamespacedWrite {
   package static let method = "Session.Apply"
   package static let duration = RequestMetrics.duration("session.apply")
   static let ttlMax = GoDuration.hours(24)
@@ -59,7 +59,7 @@ package struct SessionCreate: WriteRequest {
 }
 
 /// Destroys a session. A missing session is not an error.
-package struct SessionDestroy: WriteRequest {
+package struct SessionDestroy: NamespacedWrite {
   package static let method = "Session.Apply"
   package static let duration = RequestMetrics.duration("session.apply")
   package var id: String
@@ -97,7 +97,7 @@ package struct SessionDestroy: WriteRequest {
 }
 
 /// Restarts the TTL of a session. Returns nil if the session does not exist.
-package struct SessionRenew: WriteRequest {
+package struct SessionRenew: NamespacedWrite {
   package static let method = "Session.Renew"
   package static let duration = RequestMetrics.duration("session.renew")
   package var id: String

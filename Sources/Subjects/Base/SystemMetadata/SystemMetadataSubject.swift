@@ -44,8 +44,8 @@ extension SystemMetadataRequest: RecordCommand {
 
 extension Tables {
   var systemMetadata: Table<Row<SystemMetadataEntry>> {
-    _read { yield self[Schemas.systemMetadata] }
-    _modify { yield &self[Schemas.systemMetadata] }
+    _read { yield self[shared: Schemas.systemMetadata] }
+    _modify { yield &self[shared: Schemas.systemMetadata] }
   }
 }
 

@@ -16,6 +16,14 @@ package struct TransactionOperation: Record {
     $0.field("Check", \.check)
   }
 
+  /// The namespace and the partition that it names; "" for none.
+  var names: (namespace: String, partition: String) {
+    if let kv { return (kv.namespace, kv.partition) }
+    if let node { return ("", node.node.partition) }
+    if let service { return (service.service.namespace, service.service.partition) }
+    return (check?.check.namespace ?? "", check?.check.partition ?? "")
+  }
+
   /// The operation for the servers; nil if it is empty.
   package var op: TxnOp? {
     var op = TxnOp()
@@ -41,7 +49,6 @@ struct KVOperation: Record {
   var flags: UInt64 = 0
   var index: UInt64 = 0
   var session = ""
-  /// Only the default.
   var namespace = ""
   var partition = ""
 
@@ -129,7 +136,7 @@ struct ServiceInput: Record {
   init() {}
 
   static let schema = Schema<ServiceInput>("api.AgentService") {
-    $0.embed(\.row)
+    $0.embed(\.row, except: ["Namespace", "Partition"])
     $0.field("ContentHash", \.contentHash)
     $0.field("Datacenter", \.datacenter)
     $0.field("Namespace", \.namespace)
@@ -156,7 +163,7 @@ struct CheckOperation: Record {
   }
 }
 
-/// A check, with the default namespace and partition that clients may name.
+/// A check, with the namespace and partition that clients may name.
 struct CheckInput: Record {
   var row = HealthCheck()
   var namespace = ""
@@ -165,7 +172,7 @@ struct CheckInput: Record {
   init() {}
 
   static let schema = Schema<CheckInput>("api.HealthCheck") {
-    $0.embed(\.row)
+    $0.embed(\.row, except: ["Namespace", "Partition"])
     $0.field("Namespace", \.namespace)
     $0.field("Partition", \.partition)
   }

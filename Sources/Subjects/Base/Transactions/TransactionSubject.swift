@@ -1,4 +1,5 @@
 package import Model
+import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulRoutes
 package import ProconsulStore
@@ -22,8 +23,14 @@ extension TxnRequest: RecordCommand {
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    // `TxnRules` checks those in other namespaces. No other request makes such a command without checking them itself.
     var permissions = TxnPermissions(state)
-    return ops.flatMap { permissions.permissions(for: $0) }
+    return ops.flatMap { $0.scope.isDefault ? permissions.permissions(for: $0) : [RequiredPermission(.aclWrite)] }
+  }
+
+  package var otherScopes: [Scope] {
+    let scopes = ops.lazy.filter { !$0.scope.isDefault && $0.isWrite }.map(\.scope)
+    return scopes.isEmpty ? [] : Set(scopes).sorted()
   }
 
   package var requiredFeatures: [LogFeature] {

@@ -16,7 +16,7 @@ extension StateTransaction {
       guard let row = keyEntry(key) else { throw .missing(.key(key)) }
       return results.append(TxnResult(row.value))
     case .getOrEmpty:
-      return results.append(TxnResult(keyEntry(key)?.value ?? .empty(key)))
+      return results.append(TxnResult(keyEntry(key)?.value ?? .empty(key, in: scope)))
     case .getTree:
       for row in tables.kv.rows.values(prefix: .exact(key)) { results.append(TxnResult(row.value)) }
       return
@@ -62,9 +62,10 @@ extension StateTransaction {
 
 extension KVEntry {
   /// The result for a missing key.
-  fileprivate static func empty(_ key: String) -> KVEntry {
+  fileprivate static func empty(_ key: String, in scope: Scope) -> KVEntry {
     var entry = KVEntry()
     entry.key = key
+    entry.scope = scope
     return entry
   }
 }

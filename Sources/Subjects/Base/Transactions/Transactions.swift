@@ -18,7 +18,7 @@ extension StateTransaction {
     var errors: [TxnError] = []
     for (place, op) in ops.enumerated() {
       do throws(OperationError) {
-        try execute(op, &results)
+        try within(op.scope) { (transaction) throws(OperationError) in try transaction.execute(op, &results) }
       } catch {
         errors.append(TxnError(opIndex: place, what: error.description))
       }

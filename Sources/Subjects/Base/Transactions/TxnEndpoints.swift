@@ -11,7 +11,7 @@ extension Endpoints {
     Endpoint(
       "/v1/txn", [],
       Route(
-        .put, .servers, bodyLimit: .transaction, Transactions.put,
+        .put, .servers, in: .namespace, bodyLimit: .transaction, Transactions.put,
         doc: .init(
           "Runs KV and catalog operations atomically, by default up to 128.", needs: "depends on the operations")))
   ]
@@ -21,15 +21,17 @@ enum Transactions {
   static func put(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let body = try TransactionBody(
       try request.json(failure: TransactionBody.failure), valueLimit: api.settings.kvValueLimit,
-      operationLimit: api.settings.transactionOperationLimit, checksKeyNames: api.settings.checksKeyNames)
+      operationLimit: api.settings.transactionOperationLimit, checksKeyNames: api.settings.checksKeyNames,
+      scope: request.acceptsNamespaces ? request.scope : nil)
     if body.isWrite {
-      exchange.write(TxnApply(body.ops), datacenter: request.datacenter) { outcome in
+      exchange.write(TxnApply(body.ops), in: .default, datacenter: request.datacenter) { outcome in
         TransactionResponse(outcome, to: body).send(exchange)
       }
     } else {
       var options = request.readOptions(exchange)
       // Transactions do not support blocking.
       options.minIndex = 0
+      options.scope = .default
       exchange.read(TxnRead(body.ops), options) { answer in
         TransactionResponse(answer.value, to: body, readAs: answer).send(exchange)
       }
@@ -51,8 +53,11 @@ struct TransactionBody: Sendable {
   /// - Parameters:
   ///   - valueLimit: the maximum size of a KV value, in bytes.
   ///   - checksKeyNames: whether to validate the names of written keys. Any key can be read or deleted.
+  ///   - scope: the namespace of the operations that name none; nil without namespaces.
   /// - Throws: 400 for a malformed body, 413 if a limit is exceeded.
-  init(_ value: Dynamic, valueLimit: Int, operationLimit: Int = 128, checksKeyNames: Bool = true) throws(HTTPError) {
+  init(_ value: Dynamic, valueLimit: Int, operationLimit: Int = 128, checksKeyNames: Bool = true, scope: Scope? = nil)
+    throws(HTTPError)
+  {
     let elements: [Dynamic]
     switch value {
     case .array(let list): elements = list
@@ -61,7 +66,7 @@ struct TransactionBody: Sendable {
       let mismatch = DecodingError.mismatch(path: "", found: value.typeName, expected: "")
       throw .badRequest(Self.failure + mismatch.apiText("api.TxnOps"))
     }
-    try Namespaces.check(body: value)
+    if scope == nil { try Namespaces.check(body: value) }
     let operations = try Self.operations(elements)
     if operations.count > operationLimit {
       throw HTTPError(
@@ -77,7 +82,12 @@ struct TransactionBody: Sendable {
       if checksKeyNames, let kv = operation.kv, kv.setsValue, let problem = KeyName.problem(kv.key) {
         throw .badRequest("Invalid key in transaction: " + problem)
       }
-      guard let op = operation.op else { continue }
+      guard var op = operation.op else { continue }
+      if let scope {
+        let (namespace, partition) = operation.names
+        try Namespaces.check(partition: partition)
+        op.scope = namespace.isEmpty ? scope : try Namespaces.scope(named: namespace)
+      }
       ops.append(op)
       opIndexes.append(place)
     }

@@ -15,15 +15,11 @@ package struct TxnRead: DescribedQuery {
   /// - Parameter ops: must not include writes, whose effects would be discarded.
   package init(_ ops: [TxnOp]) { self.ops = ops }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<TxnOutcome> { evaluate(state, refusal: nil) }
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<TxnOutcome> { outcome(in: state, for: nil) }
 
   /// The result has no index: transactions do not support blocking.
-  ///
-  /// - Parameter refusal: the error for a missing permission; nil for a token that may do everything.
-  func evaluate(
-    _ state: StateSnapshot, refusal: (@Sendable (Permission) -> AccessRefusal?)?
-  ) -> QueryResult<TxnOutcome> {
-    var rules = TxnRules(state: state, datacenter: "", refusal: refusal)
+  private func outcome(in state: StateSnapshot, for reader: Reader?) -> QueryResult<TxnOutcome> {
+    var rules = TxnRules(state: state, datacenter: "", reader: reader)
     var ops = ops
     rules.apply(to: &ops)
     let outcome = rules.errors.isEmpty ? TxnOutcome(state.answer(ops)) : TxnOutcome(refused: rules)
@@ -33,7 +29,7 @@ package struct TxnRead: DescribedQuery {
   package func includesMetadata(_ reply: TxnOutcome) -> Bool { reply.wasTried }
 
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<TxnOutcome> {
-    let result = evaluate(state, refusal: { reader.refusal(of: $0) })
+    let result = outcome(in: state, for: reader)
     var limited = LimitedResult(result)
     limited.isFiltered = limited.result.value.limit(to: reader) && !reader.isAnonymous
     return limited
@@ -58,13 +54,12 @@ package struct TxnRead: DescribedQuery {
 
 extension TxnOutcome {
   /// Removes the results that the caller may not see.
-  mutating func limit(to reader: Reader) -> Bool {
-    reader.isUnlimited ? false : response.results.limit(to: reader)
-  }
+  mutating func limit(to reader: Reader) -> Bool { response.results.limit(to: reader) }
 }
 
 extension TxnResult: Guarded {
   package func isVisible(to reader: Reader) -> Bool {
+    let reader = reader.in(scope)
     if let kv { return kv.isVisible(to: reader) }
     if let node { return node.value.isVisible(to: reader) }
     if let service { return service.value.isVisible(to: reader) }

@@ -7,23 +7,19 @@ import ProconsulStore
 struct TxnRules {
   let state: StateSnapshot
   let datacenter: String
-  /// Returns the error for a missing permission, or nil if it is granted. Unset for a token that may do everything.
-  let refusal: (@Sendable (Permission) -> AccessRefusal?)?
-  /// Nil for reads, which take no locks.
-  var isLockDelayed: (@Sendable (String) -> Bool)?
+  /// Nil without ACLs.
+  let reader: Reader?
+  /// The store's clock, for lock delays; nil for reads, which take no locks.
+  let now: UInt64?
 
   private(set) var errors: [TxnError] = []
-  private var permissions: TxnPermissions
+  private var permissions: [Scope: TxnPermissions] = [:]
 
-  init(
-    state: StateSnapshot, datacenter: String, refusal: (@Sendable (Permission) -> AccessRefusal?)?,
-    isLockDelayed: (@Sendable (String) -> Bool)? = nil
-  ) {
+  init(state: StateSnapshot, datacenter: String, reader: Reader?, now: UInt64? = nil) {
     self.state = state
     self.datacenter = datacenter
-    self.refusal = refusal
-    self.isLockDelayed = isLockDelayed
-    permissions = TxnPermissions(state)
+    self.reader = reader
+    self.now = now
   }
 
   mutating func apply(to ops: inout [TxnOp]) {
@@ -38,15 +34,22 @@ struct TxnRules {
 
   private mutating func apply(to op: inout TxnOp) throws(ServerError) {
     try complete(&op)
-    // A denied operation has no effect on the later ones.
-    var next = permissions
+    try authorize(op)
+  }
+
+  /// A denied or invalid operation has no effect on the later ones.
+  private mutating func authorize(_ op: TxnOp) throws(ServerError) {
+    guard let reader = reader?.in(op.scope), !reader.isUnlimited else { return try checkVerb(of: op) }
+    // Even a read would tell an outsider whether something exists.
+    if op.node == nil { try reader.requireMembership() }
+    var next = permissions[op.scope] ?? TxnPermissions(state.in(op.scope))
     for required in next.permissions(for: op) {
-      if let refusal = refusal?(required.permission) {
+      if let refusal = reader.refusal(of: required.permission) {
         throw required.isHidden ? .permissionDenied("") : .denied(refusal)
       }
     }
     try checkVerb(of: op)
-    permissions = next
+    permissions[op.scope] = next
   }
 
   // MARK: Operations
@@ -68,6 +71,8 @@ struct TxnRules {
     } else if var check = op.check?.value, check.verb != CatalogVerb.get.rawValue {
       if check.check.checkID.isEmpty { check.check.checkID = check.check.name }
       if let problem = check.check.definition.value.options.expectationProblem { throw .invalid(problem) }
+      let isStored = check.verb == CatalogVerb.set.rawValue || check.verb == CatalogVerb.cas.rawValue
+      if isStored, check.check.serviceID.isEmpty { check.check.scope = .default }
       op.check = Boxed(check)
     }
   }
@@ -77,7 +82,7 @@ struct TxnRules {
       guard let verb = KVVerb(rawValue: kv.verb) else {
         throw .invalid(MatchedPhrase.Txn.unknownVerb(kv.verb, kind: "KV"))
       }
-      if verb == .lock, isLockDelayed?(kv.dirEnt.key) ?? false {
+      if verb == .lock, let now, state.in(op.scope).isLockDelayed(kv.dirEnt.key, now: now) {
         throw .invalid("cannot lock key \(kv.dirEnt.key.goQuoted) yet: wait for its lock delay to end")
       }
     } else if let node = op.node?.value {

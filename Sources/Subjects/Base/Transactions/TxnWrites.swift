@@ -32,10 +32,7 @@ package struct TxnApply: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<TxnOutcome> {
     let reader = try context.reader()
-    var refusal: (@Sendable (Permission) -> AccessRefusal?)?
-    if let reader, !reader.isUnlimited { refusal = { reader.refusal(of: $0) } }
-    var rules = TxnRules(
-      state: context.state, datacenter: context.datacenter, refusal: refusal, isLockDelayed: context.isLockDelayed)
+    var rules = TxnRules(state: context.state, datacenter: context.datacenter, reader: reader, now: context.clock())
     var request = TxnRequest()
     request.datacenter = context.datacenter
     request.token = try context.author().logged

@@ -7,13 +7,15 @@ import ProconsulStore
 extension StateTransaction {
   /// - Parameter ports: those of an instance that is about to be stored.
   mutating func assignPortAddresses(_ ports: [ServicePort], of service: String) {
-    let missing = Set(ports.map(\.name.folded)).filter { tables.virtualIPs[.of("", service, $0)] == nil }
+    let missing = Set(ports.map(\.name.folded)).filter {
+      tables.virtualIPs[tables.addressKey(service, port: $0)] == nil
+    }
     if missing.isEmpty { return }
     let instances = tables.services.index(Schemas.ServiceIndex.connect).values(prefix: ServiceKey(service).prefix)
     let inUse = ports + instances.flatMap(\.service.value.meshPorts)
     releasePortAddresses(of: service, except: Set(inUse.map(\.name.folded)))
     for name in missing.sorted(by: bytewiseLess) where !name.isEmpty {
-      assignAddress(to: PeeredServiceName(service), portName: name)
+      assignAddress(to: PeeredServiceName(ServiceName(service, in: scope)), portName: name)
     }
   }
 
@@ -31,7 +33,7 @@ extension StateTransaction {
 
 extension Tables {
   fileprivate func portAddresses(of service: String) -> [ServiceVirtualIP] {
-    virtualIPs.rows.values(prefix: .of("", service, closed: true)).map(\.value).filter {
+    virtualIPs.rows.values(prefix: addressKey(service, closed: true)).map(\.value).filter {
       !$0.portName.isEmpty && $0.service.serviceName.name.isSameName(as: service)
     }
   }

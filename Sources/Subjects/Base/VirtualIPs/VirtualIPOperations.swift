@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 package import ProconsulStore
 
 /// The tagged address that contains the virtual IP of a mesh service. Terminating gateways have one for each service behind them,
@@ -38,19 +39,19 @@ extension StateTransaction {
     gateway.taggedAddresses = gateway.taggedAddresses.filter { !$0.key.hasPrefix(prefix) }
     for name in linkedServices(gateway.service) {
       var tagged = ServiceAddress()
-      tagged.address = virtualIP(of: name) ?? ""
-      if !tagged.address.isEmpty { gateway.taggedAddresses[prefix + name] = tagged }
+      tagged.address = virtualIP(ofLinked: name) ?? ""
+      if !tagged.address.isEmpty { gateway.taggedAddresses[prefix + name.label(from: scope)] = tagged }
     }
   }
 
   /// Assigns the virtual IPs that a config entry implies, after it was stored.
   ///
   /// - Parameter linkedBefore: the services that were behind a terminating gateway; nil for other kinds.
-  mutating func assignVirtualIPs(for entry: ConfigEntry, linkedBefore: [String]?) {
+  mutating func assignVirtualIPs(for entry: ConfigEntry, linkedBefore: [ServiceName]?) {
     if holdsAddress(entry.kind, entry.name) { virtualIP(of: entry.name) }
     guard let linkedBefore else { return }
     if assignsLikeConsul {
-      for name in linkedServices(entry.name) { virtualIP(of: name) }
+      for name in linkedServices(entry.name) { virtualIP(ofLinked: name) }
     }
     linksChanged(of: entry.name, before: linkedBefore)
   }
@@ -65,14 +66,22 @@ extension StateTransaction {
   }
 
   /// The names in the config entry of a terminating gateway, including the wildcard.
-  func linkedServices(_ gateway: String) -> [String] {
-    tables.entry(TerminatingGateway.self, gateway)?.services.map(\.name) ?? []
+  func linkedServices(_ gateway: String) -> [ServiceName] {
+    tables.entry(TerminatingGateway.self, gateway)?.services.map { $0.target(from: scope) } ?? []
+  }
+
+  @discardableResult private mutating func virtualIP(ofLinked service: ServiceName) -> String? {
+    guard
+      service.scope == scope
+        || (service.name != "*" && (service.scope.isDefault || (try? tables.writableNamespace(service.scope)) != nil))
+    else { return nil }
+    return within(service.scope) { $0.virtualIP(of: service.name) }
   }
 
   /// Updates the instances of a terminating gateway after a change of its config entry.
   ///
   /// - Parameter before: the services that were behind it.
-  mutating func linksChanged(of gateway: String, before: [String]) {
+  mutating func linksChanged(of gateway: String, before: [ServiceName]) {
     // Consul leaves the addresses of a deleted entry as they are.
     if assignsLikeConsul, tables.entry(TerminatingGateway.self, gateway) == nil { return }
     let instances = tables.services.index(Schemas.ServiceIndex.name).values(prefix: ServiceKey(gateway).prefix)
@@ -82,8 +91,11 @@ extension StateTransaction {
       service.meta = service.meta.present
       put(service, node: NodeKey(entry.nodeName))
     }
-    for service in before.map({ ServiceKey($0) }) where !hasInstances(service, in: Schemas.ServiceIndex.connect) {
-      releaseVirtualIP(of: service)
+    for service in before {
+      let key = ServiceKey(service.name)
+      within(service.scope) {
+        if !$0.hasInstances(key, in: Schemas.ServiceIndex.connect) { $0.releaseVirtualIP(of: key) }
+      }
     }
   }
 
@@ -91,8 +103,8 @@ extension StateTransaction {
   ///
   /// - Returns: nil if all addresses are in use.
   @discardableResult mutating func virtualIP(of name: String, peer: String = "") -> String? {
-    if let row = tables.virtualIPs[.of(peer, name)] { return row.value.address }
-    return assignAddress(to: PeeredServiceName(name, peer: peer))
+    if let row = tables.virtualIPs[tables.addressKey(name, peer: peer)] { return row.value.address }
+    return assignAddress(to: PeeredServiceName(ServiceName(name, in: scope), peer: peer))
   }
 
   /// - Returns: nil if all addresses are in use.
@@ -159,7 +171,7 @@ extension StateTransaction {
     let instances = assignsLikeConsul ? Schemas.ServiceIndex.name : Schemas.ServiceIndex.connect
     guard hasAddress(service), service.peer.isEmpty || assignsLikeConsul, !hasInstances(service, in: instances),
       !isConfigured(service.name), !isLinked(service.name),
-      let row = tables.virtualIPs.remove(.of(service.peer, service.name), owner: owner)
+      let row = tables.virtualIPs.remove(tables.addressKey(service.name, peer: service.peer), owner: owner)
     else { return }
     addressesChanged(of: service, at: index)
     if service.peer.isEmpty { releasePortAddresses(of: service.name, except: []) }
@@ -173,7 +185,9 @@ extension StateTransaction {
     Array(tables.freeVirtualIPs.remove(prefix: Schemas.returnedAddress, owner: owner).values)
   }
 
-  private func hasAddress(_ service: ServiceKey) -> Bool { tables.virtualIPs[.of(service.peer, service.name)] != nil }
+  private func hasAddress(_ service: ServiceKey) -> Bool {
+    tables.virtualIPs[tables.addressKey(service.name, peer: service.peer)] != nil
+  }
 
   /// - Parameter place: one of `Schemas.ServiceIndex`.
   private func hasInstances(_ service: ServiceKey, in place: Int) -> Bool {
@@ -185,7 +199,23 @@ extension StateTransaction {
   }
 
   /// Whether a terminating gateway names the service.
-  private func isLinked(_ name: String) -> Bool { tables.isMentioned(name, as: .service(.terminatingGateway)) }
+  private func isLinked(_ name: String) -> Bool {
+    tables.isMentioned(name, as: .service(.terminatingGateway))
+      || tables.linkedEntries(TerminatingGateway.self).contains { gateway in
+        gateway.services.contains {
+          $0.name.isSameName(as: name) && $0.target(from: gateway.scope).covers(ServiceName(name, in: scope))
+        }
+      }
+  }
+
+  /// Removes those of a namespace that is being deleted. They are not used again, since callers may still have them.
+  mutating func removeVirtualIPs(limit: inout Int) {
+    let prefix = Key.of(ServiceVirtualIP.origin("", scope), closed: true)
+    for row in Array(tables.virtualIPs.rows.values(prefix: prefix).prefix(limit)) {
+      tables.virtualIPs.remove(row: row, owner: owner)
+      limit -= 1
+    }
+  }
 
   mutating func addressesChanged(of service: ServiceKey, at index: UInt64) {
     bumpIndex(IndexName.virtualIPs, to: index)
@@ -199,16 +229,16 @@ extension StateTransaction {
   mutating func setManualAddresses(_ request: ServiceVirtualIP) -> ManualAddressOutcome {
     var outcome = ManualAddressOutcome()
     let name = request.service.normalized
-    let key = Key.of(name.peer, name.serviceName.name)
+    let key = tables.addressKey(name.serviceName.name, peer: name.peer)
     guard var own = tables.virtualIPs[key]?.value else { return outcome }
     outcome.isFound = true
     let given = Set(request.manualIPs)
     for row in Array(tables.virtualIPs.rows.values) where !given.isDisjoint(with: row.value.manualIPs) {
       var other = row.value
-      if Key.of(other.service.peer, other.service.serviceName.name) == key { continue }
+      if other.key == key { continue }
       other.manualIPs.removeAll { given.contains($0) }
       other.modifyIndex = index
-      restore(other)
+      within(other.service.serviceName.scope) { $0.restore(other) }
       outcome.losers.append(other.service)
     }
     if own.manualIPs != request.manualIPs {
@@ -223,9 +253,11 @@ extension StateTransaction {
   mutating func restore(_ row: ServiceVirtualIP) {
     var row = row
     row.service = row.service.normalized
+    tables.virtualIPs.put(Row(row), owner: owner)
+    // A snapshot has the rows of all namespaces in one place, and the indexes of each in its own.
+    guard row.service.serviceName.scope == scope else { return }
     addressesChanged(of: ServiceKey(row.service.serviceName.name, peer: row.service.peer), at: row.modifyIndex)
     if !row.portName.isEmpty { bumpIndex(IndexName.portVirtualIPs, to: row.modifyIndex) }
-    tables.virtualIPs.put(Row(row), owner: owner)
   }
 
   mutating func restore(_ row: FreeVirtualIP) { tables.freeVirtualIPs.put(Row(row), owner: owner) }
@@ -234,7 +266,7 @@ extension StateTransaction {
 extension StateSnapshot {
   /// The assigned and the manual virtual IPs of a local service.
   package func virtualIPs(of service: String) -> QueryResult<(assigned: [String], manual: [String])?> {
-    let row = tables.virtualIPs[.of("", service)]
+    let row = tables.virtualIPs[tables.addressKey(service)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
       value: row.flatMap { row in
@@ -244,7 +276,7 @@ extension StateSnapshot {
 
   /// The assigned virtual IP of a service, if any.
   package func virtualIP(of service: String, peer: String = "") -> QueryResult<String?> {
-    let row = tables.virtualIPs[.of(peer, service)]
+    let row = tables.virtualIPs[tables.addressKey(service, peer: peer)]
     return QueryResult(
       index: tables.index(of: IndexName.virtualIPs),
       value: row?.value.address, watch: [.virtualIPs(ServiceKey(service, peer: peer))])

@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The virtual IP of a mesh service; nil if it has none.
-package struct VirtualIPForService: ReadQuery {
+package struct VirtualIPForService: NamespacedQuery {
   package static let method = "Catalog.VirtualIPForService"
   package var service: String
   /// The peer that the service is imported from; "" for a local service.
@@ -36,7 +36,7 @@ package struct VirtualIPForService: ReadQuery {
 }
 
 /// Gives a service manual virtual IPs in addition to its assigned one, and removes them from all other services.
-package struct ManualVirtualIPAssignment: WriteRequest {
+package struct ManualVirtualIPAssignment: NamespacedWrite {
   package static let method = "Internal.AssignManualServiceVIPs"
   /// The limit per service: every proxy that calls it listens on all of them.
   static let countMax = 8

@@ -29,6 +29,10 @@ package enum VirtualIPSubject: Subject {
     }.renewable,
   ]
 
+  package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    transaction.removeVirtualIPs(limit: &limit)
+  }
+
   package static func addLeaderTasks(to leader: inout LeaderContext) {
     guard let ranges = leader.components[VirtualIPRanges.self], ranges != VirtualIPRanges() else { return }
     leader.add(InitialRecords(leader) { ranges.commands(toUpdate: $0) })

@@ -1,15 +1,21 @@
-import Model
-import ProconsulStore
+package import Model
+package import ProconsulStore
 
 extension Tables {
-  var virtualIPs: Table<Row<ServiceVirtualIP>> {
-    _read { yield self[Schemas.virtualIPs] }
-    _modify { yield &self[Schemas.virtualIPs] }
+  /// The key of a service of this namespace, or of one of its ports.
+  func addressKey(_ service: String, peer: String = "", port: String? = nil, closed: Bool = false) -> Key {
+    .of(ServiceVirtualIP.origin(peer, scope), service, port, closed: closed)
+  }
+
+  /// Those of all namespaces, since no two services may have the same address.
+  package var virtualIPs: Table<Row<ServiceVirtualIP>> {
+    _read { yield self[shared: Schemas.virtualIPs] }
+    _modify { yield &self[shared: Schemas.virtualIPs] }
   }
 
   var freeVirtualIPs: Table<Row<FreeVirtualIP>> {
-    _read { yield self[Schemas.freeVirtualIPs] }
-    _modify { yield &self[Schemas.freeVirtualIPs] }
+    _read { yield self[shared: Schemas.freeVirtualIPs] }
+    _modify { yield &self[shared: Schemas.freeVirtualIPs] }
   }
 }
 
@@ -41,14 +47,21 @@ extension WatchPoint {
   }
 
   private static let virtualIPTopic = WatchTopic { old, new, name, peer in
-    old.virtualIPs[.of(peer, name)] !== new.virtualIPs[.of(peer, name)]
-      || old.virtualIPs.rows.differs(from: new.virtualIPs.rows, below: .of(peer, name, closed: true))
+    let key = old.addressKey(name, peer: peer)
+    return old.virtualIPs[key] !== new.virtualIPs[key]
+      || old.virtualIPs.rows.differs(from: new.virtualIPs.rows, below: old.addressKey(name, peer: peer, closed: true))
   }
 }
 
 extension ServiceVirtualIP {
   /// The rows of a service's ports follow that of the service.
-  var key: Key { .of(service.peer, service.serviceName.name, portName.isEmpty ? nil : portName) }
+  var key: Key {
+    .of(
+      Self.origin(service.peer, service.serviceName.scope), service.serviceName.name, portName.isEmpty ? nil : portName)
+  }
+
+  /// The first part of a key. No peer has a slash in its name.
+  static func origin(_ peer: String, _ scope: Scope) -> String { scope.isDefault ? peer : "\(peer)/\(scope)" }
 
   fileprivate var occupied: [IPAddress] {
     [address.flatMap { IPAddress($0) }, VirtualAddressRange.ipv6(of: addresses)].compactMap(\.self)

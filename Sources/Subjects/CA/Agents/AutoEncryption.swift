@@ -227,7 +227,8 @@ package final class AutoEncryption: Sendable {
       return renew(in: .seconds(10))
     }
     confined.isRenewing = true
-    backend.write(ConnectCASign(signingRequest: text), datacenter: "", token: settings.token(), on: loop) {
+    backend.write(ConnectCASign(signingRequest: text), in: .default, datacenter: "", token: settings.token(), on: loop)
+    {
       [weak self] result in
       guard let self else { return }
       confined.isRenewing = false

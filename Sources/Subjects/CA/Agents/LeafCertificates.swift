@@ -28,17 +28,21 @@ package final class LeafCertificates: Sendable {
   }
 
   /// In place of a service's name, asks for the identity that all mesh gateways of the datacenter share.
-  package static let meshGateway = "gateway/mesh"
+  package static let meshGateway = ServiceName("gateway/mesh")
 
   package typealias Completion = @Sendable (Result<Answer<IssuedCertificate>, ServerError>) -> Void
 
   fileprivate struct Key: Hashable {
-    var service: String
+    var service: ServiceName
     var hosts: [String]
     var token: String
 
     /// Under which its certificate is kept among the last good answers.
-    var name: String { (["certificate", service] + hosts).map(\.goQuoted).joined() }
+    var name: String {
+      ([service.scope.isDefault ? "certificate" : "certificate in \(service.scope)", service.name] + hosts).map(
+        \.goQuoted
+      ).joined()
+    }
   }
 
   private struct State {
@@ -75,7 +79,7 @@ package final class LeafCertificates: Sendable {
   /// - Parameter hosts: DNS SANs to include besides the identity.
   @discardableResult
   package func certificate(
-    for service: String, hosts: [String] = [], token: String, minIndex: UInt64 = 0, maxTime: GoDuration = .zero,
+    for service: ServiceName, hosts: [String] = [], token: String, minIndex: UInt64 = 0, maxTime: GoDuration = .zero,
     on loop: any EventLoop,
     _ completion: @escaping Completion
   ) -> (any PendingQuery)? {
@@ -120,7 +124,7 @@ package final class LeafCertificates: Sendable {
 
   /// By service. Of the certificates for several tokens or host names, the worst counts.
   package var conditions: [String: Condition] {
-    let known = entries.compactMap { entry in entry.condition.withLock { $0 }.map { (entry.key.service, $0) } }
+    let known = entries.compactMap { entry in entry.condition.withLock { $0 }.map { (entry.key.service.label, $0) } }
     return Dictionary(known) {
       Condition(expiry: min($0.expiry, $1.expiry), renewalFails: $0.renewalFails || $1.renewalFails)
     }
@@ -175,14 +179,16 @@ package final class LeafCertificates: Sendable {
         let kind: SPIFFEIdentity.Kind =
           wanted.service == Self.meshGateway
           ? .meshGateway(datacenter: backend.datacenter)
-          : .service(namespace: "default", datacenter: backend.datacenter, name: wanted.service)
+          : .service(namespace: wanted.service.namespace, datacenter: backend.datacenter, name: wanted.service.name)
         let identity = SPIFFEIdentity(trustDomain: roots.trustDomain, kind)
         request = try SigningRequest(
           subject: SubjectName([]), names: AlternativeNames(dnsNames: wanted.hosts, uris: [identity.uri]), key: key)
       } catch {
         return completion(.failure(.rejected("\(error)")))
       }
-      backend.write(ConnectCASign(signingRequest: request.pem), datacenter: "", token: wanted.token, on: loop) {
+      backend.write(
+        ConnectCASign(signingRequest: request.pem), in: .default, datacenter: "", token: wanted.token, on: loop
+      ) {
         [self] result in
         // A restore has replaced the CA, and this agent's roots are outdated.
         if !refreshesRoots, case .failure(let error) = result,
@@ -205,7 +211,7 @@ package final class LeafCertificates: Sendable {
   /// The current roots, requested from the servers on first use. `completion` runs on this object's loop.
   private func roots(asksServers: Bool, _ completion: @escaping @Sendable (Result<CARoots, ServerError>) -> Void) {
     if !asksServers, let known = state.withLock({ $0.roots }) { return completion(.success(known)) }
-    backend.query(ConnectCARoots(), QueryOptions(), on: loop) { [self] result in
+    backend.query(ConnectCARoots(), QueryOptions(in: .default), on: loop) { [self] result in
       completion(
         result.flatMap { response in
           guard !response.value.activeID.isEmpty else { return .failure(.rejected("CA is not initialized yet")) }

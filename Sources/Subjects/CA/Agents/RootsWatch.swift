@@ -1,4 +1,5 @@
 import Basics
+import Model
 package import NIOCore
 package import ProconsulKernel
 
@@ -11,7 +12,7 @@ extension RepeatedQuery<ConnectCARoots> {
     take: @escaping @Sendable (Answer<CARoots>) -> Void
   ) -> any PendingQuery {
     let watch = RepeatedQuery(
-      ConnectCARoots(), after: index, backend: backend, on: loop, beginsAtLeader: false,
+      ConnectCARoots(), in: .default, after: index, backend: backend, on: loop, beginsAtLeader: false,
       backoff: Backoff(from: .seconds(1), upTo: .seconds(5)), token: token
     ) { answer, done in
       if !answer.value.activeID.isEmpty { take(answer) }

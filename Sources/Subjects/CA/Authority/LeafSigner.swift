@@ -80,8 +80,7 @@ final class LeafSigner: Sendable {
 
   /// The DNS names by which external clients reach a service: the hosts of an ingress or API gateway.
   private func hosts(of identity: SPIFFEIdentity, in state: StateSnapshot) -> [String] {
-    guard case .service(_, _, let name) = identity.kind else { return [] }
-    return gatewayHosts(name, state)
+    identity.service.map { gatewayHosts($0.name, state.in($0.scope)) } ?? []
   }
 
   private func material(_ log: CALog) async throws -> SigningMaterial {

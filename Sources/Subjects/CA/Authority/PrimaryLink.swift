@@ -12,7 +12,7 @@ struct PrimaryLink: Sendable {
 
   /// Waits for the roots to change after an index, for at most ten minutes.
   func roots(after index: UInt64 = 0) async throws(ServerError) -> Answer<CARoots> {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = secondary.replicationToken.revealed
     options.minIndex = index
     options.maxTime = BlockingTime.waitMax

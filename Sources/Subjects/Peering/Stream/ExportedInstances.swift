@@ -60,7 +60,7 @@ extension StateSnapshot {
     // Gateways pass TCP through, so callers meet the chain's targets themselves.
     guard !ServiceProtocol.hasRequests(chain.protocol) else { return meta }
     for (_, target) in chain.targets.sorted(by: { bytewiseLess($0.key, $1.key) }) {
-      let identity = names.identity(ServiceName(target.service), datacenter: target.datacenter).uri
+      let identity = names.identity(target.serviceName, datacenter: target.datacenter).uri
       if !meta.spiffeID.contains(identity) { meta.spiffeID.append(identity) }
     }
     return meta

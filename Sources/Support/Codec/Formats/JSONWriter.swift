@@ -9,6 +9,8 @@ public struct JSONWriter: ~Copyable {
   @usableFromInline var base: UnsafeMutablePointer<UInt8>
   @usableFromInline var count = 0
   @usableFromInline var capacity: Int
+  /// See `FieldOptions.optInShown`.
+  public var showsZeroOptInFields = false
 
   public init(capacity: Int = 512) {
     self.capacity = max(capacity, 64)

@@ -40,6 +40,10 @@ public struct MessagePackReader {
   private var depth = 0
   /// The first unknown field that was skipped although it may matter.
   public private(set) var unknownField: UnknownField?
+  /// The first field with `FieldOptions.optIn` that had a value.
+  public private(set) var optInField: UnknownField?
+  /// If not, such a field is also an `unknownField`.
+  public var acceptsOptInFields = false
 
   public init(_ bytes: UnsafeRawBufferPointer, depthLimit: Int = Nesting.readable) {
     self.bytes = bytes
@@ -179,8 +183,12 @@ public struct MessagePackReader {
     let start = offset
     var inner = MessagePackReader(try rawString(), depthLimit: depthLimit)
     inner.depth = depth
+    inner.acceptsOptInFields = acceptsOptInFields
     do throws(MessagePackError) {
-      defer { unknownField = unknownField ?? inner.unknownField }
+      defer {
+        unknownField = unknownField ?? inner.unknownField
+        optInField = optInField ?? inner.optInField
+      }
       return try read(&inner)
     } catch {
       switch error {
@@ -360,6 +368,12 @@ extension MessagePackReader {
     let value = try read(&self)
     if let unknownField { throw .unknownField(unknownField) }
     return value
+  }
+
+  mutating func noteOptInField(_ key: UnsafeRawBufferPointer, of record: String) {
+    guard optInField == nil else { return }
+    optInField = UnknownField(String(decoding: key, as: UTF8.self), of: record)
+    if !acceptsOptInFields { unknownField = unknownField ?? optInField }
   }
 
   /// Skips the value of a field unknown to `record`, and records the field unless nothing is lost.

@@ -2,6 +2,8 @@
 /// smallest format for integers, unsigned unless they are negative.
 public struct MessagePackWriter: Sendable {
   public private(set) var bytes: [UInt8] = []
+  /// Whether a field with `FieldOptions.optIn` was written.
+  public package(set) var hasOptInField = false
 
   public init() {}
 

@@ -42,6 +42,8 @@ public struct DecodingContext: Sendable {
   public var style: KeyStyle
   /// Whether unknown fields are an error; otherwise they are ignored.
   public var refusesUnknown: Bool
+  /// If not, `refusesUnknown` also refuses the fields with `FieldOptions.optIn`.
+  public var acceptsOptInFields = false
   /// The path of the current value, for error messages.
   public var path: String
 
@@ -152,6 +154,9 @@ extension FieldTable {
         continue
       }
       let field = fields[index]
+      if field.options.contains(.optIn), context.refusesUnknown, !context.acceptsOptInFields {
+        throw .unknownField(path: context.path, name: key)
+      }
       if field.options.contains(.readOnly) { continue }
       if case .null = value, !field.isEmptiedByNull { continue }
       try field.operations.decode(record + field.offset, value, context.member(field.name))

@@ -32,7 +32,10 @@ struct EncodingPlan: @unchecked Sendable {
 
     @inline(__always)
     func encodeJSON(_ record: UnsafeRawPointer, _ writer: inout JSONWriter, _ inherited: FieldOptions) {
-      if options.contains(.omitEmpty), isEmpty(record) { return }
+      if options.contains(.omitEmpty), isEmpty(record), !(writer.showsZeroOptInFields && options.contains(.optInShown))
+      {
+        return
+      }
       writer.member(encodedKey: key)
       operations.encodeJSON(record + offset, &writer, options.union(inherited))
     }
@@ -45,6 +48,7 @@ struct EncodingPlan: @unchecked Sendable {
     @inline(__always)
     func encode(_ record: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
       if isOmittedOnWire(record) { return }
+      if options.contains(.optIn) { writer.hasOptInField = true }
       writer.raw(key)
       if options.contains(.neverNil), isEmpty(record) {
         return operations.encodeEmpty(&writer)

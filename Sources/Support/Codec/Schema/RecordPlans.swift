@@ -49,6 +49,9 @@ struct RecordPlans {
         }
         next = place + 1
         try wire[place].decode(record, &reader)
+        if wire[place].options.contains(.optIn), !wire[place].isEmpty(record) {
+          reader.noteOptInField(key, of: table.pointee.name)
+        }
       }
     }
   }

@@ -45,6 +45,11 @@ public struct FieldOptions: OptionSet, Sendable {
   /// An empty list or map is encoded as such in MessagePack, not as nil: Consul's agents pass the difference on to
   /// JSON.
   public static let neverNil = FieldOptions(rawValue: 1 << 9)
+  /// A field that other programs would skip, and then misread the record. It is left out while it holds its zero value. Writers note
+  /// a value, and to a reader that has not opted in it is an unknown field.
+  public static let optIn: FieldOptions = [.omitEmpty, .omitEmptyOnWire, FieldOptions(rawValue: 1 << 11)]
+  /// Like `optIn`, but JSON shows the zero value too if its writer `showsZeroOptInFields`.
+  public static let optInShown: FieldOptions = [.optIn, FieldOptions(rawValue: 1 << 12)]
 }
 
 /// One field of a record type: its names, its offset and the operations of its type.
@@ -216,7 +221,9 @@ public struct SchemaBuilder<Root: Record> {
     let distance = MemoryLayout.place(of: path)
     for field in Inner.schema.fields where !except.contains(field.name) {
       let offset = field.offset + distance
-      if !fields.contains(where: { $0.offset == offset }) { fields.append(field.moved(by: distance, prefix: prefix)) }
+      if !fields.contains(where: { $0.offset == offset && $0.type == field.type }) {
+        fields.append(field.moved(by: distance, prefix: prefix))
+      }
     }
   }
 
@@ -228,6 +235,16 @@ public struct SchemaBuilder<Root: Record> {
     wireName: String? = nil
   ) {
     add(name, wireName ?? name, path, options, aliases, Value.self, TypedOperations<Value>.self)
+  }
+
+  /// Adds a field whose value is the same in all records. It takes no memory.
+  ///
+  /// - Parameter neighbour: the field that it belongs to.
+  package mutating func constant<Value: FieldValue>(
+    _ name: String, _ type: Value.Type, beside neighbour: PartialKeyPath<Root>, _ options: FieldOptions
+  ) {
+    precondition(MemoryLayout<Value>.size == 0, "\(type) would overwrite its neighbour")
+    add(name, name, neighbour, options, [], type, TypedOperations<Value>.self)
   }
 
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")

@@ -23,6 +23,7 @@ package struct HTTPStatus: Equatable, Sendable {
   package static let notImplemented = HTTPStatus(code: 501)
   package static let serviceUnavailable = HTTPStatus(code: 503)
   package static let versionNotSupported = HTTPStatus(code: 505)
+  package static let insufficientStorage = HTTPStatus(code: 507)
 
   package var reason: StaticString {
     switch code {
@@ -47,6 +48,7 @@ package struct HTTPStatus: Equatable, Sendable {
     case 502: "Bad Gateway"
     case 503: "Service Unavailable"
     case 504: "Gateway Timeout"
+    case 507: "Insufficient Storage"
     case 505: "HTTP Version Not Supported"
     default: "Status"
     }

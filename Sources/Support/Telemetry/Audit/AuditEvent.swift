@@ -27,6 +27,8 @@ package struct AuditEvent: Sendable {
   /// Without secrets.
   package var query = ""
   package var userAgent = ""
+  /// "" for the default.
+  package var namespace = ""
   /// Empty without ACLs, and for tokens that do not exist.
   package var accessor = ""
   package var decision = Decision.unknown
@@ -73,7 +75,8 @@ package struct AuditEvent: Sendable {
 
   private func request(withValues: Bool) -> DynamicObject {
     let texts = [
-      ("operation", operation), ("endpoint", endpoint), ("query", query), ("remote_addr", remoteAddress),
+      ("operation", operation), ("endpoint", endpoint), ("query", query), ("namespace", namespace),
+      ("remote_addr", remoteAddress),
       ("user_agent", userAgent),
     ]
     var request = DynamicObject(texts.filter { !$1.isEmpty }.map { ($0, .string($1)) })
@@ -124,7 +127,7 @@ struct AuditSubject {
   private static let names: Set = [
     "kind", "name", "id", "accessorid", "node", "service", "servicename", "serviceid", "checkid", "key", "prefix",
     "verb",
-    "op", "authmethod", "sourcename", "destinationname", "action", "peername",
+    "op", "authmethod", "sourcename", "destinationname", "action", "peername", "namespace",
   ]
   private static let containers: Set = [
     "kv", "node", "service", "check", "checks", "session", "ops", "dirent", "policies", "roles", "policy", "role",

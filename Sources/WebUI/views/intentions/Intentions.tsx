@@ -1,6 +1,7 @@
 import { ReactNode } from "react";
 import { agent, url } from "../../data/agent";
 import { useLive } from "../../data/live";
+import { destinationOf, sourceOf } from "../../data/records";
 import { Intention } from "../../data/schema";
 import { dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
@@ -26,7 +27,7 @@ export function NewIntention({ destination = "" }: { destination?: string }): JS
 export function IntentionList({ service, actions }: { service?: string; actions?: ReactNode }): JSX.Element {
   const [access] = useParameter("access");
   const concerns = (one: Intention) =>
-    !service || one.SourceName === service || [service, "*"].includes(one.DestinationName);
+    !service || sourceOf(one) === service || [service, "*", "*/*"].includes(destinationOf(one));
   return (
     <Loaded live={useLive<Intention[]>("/v1/connect/intentions?stale")}>
       {(all) => (

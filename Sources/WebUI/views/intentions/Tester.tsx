@@ -2,6 +2,7 @@ import { useEffect, useState } from "react";
 import { agent, reasonOf, send, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
+import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, PermissionMatch } from "../../data/schema";
 import { IfAllowed } from "../../parts/Actions";
 import { CommandDetails } from "../../parts/Commands";
@@ -93,7 +94,7 @@ export function Decision({ source, destination }: { source: string; destination:
           </p>
           {found?.Permissions && <RequestTest intention={found} />}
           <CommandDetails call={{ path, cli: ["intention check", ...names(source, destination)] }} />
-          {(found?.SourceName !== source || found.DestinationName !== destination) && (
+          {(!found || sourceOf(found) !== source || destinationOf(found) !== destination) && (
             <div className="bar">
               <IfAllowed right={["intention", destination]}>
                 <a className="button" href={page("intentions", "create", destination, source)}>

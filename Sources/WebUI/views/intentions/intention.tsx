@@ -1,13 +1,14 @@
-import { agent, Call, url } from "../../data/agent";
+import { agent, Call, namespace, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
+import { destinationOf, IntentionEnds, sourceOf } from "../../data/records";
 import { Intention, IntentionPermission } from "../../data/schema";
 import { authored } from "../../data/text";
 import { FormProps, Kind } from "../../parts/Editable";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { Status } from "../../parts/Status";
-import { page } from "../../shell/route";
+import { page, pageIn } from "../../shell/route";
 import { blankPermission, PermissionsForm, permissionText } from "./Permissions";
 
 interface Draft {
@@ -24,14 +25,20 @@ const exact = (source: string, destination: string) =>
   url`/v1/connect/intentions/exact?source=${source}&destination=${destination}`;
 
 /** Sources at peers can be changed in the config entry only. */
-export const intentionPage = ({
-  SourceName,
-  SourcePeer,
-  DestinationName,
-}: Pick<Intention, "SourceName" | "SourcePeer" | "DestinationName">): string =>
-  SourcePeer
-    ? page("config", "service-intentions", DestinationName)
-    : page("intentions", "exact", DestinationName, SourceName);
+export function intentionPage(ends: IntentionEnds): string {
+  if (ends.SourcePeer)
+    return pageIn({ namespace: ends.DestinationNS }, "config", "service-intentions", ends.DestinationName);
+  if (namespace.value !== "*") return page("intentions", "exact", destinationOf(ends), sourceOf(ends));
+  const home = ends.DestinationNS === "*" ? "default" : ends.DestinationNS;
+  return pageIn(
+    { namespace: home },
+    "intentions",
+    "exact",
+    `${ends.DestinationNS}/${ends.DestinationName}`,
+    `${ends.SourceNS}/${ends.SourceName}`,
+  );
+}
+
 export const testPage = (source: string, destination: string): string =>
   page("intentions", "test", destination, source);
 export const readIntention = (source: string, destination: string): Call => ({
@@ -42,8 +49,8 @@ export const readIntention = (source: string, destination: string): Call => ({
 export const intentionDraft = (
   stored: Partial<Intention> & Pick<Intention, "SourceName" | "DestinationName">,
 ): Draft => ({
-  source: stored.SourceName,
-  destination: stored.DestinationName,
+  source: sourceOf(stored),
+  destination: destinationOf(stored),
   action: stored.Action ?? byRequest,
   description: stored.Description ?? "",
   permissions: stored.Permissions ?? [blankPermission],
@@ -103,7 +110,7 @@ function IntentionForm({ draft, set, isNew }: FormProps<Draft>): JSX.Element {
 export const intention: Kind<Intention, Draft> = {
   noun: "intention",
   listPage: () => page("intentions"),
-  title: ({ SourceName, DestinationName }) => `${SourceName} → ${DestinationName}`,
+  title: (stored) => `${sourceOf(stored)} → ${destinationOf(stored)}`,
   right: ({ DestinationName }) => ["intention", DestinationName],
   draft: intentionDraft,
   text: ({ source, destination, action, description, permissions }) =>
@@ -130,10 +137,10 @@ export const intention: Kind<Intention, Draft> = {
   },
   occupied: ({ source, destination }) => exact(source, destination),
   page: ({ source, destination }) => intentionPage({ SourceName: source, DestinationName: destination }),
-  remove: ({ SourceName, DestinationName }) => ({
+  remove: (stored) => ({
     method: "DELETE",
-    path: exact(SourceName, DestinationName),
-    cli: ["intention delete", ...names(SourceName, DestinationName)],
+    path: exact(sourceOf(stored), destinationOf(stored)),
+    cli: ["intention delete", ...names(sourceOf(stored), destinationOf(stored))],
   }),
   View: ({ stored }) => (
     <>
@@ -153,7 +160,7 @@ export const intention: Kind<Intention, Draft> = {
       )}
       {stored.SourceName !== "*" && stored.DestinationName !== "*" && (
         <p>
-          <a href={testPage(stored.SourceName, stored.DestinationName)}>Test a call</a>
+          <a href={testPage(sourceOf(stored), destinationOf(stored))}>Test a call</a>
         </p>
       )}
     </>

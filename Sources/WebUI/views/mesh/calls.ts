@@ -1,16 +1,19 @@
 // Who calls whom, from what proxies register and what intentions allow.
 
-import { agent, datacenter, url } from "../../data/agent";
+import { agent, datacenter, qualified } from "../../data/agent";
+import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, MeshCaller, Upstream } from "../../data/schema";
-import { page } from "../../shell/route";
+import { page, pageIn } from "../../shell/route";
 
 export type Verdict = "allowed" | "denied" | "by request";
 
 /** The intention that decides a call between two local services. `intentions` are in the order of their precedence. */
 export function deciding(intentions: Intention[], source: string, destination: string): Intention | undefined {
-  const fits = (name: string, service: string) => name === "*" || name.toLowerCase() === service.toLowerCase();
+  // The wildcard of a service's own namespace is what precedes its name, and a star.
+  const fits = (name: string, service: string) =>
+    [service, service.replace(/[^/]*$/, "*"), "*/*"].some((one) => one.toLowerCase() === name.toLowerCase());
   return intentions.find(
-    (one) => !one.SourcePeer && fits(one.SourceName, source) && fits(one.DestinationName, destination),
+    (one) => !one.SourcePeer && fits(sourceOf(one), source) && fits(destinationOf(one), destination),
   );
 }
 
@@ -19,24 +22,31 @@ export function verdictOf(intention?: Intention): Verdict {
   return (intention?.Action ?? agent.intentions) === "allow" ? "allowed" : "denied";
 }
 
-/** Where an upstream is that is not a service of this datacenter. */
-export function elsewhere({ DestinationType, DestinationPeer, Datacenter }: Partial<Upstream>): string | undefined {
+/** Where an upstream is that is not a service of this datacenter and namespace. */
+export function elsewhere({
+  DestinationType,
+  DestinationPeer,
+  DestinationNamespace,
+  Datacenter,
+}: Partial<Upstream>): string | undefined {
   if (DestinationType === "prepared_query") return "prepared query";
   if (DestinationPeer) return `at peer ${DestinationPeer}`;
-  return Datacenter && Datacenter !== datacenter.value ? `in ${Datacenter}` : undefined;
+  if (Datacenter && Datacenter !== datacenter.value) return `in ${Datacenter}`;
+  return qualified("", DestinationNamespace) ? `in namespace ${DestinationNamespace}` : undefined;
 }
 
 /** Prepared queries have no page. */
 export function upstreamPage({
   DestinationType,
   DestinationName,
+  DestinationNamespace,
   DestinationPeer,
   Datacenter,
 }: Upstream): string | undefined {
   if (DestinationType === "prepared_query") return undefined;
   return DestinationPeer
     ? page("peers", DestinationPeer, DestinationName)
-    : agent.root + url`${Datacenter || datacenter.value}/services/${DestinationName}`;
+    : pageIn({ namespace: DestinationNamespace, datacenter: Datacenter }, "services", DestinationName);
 }
 
 /** The registered upstreams, and for a caller that needs none the services that an intention of its own lets it call. */
@@ -46,7 +56,7 @@ export function upstreamsOf(caller: MeshCaller, intentions: Intention[]): Upstre
     ? []
     : intentions.filter(
         (one) =>
-          one.SourceName === caller.Name &&
+          sourceOf(one) === caller.Name &&
           !one.SourcePeer &&
           one.Action !== "deny" &&
           one.DestinationName !== "*" &&

@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import { url } from "../../data/agent";
+import { qualified, url } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { Live, useLive } from "../../data/live";
 import { isInMesh } from "../../data/records";
@@ -11,7 +11,7 @@ import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
 import { SearchedList, Selection } from "../../parts/SearchedList";
 import { tally } from "../../parts/Status";
-import { page, useParameter } from "../../shell/route";
+import { page, pageIn, useParameter } from "../../shell/route";
 import { Service } from "./Service";
 import { ServiceStatus } from "./ServiceStatus";
 
@@ -38,12 +38,14 @@ export function useServices(trouble: Trouble, withImported = false): Live<UIServ
   const value = useMemo(() => {
     const all = live.value?.filter(({ PeerName, Kind }) => !PeerName || (withImported && !Kind));
     const sidecars = new Set(
-      all?.filter((service) => service.ConnectedWithProxy).map(({ Name }) => `${Name}-sidecar-proxy`),
+      all
+        ?.filter((service) => service.ConnectedWithProxy)
+        .map(({ Name, Namespace }) => `${qualified(Name, Namespace)}-sidecar-proxy`),
     );
     return (
       all &&
       worstFirst(
-        all.filter(({ Name }) => !sidecars.has(Name)),
+        all.filter(({ Name, Namespace }) => !sidecars.has(qualified(Name, Namespace))),
         (service) => trouble.ofService(service).health,
         (service) => Math.min(trouble.ofService(service).casualties.length / (service.InstanceCount || 1), 1),
       )
@@ -63,7 +65,10 @@ function ServiceList(): JSX.Element {
   ).value;
   const addresses = (service: UIServiceListing) =>
     (instances ?? [])
-      .filter((one) => one.Service === service.Name && one.PeerName === service.PeerName)
+      .filter(
+        (one) =>
+          one.Service === service.Name && one.Namespace === service.Namespace && one.PeerName === service.PeerName,
+      )
       .map((one) => one.Address);
   const [[mesh], [tag], [kind], [source]] = [
     useParameter("mesh"),
@@ -91,8 +96,15 @@ function ServiceList(): JSX.Element {
           <SearchedList
             label="services"
             items={all ?? []}
-            id={({ Name, PeerName }) => dotted(Name, PeerName)}
-            text={(service) => dotted(service.Name, service.PeerName, ...(service.Tags ?? []), ...addresses(service))}
+            id={({ Name, Namespace, PeerName }) => dotted(Name, Namespace, PeerName)}
+            text={(service) =>
+              dotted(
+                qualified(service.Name, service.Namespace),
+                service.PeerName,
+                ...(service.Tags ?? []),
+                ...addresses(service),
+              )
+            }
             reorders
             needs={instanceRights}
             health={health}
@@ -119,14 +131,15 @@ function ServiceList(): JSX.Element {
                 // The red mark leads to the failing check.
                 to: service.PeerName
                   ? page("peers", service.PeerName, service.Name)
-                  : page(
+                  : pageIn(
+                      { namespace: service.Namespace },
                       "services",
                       service.Name,
                       health === "passing" && (service.ConnectedWithProxy || service.ConnectNative)
                         ? "topology"
                         : "instances",
                     ),
-                name: service.Name,
+                name: qualified(service.Name, service.Namespace),
                 state: <ServiceStatus service={service} trouble={trouble} />,
                 detail: explanation(casualties[0]?.problem),
                 aside: dotted(

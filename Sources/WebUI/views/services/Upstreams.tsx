@@ -1,10 +1,10 @@
-import { url } from "../../data/agent";
+import { qualified, url } from "../../data/agent";
 import { useLive } from "../../data/live";
 import { Instance, ServiceSummary } from "../../data/records";
 import { dotted, hostPort } from "../../data/text";
 import { List } from "../../parts/List";
 import { Loaded, Notice } from "../../parts/Loaded";
-import { page } from "../../shell/route";
+import { page, pageIn } from "../../shell/route";
 import { upstreamPage } from "../mesh/calls";
 import { ServiceStatus } from "./ServiceStatus";
 
@@ -24,7 +24,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
       }
       row={([, upstream]) => ({
         to: upstreamPage(upstream) ?? page("mesh"),
-        name: upstream.DestinationName,
+        name: qualified(upstream.DestinationName, upstream.DestinationNamespace),
         detail:
           upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
         aside: dotted(
@@ -45,15 +45,15 @@ export function LinkedServices({ gateway }: { gateway: string }): JSX.Element {
         <List
           label="linked services"
           items={services ?? []}
-          id={({ Name }) => Name}
+          id={({ Name, Namespace }) => qualified(Name, Namespace)}
           empty={
             <Notice title="No linked services">
               Name them in the gateway’s <a href={page("config")}>config entry</a>.
             </Notice>
           }
           row={(service) => ({
-            to: page("services", service.Name),
-            name: service.Name,
+            to: pageIn({ namespace: service.Namespace }, "services", service.Name),
+            name: qualified(service.Name, service.Namespace),
             state: <ServiceStatus service={service} />,
           })}
         />

@@ -30,9 +30,9 @@ final class HealthWatcher: SimulatedClient, @unchecked Sendable {
     guard let server = simulation.anyAwakeServer(), server.machine.answersStaleReads, let access = server.machine.access
     else { return }
     let query = BlockingQuery(
-      HealthServiceNodes(service: Tenant.service), store: server.machine.store, minIndex: position.index,
+      HealthServiceNodes(service: Tenant.service), in: .default, store: server.machine.store, minIndex: position.index,
       heldAccessIndex: simulation.plan.lie == .forgottenAccessIndex ? 0 : position.accessIndex,
-      access: RequestAuthorization(tenant.secret, access), on: server.machine.loop
+      access: RequestAuthorization(tenant.secret, in: .default, access), on: server.machine.loop
     ) { [self, unowned simulation] result in
       pending = nil
       let answer = try? result.get()

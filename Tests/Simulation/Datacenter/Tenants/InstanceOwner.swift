@@ -56,7 +56,7 @@ final class InstanceOwner: SimulatedClient {
 
   private func send(_ write: some NodeWrite, leaving port: Int, _ simulation: DatacenterSimulation) {
     nonisolated(unsafe) let owner = self  // A simulation has one thread.
-    agent.writer.write(write, token: "", on: agent.loop) { result in
+    agent.writer.write(write, in: .default, token: "", on: agent.loop) { result in
       if case .success = result { owner.acknowledged = port }
       simulation.resume(owner)
     }
@@ -78,7 +78,7 @@ final class SyncingAgent {
     unowned let simulation: DatacenterSimulation
 
     func write<Write: NodeWrite>(
-      _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+      _ request: Fenced<Write>, in scope: Scope, token: String, on loop: any EventLoop,
       _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void
     ) {
       let timeout = ServerError.rejected("no response")

@@ -48,7 +48,7 @@ import Testing
     }
 
     func write<Request: WriteRequest>(
-      _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+      _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
       _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
     ) {
       completion(.failure(.noServers))

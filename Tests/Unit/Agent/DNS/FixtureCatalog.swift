@@ -86,7 +86,7 @@ final class FixtureCatalog: DNSCatalog, ResolverContext {
         return .instances(content.instances(of: lookup))
       case .virtualAddress(let service, let place):
         return .virtualAddress(place == .local ? content.virtualAddresses[service] : nil)
-      case .allVirtualAddresses(let service):
+      case .allVirtualAddresses(let service, _):
         return .allVirtualAddresses(
           service: content.virtualAddresses[service].map { [$0.description] } ?? [],
           ports: content.portAddresses[service] ?? [:])

@@ -147,7 +147,8 @@ private struct DenyingResolver: AuthorizerResolver {
     let forgetful = Endpoint(
       "/v1/forgetful", [],
       Route(
-        .get, .handler, { (_, _, exchange) throws(HTTPError) in exchange.json { $0.string("secret") } },
+        .get, .handler, in: .datacenter,
+        { (_, _, exchange) throws(HTTPError) in exchange.json { $0.string("secret") } },
         doc: .init("Skips its permission check.")))
     let gate = Gate(api: client.gate.api, router: Router([forgetful]))
     let other = try Client(beside: client, through: gate)

@@ -12,6 +12,7 @@ import Testing
 @testable import ProconsulKernel
 @testable import ProconsulRoutes
 @testable import ProconsulStore
+@testable import ProconsulSubjects
 
 /// Every route with three tokens: one that may do nothing, one that may do everything but what the route needs, and one that
 /// may do just that. The table has to know every route: one that is missing fails the suite.
@@ -40,6 +41,7 @@ import Testing
     var isAwaited = false
     /// Whether the response is an endless stream.
     var isStream = false
+    var hasNamespaces = false
   }
 
   /// Routes whose changes are about what their path, their body or the agent's node names, and about nothing else.
@@ -60,6 +62,7 @@ import Testing
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
     "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/state/repair",
+    "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/",
   ]
 
   /// Routes that need no permission of their own.
@@ -263,6 +266,11 @@ import Testing
     "POST /v1/peering/establish": [
       Case(body: #"{"PeerName": "east", "PeeringToken": "e30="}"#, needs: [.peeringWrite], success: 500)
     ],
+    "GET /v1/namespaces": [Case(needs: [.operatorRead], refusal: .hidden, hasNamespaces: true)],
+    "GET /v1/namespace/": [Case(path: "secret", needs: [.operatorRead], refusal: .status(404), hasNamespaces: true)],
+    "PUT /v1/namespace": [Case(body: #"{"Name": "new"}"#, needs: [.operatorWrite], hasNamespaces: true)],
+    "PUT /v1/namespace/": [Case(path: "secret", body: "{}", needs: [.operatorWrite], hasNamespaces: true)],
+    "DELETE /v1/namespace/": [Case(path: "secret", needs: [.operatorWrite], hasNamespaces: true)],
     "GET /v1/catalog/nodes": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/services": [Case(needs: [.serviceRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/service/": [Case(path: "secret", needs: instance, refusal: .hidden)],
@@ -467,11 +475,14 @@ import Testing
     }
   }
 
-  private func client(_ item: Case) throws -> Client { try client(Tokens(needs: item.needs, meets: item.meets)) }
+  private func client(_ item: Case) throws -> Client {
+    try client(Tokens(needs: item.needs, meets: item.meets), hasNamespaces: item.hasNamespaces)
+  }
 
-  func client(_ tokens: any AuthorizerResolver) throws -> Client {
-    let client = try Client(resolver: tokens) { $0.aclEnabled = true }
+  func client(_ tokens: any AuthorizerResolver, hasNamespaces: Bool = false) throws -> Client {
+    let client = try Client(resolver: tokens) { ($0.aclEnabled, $0.hasTenancy) = (true, hasNamespaces) }
     let backend = client.backend
+    if hasNamespaces { backend.apply(Command(NamespaceCommand(.set, Namespace(name: "secret")))) }
     var request = RegisterRequest()
     (request.id, request.node, request.address) = (Self.node, "other", "192.0.2.2")
     backend.apply(.register(request))

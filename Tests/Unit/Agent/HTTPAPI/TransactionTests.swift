@@ -179,9 +179,7 @@ private func body(_ json: String, valueLimit: Int = 512) throws -> TransactionBo
   }
 
   @Test func aMissingPermissionIsExplainedInAHeader() throws {
-    var rules = TxnRules(state: .init(), datacenter: "dc1") {
-      AccessRefusal($0, accessor: "accessor", isAnonymous: false)
-    }
+    var rules = TxnRules(state: .init(), datacenter: "dc1", reader: try Allowing([]).reader())
     var ops = try body("[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\"}}]").ops
     rules.apply(to: &ops)
     let answer = TransactionResponse(TxnOutcome(refused: rules), to: try body("[{\"KV\":{}}]"))

@@ -12,7 +12,7 @@ import Testing
   {
     var facts = FirstHand()
     facts.nodeName = "here"
-    facts.serviceIDs = checks == nil ? [] : ["own"]
+    facts.serviceIDs = checks == nil ? [:] : [.default: ["own"]]
     facts.checks = checks ?? []
     facts.members = members
     return facts

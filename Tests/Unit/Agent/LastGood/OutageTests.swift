@@ -70,9 +70,9 @@ private final class Servers: Backend {
   }
 
   func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
-  ) { rest.write(request, datacenter: datacenter, token: token, on: loop, completion) }
+  ) { rest.write(request, in: scope, datacenter: datacenter, token: token, on: loop, completion) }
 
   func saveSnapshot(
     _ options: QueryOptions, on loop: any EventLoop,
@@ -116,7 +116,7 @@ private final class ClientAgent {
   deinit { keeper.stop() }
 
   func read(after index: UInt64 = 0, _ configure: (inout QueryOptions) -> Void = { _ in }) -> Results {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.consistency = .stale
     options.minIndex = index
     configure(&options)

@@ -16,7 +16,7 @@ import Testing
     init(_ results: [Result<UInt64, ServerError>]) { self.results = Mutex(results) }
 
     func write<Write: NodeWrite>(
-      _ request: Fenced<Write>, token: String, on loop: any EventLoop,
+      _ request: Fenced<Write>, in scope: Scope, token: String, on loop: any EventLoop,
       _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void
     ) {
       epochs.withLock { $0.append(request.epoch) }
@@ -42,7 +42,9 @@ import Testing
   func twoWritesGoUnderTheseEpochs(results: [Result<UInt64, ServerError>], epochs: [UInt64?]) {
     let servers = Servers(results)
     let writer = FencedWriter(servers)
-    for _ in 0..<2 { writer.write(CatalogDeregister(DeregisterRequest()), token: "", on: TestAgent.loop) { _ in } }
+    for _ in 0..<2 {
+      writer.write(CatalogDeregister(DeregisterRequest()), in: .default, token: "", on: TestAgent.loop) { _ in }
+    }
     #expect(servers.epochs.withLock { $0 } == epochs)
   }
 }

@@ -153,7 +153,7 @@ final class FakeCatalog: CatalogAccess {
   }
 
   func view(
-    node: String, token: String, on loop: any EventLoop,
+    node: String, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<CatalogView, ServerError>) -> Void
   ) {
     let result = state.withLock { state -> Result<CatalogView, ServerError> in
@@ -165,12 +165,12 @@ final class FakeCatalog: CatalogAccess {
   }
 
   func register(
-    _ request: RegisterRequest, token: String, on loop: any EventLoop,
+    _ request: RegisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) { write(.register(request), token, on: loop, completion) }
 
   func deregister(
-    _ request: DeregisterRequest, token: String, on loop: any EventLoop,
+    _ request: DeregisterRequest, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Bool, ServerError>) -> Void
   ) { write(.deregister(request), token, on: loop, completion) }
 

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulMeshRules

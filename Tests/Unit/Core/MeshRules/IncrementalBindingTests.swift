@@ -9,6 +9,10 @@ import Testing
   private final class CountedEntries: ConfigEntrySource {
     var stored = StoredEntries()
     var reads = 0
+    let scope = Scope.default
+    let scopes = [Scope.default]
+
+    func `in`(_: Scope) -> Self { self }
 
     func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
       reads += 1
@@ -36,7 +40,7 @@ import Testing
     var binding = APIGatewayBinding(datacenter: "dc1")
     func apply(_ change: ConfigEntryChange) {
       entries.apply(change)
-      binding.entryChanged(change.kind, change.name)
+      binding.entryChanged(change.kind, ServiceName(change.name))
     }
     for step in 0..<150 {
       while dice.chance(50) {
@@ -69,7 +73,7 @@ import Testing
       while !changes.isEmpty {
         for change in changes {
           entries.stored.apply(change)
-          binding.entryChanged(change.kind, change.name)
+          binding.entryChanged(change.kind, ServiceName(change.name))
         }
         changes = binding.changes(in: entries, now: Self.now)
       }

@@ -1,5 +1,6 @@
 import Model
 import ProconsulMeshRules
+import ProconsulTestSupport
 import Testing
 
 @Suite struct IntentionTests {
@@ -45,7 +46,7 @@ import Testing
 
   @Test("an exact destination has precedence over an exact source", arguments: precedences)
   func precedence(source: String, destination: String, expected: Int) throws {
-    #expect(SourceIntention.precedence(source: source, destination: destination) == expected)
+    #expect(SourceIntention.precedence(source: ServiceName(source), destination: ServiceName(destination)) == expected)
     let stored = try Self.entry(destination, Self.source(source))
     #expect(stored.sources.map(\.precedence) == [expected])
     #expect(stored.intentions.map(\.precedence) == [expected])
@@ -141,7 +142,9 @@ import Testing
     let (ends, side, service, expected) = Self.concerned[place]
     var intention = Intention()
     (intention.sourceName, intention.destinationName, intention.sourcePeer) = ends
-    #expect(intention.concerns(service, as: side) == expected, "\(ends) \(side) \(service)")
+    let name = ServiceName(service)
+    let decides = IntentionDecision(source: name, among: [intention], allowsByDefault: true).intention != nil
+    #expect((side == .source ? decides : intention.destination.covers(name)) == expected, "\(ends) \(side) \(service)")
   }
 
   struct Decision: CustomTestStringConvertible, Sendable {
@@ -180,8 +183,9 @@ import Testing
       Self.entry("*", Self.source("*", "deny"), Self.source("web", "allow")),
       Self.entry("db", Self.source("*", "allow"), Self.source("web", "deny"), Self.source("far", "deny", peer: "east")),
     ].flatMap(\.intentions)
-    let intentions = all.filter { $0.concerns(row.destination, as: .destination) }.inOrder()
-    let decision = IntentionDecision(source: row.source, among: intentions, allowsByDefault: allowsByDefault)
+    let intentions = all.filter { $0.destination.covers(ServiceName(row.destination)) }.inOrder()
+    let decision = IntentionDecision(
+      source: ServiceName(row.source), among: intentions, allowsByDefault: allowsByDefault)
     #expect(decision.isAllowed == row.isAllowed)
     #expect(decision.reason == row.reason)
   }
@@ -189,7 +193,8 @@ import Testing
   @Test("intentions are case-insensitive, and the exact match comes first")
   func caseOfLetters() throws {
     func isAllowed(_ source: String, _ intentions: ServiceIntentions) -> Bool {
-      IntentionDecision(source: source, among: intentions.intentions.inOrder(), allowsByDefault: true).isAllowed
+      IntentionDecision(source: ServiceName(source), among: intentions.intentions.inOrder(), allowsByDefault: true)
+        .isAllowed
     }
     let denied = try Self.entry("db", Self.source("pay", "deny"), Self.source("*", "allow"))
     #expect(!isAllowed("pay", denied) && !isAllowed("PAY", denied) && isAllowed("web", denied))

@@ -3,7 +3,20 @@ import ProconsulMeshRules
 
 /// Config entries in memory, written as JSON for the API.
 struct StoredEntries: ConfigEntrySource {
-  private var entries: [ConfigEntryKind: [String: ConfigEntry]] = [:]
+  private var stored: [Scope: [ConfigEntryKind: [String: ConfigEntry]]] = [:]
+  private(set) var scope = Scope.default
+
+  var scopes: [Scope] { Set(stored.keys).union([.default]).sorted() }
+
+  func `in`(_ scope: Scope) -> Self {
+    var other = self
+    other.scope = scope
+    return other
+  }
+
+  private func entries(of kind: ConfigEntryKind) -> [String: ConfigEntry] {
+    stored[kind.traits.isNamespaced ? scope : .default]?[kind] ?? [:]
+  }
 
   init() {}
 
@@ -25,21 +38,23 @@ struct StoredEntries: ConfigEntrySource {
     let text: String
   }
 
-  mutating func put(_ entry: ConfigEntry) { entries[entry.kind, default: [:]][entry.name] = entry }
+  mutating func put(_ entry: ConfigEntry) {
+    stored[entry.scope, default: [:]][entry.kind, default: [:]][entry.name] = entry
+  }
 
   mutating func apply(_ change: ConfigEntryChange) {
     switch change {
     case .put(let entry): put(entry)
-    case .delete(let kind, let name): entries[kind]?[name] = nil
+    case .delete(let kind, let name, let scope): stored[scope]?[kind]?[name] = nil
     }
   }
 
   func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
-    entries[Kind.kind]?[name]?.as(kind)
+    entries(of: Kind.kind)[name]?.as(kind)
   }
 
   func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
-    (entries[Kind.kind] ?? [:]).sorted { bytewiseLess($0.key, $1.key) }.compactMap { $0.value.as(kind) }
+    entries(of: Kind.kind).sorted { bytewiseLess($0.key, $1.key) }.compactMap { $0.value.as(kind) }
   }
 }
 

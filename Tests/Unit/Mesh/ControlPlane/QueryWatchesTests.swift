@@ -21,7 +21,8 @@ import Testing
       _: Query, _: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<Query.Reply>>
     ) -> (any PendingQuery)? { nil }
     func write<Request: WriteRequest>(
-      _: Request, datacenter: String, token: String, on: any EventLoop, _: @escaping Completion<Request.Reply>
+      _: Request, in scope: Scope, datacenter: String, token: String, on: any EventLoop,
+      _: @escaping Completion<Request.Reply>
     ) {}
     func saveSnapshot(_: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<any SnapshotArchiveStream>>) {}
     func restoreSnapshot(
@@ -39,7 +40,7 @@ import Testing
       cache: AgentCache(backend: servers), leaves: LeafCertificates(backend: servers, on: loop), on: loop)
     for _ in 0..<3 {
       var inputs = WatchedInputs(watches, token: "", for: proxy)
-      _ = inputs.answer(ConnectCARoots(), in: "dc2", isRequired: false)
+      _ = inputs.answer(ConnectCARoots(), of: .default, in: "dc2", isRequired: false)
       #expect(inputs.isProvisional && inputs.missing.isEmpty)
       watches.release(Array(inputs.used.values), proxy)
       loop.advanceTime(by: .seconds(20))

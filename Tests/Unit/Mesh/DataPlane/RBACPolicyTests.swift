@@ -31,7 +31,7 @@ import Testing
     ] as [(String, String?)])
   func aGatewayNamesItsCallerByTheOnlyURIOfTheFirstElement(header: String, service: String?) {
     let header = header.replacing("@", with: "spiffe://west.consul/ns/default/dc/west/svc/")
-    #expect(PeerIdentity(forwardedIn: header)?.service == service)
+    #expect(PeerIdentity(forwardedIn: header)?.service?.name == service)
   }
 
   private func policy(_ intentions: String, byDefault: Bool, domain: String = "own.consul") throws -> RBACPolicy {

@@ -14,7 +14,7 @@ import Testing
       {"Kind": "service-resolver", "Name": "api", "Failover": {"*": {"Targets": [{"Peer": "west"}, {"Datacenter": "dc2"}]}}}
       """)
     var inputs = StateInputs([dc])
-    let answer = inputs.answer(DiscoveryChainGet("api"))
+    let answer = inputs.answer(DiscoveryChainGet("api"), of: .default)
     let chain = DirectChain(try #require(answer).get(), prefix: "api/")
     #expect(chain.routes.flatMap(\.clusters).map(\.name) == ["api/api.default.dc1.internal.td.consul"])
     let sources = chain.clusters.compactMap(\.source)

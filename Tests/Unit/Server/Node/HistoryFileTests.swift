@@ -85,6 +85,6 @@ import Testing
 
 extension AttachmentFile {
   fileprivate func load(upTo index: UInt64) -> [ChangeLog<KeptChange>] {
-    read { try HistoryFrame<KeptChange>.read($0, upTo: index) } ?? []
+    read { try HistoryFrame<KeptChange>.read($0, upTo: index) }?[.default] ?? []
   }
 }

@@ -114,7 +114,7 @@ import Testing
     try await leader.put("a", "1")
     for follower in await cluster.followers() {
       await cluster.until(follower, has: "a", "1")
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.consistency = .stale
       let answer = try await follower.query(KVGet(key: "a"), options)
       #expect(answer.value != nil && answer.knownLeader)
@@ -181,7 +181,7 @@ import Testing
     let follower = try #require(await cluster.followers().first)
     try await follower.put("watched", "1")
     let first = try await follower.query(KVGet(key: "watched"))
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.minIndex = first.index
     let waiting = options
     async let changed = follower.query(KVGet(key: "watched"), waiting)
@@ -259,7 +259,7 @@ import Testing
     try await leader.put("old/9", "of this cluster")
     let follower = try #require(await cluster.followers().first)
     await cluster.until(follower, has: "old/9", "of this cluster")
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.minIndex = try await follower.query(KVGet(key: "old/9")).index
     let waiting = options
     async let woken = follower.query(KVGet(key: "old/9"), waiting)
@@ -365,7 +365,7 @@ import Testing
     let number = try #require(cluster.all.firstIndex { $0.address == asked }) + 1
     await cluster.stop(number)
     // A read may be tried again where a write may not: nobody knows what became of it when the connection broke.
-    let found = try await backend.query(KVGet(key: "a"), QueryOptions(), on: loop)
+    let found = try await backend.query(KVGet(key: "a"), QueryOptions(in: .default), on: loop)
     #expect(found.value.map { String(decoding: $0.value.value.bytes, as: UTF8.self) } == "1")
     #expect(try await backend.put("a", "2", on: loop))
     #expect(servers.addresses.first != asked)
@@ -381,7 +381,7 @@ import Testing
     let backend = ClusterBackend(
       datacenter: "dc1", servers: gone, client: client, holdTimeout: .milliseconds(400))
     let loop = group.any()
-    var waits = QueryOptions()
+    var waits = QueryOptions(in: .default)
     (waits.minIndex, waits.maxTime) = (1, GoDuration(nanoseconds: 1_000_000_000))
     let options = waits
     await #expect(throws: ServerError.self) { try await backend.query(KVGet(key: "a"), options, on: loop) }

@@ -55,7 +55,7 @@ import Testing
   @Test func aDatacenterIsReachedThroughWhicheverOfItsServersAnswers() async throws {
     let pair = try await Pair(1, dead: 3)
     try await pair.second.put("there", "x")
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.datacenter = "dc2"
     // Which server is asked first is random.
     for _ in 0..<20 {
@@ -72,7 +72,7 @@ import Testing
   @Test func aDatacenterWithoutALivingServerSaysWhyAtOnce() async throws {
     let pair = try await Pair(2)
     await pair.second.stop()
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.datacenter = "dc2"
     do {
       _ = try await pair.first.query(KVGet(key: "a"), options)

@@ -20,7 +20,7 @@ import Testing
   private func outcome<Query: ReadQuery>(
     _ query: Query, _ token: String, _ backend: ClusterBackend, _ loop: any EventLoop
   ) async throws -> String {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = token
     do {
       let answer = try await backend.query(query, options, on: loop)

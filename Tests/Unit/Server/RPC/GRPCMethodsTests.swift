@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test func optionsSurviveAsMetadata() {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.token = "secret"
     options.minIndex = 7
     options.maxTime = .milliseconds(1500)

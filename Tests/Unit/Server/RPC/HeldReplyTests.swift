@@ -85,11 +85,11 @@ import Testing
         try await register("web", port: port, at: server)
         let here = try await server.query(query)
         for _ in 1...2 {
-          let there = try await agent.query(query, QueryOptions(), on: server.loop)
+          let there = try await agent.query(query, QueryOptions(in: .default), on: server.loop)
           #expect(there.index == here.index && there.value.map(\.service) == here.value.map(\.service))
         }
       }
-      #expect((agent.replies.offer(for: query)?.held == nil) == includesConsul)
+      #expect((agent.replies.offer(for: query, in: .default)?.held == nil) == includesConsul)
     }
   }
 
@@ -97,8 +97,8 @@ import Testing
     try await withServer("127.87.21.5") { server, client in
       try await register("db", port: 5432, at: server)
       let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
-      let web = try await agent.query(query, QueryOptions(), on: server.loop)
-      let db = try await agent.query(HealthServiceNodes(service: "db"), QueryOptions(), on: server.loop)
+      let web = try await agent.query(query, QueryOptions(in: .default), on: server.loop)
+      let db = try await agent.query(HealthServiceNodes(service: "db"), QueryOptions(in: .default), on: server.loop)
       #expect(try #require(web.value.first).node === db.value.first?.node)
     }
   }

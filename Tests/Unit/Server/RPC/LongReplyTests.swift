@@ -32,7 +32,7 @@ import Testing
     let client = RPCClient(group: server.group)
     let remote = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
     let here = try await server.query(KVList(prefix: "key/"))
-    let there = try await remote.query(KVList(prefix: "key/"), QueryOptions(), on: server.loop)
+    let there = try await remote.query(KVList(prefix: "key/"), QueryOptions(in: .default), on: server.loop)
     #expect(there.index == here.index && Array(there.value) == Array(here.value))
     #expect(Set(there.value.map(\.value.key)) == Set(keys))
     client.shutdown()

@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import ProconsulAuthorization
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulACL
@@ -57,7 +58,7 @@ import Testing
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Internal.AssignManualServiceVIPs", "FederationState.Apply",
-    "Operator.CompareStates",
+    "Operator.CompareStates", "Namespace.Write", "Namespace.Delete",
   ]
 
   private static func read<Query: ReadQuery>(
@@ -303,6 +304,10 @@ import Testing
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
     write([.operatorWrite]) { _ in CompareStates() },
     plain("Operator.RaftGetConfiguration", [.operatorRead], DCSpecificRequest()),
+    read([.operatorRead], .denied) { _ in NamespaceList(isComplete: true) },
+    read([.operatorRead], .silent) { _ in NamespaceRead(name: "secret") },
+    write([.operatorWrite], failure: "tenancy.enabled") { _ in NamespaceWrite(namespace: Namespace(name: "secret")) },
+    write([.operatorWrite]) { _ in NamespaceDelete(name: "secret") },
     plain("Operator.ServerHealth", [.operatorRead], DCSpecificRequest()),
     plain("Operator.AutopilotState", [.operatorRead], DCSpecificRequest()),
     // There is no gossip in these tests.

@@ -76,14 +76,14 @@ import Testing
     peer.id = "s1"
     let removal = peer
     loop.execute {
-      backend.query(KVGet(key: "a"), QueryOptions(), on: loop) { _ in }
-      backend.write(write, datacenter: "", token: "", on: loop) { _ in }
+      backend.query(KVGet(key: "a"), QueryOptions(in: .default), on: loop) { _ in }
+      backend.write(write, in: .default, datacenter: "", token: "", on: loop) { _ in }
       backend.fireEvent("deploy", payload: [], datacenter: "", token: "", on: loop) { _ in }
       backend.leaderAddress(in: "", on: loop) { _ in }
-      backend.raftConfiguration(QueryOptions(), on: loop) { _ in }
-      backend.authorize([], QueryOptions(), on: loop) { _ in }
+      backend.raftConfiguration(QueryOptions(in: .default), on: loop) { _ in }
+      backend.authorize([], QueryOptions(in: .default), on: loop) { _ in }
       backend.removePeer(removal, on: loop) { _ in }
-      backend.saveSnapshot(QueryOptions(), on: loop) { _ in }
+      backend.saveSnapshot(QueryOptions(in: .default), on: loop) { _ in }
     }
     let expected: Set = [
       "KVS.Get", "KVS.Apply", "Internal.EventFire", "Status.Leader", "Operator.RaftGetConfiguration", "ACL.Authorize",

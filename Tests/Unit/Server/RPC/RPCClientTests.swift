@@ -43,7 +43,7 @@ import Testing
       holdTimeout: .milliseconds(800))
     await #expect(
       throws: ServerError.rejected("rpc error getting client: failed to get conn: nobody may connect")
-    ) { try await backend.query(KVGet(key: "a"), QueryOptions(), on: group.any()) }
+    ) { try await backend.query(KVGet(key: "a"), QueryOptions(in: .default), on: group.any()) }
     client.shutdown()
   }
 
@@ -182,7 +182,7 @@ import Testing
   }
 
   @Test func onlyWhatCannotHaveBeenExecutedIsRetried() {
-    let read = RouteRequirements("KVS.Get", QueryOptions())
+    let read = RouteRequirements("KVS.Get", QueryOptions(in: .default))
     let write = RouteRequirements(write: "KVS.Apply", datacenter: "")
     let cases: [(RouteError, read: Bool, write: Bool)] = [
       (.local(.noLeader), true, true), (.local(.rejected("x")), false, false), (.remote(.connecting("x")), true, true),

@@ -15,7 +15,7 @@ import Testing
   private func configuration(
     _ server: TestServer, _ consistency: QueryOptions.Consistency
   ) async throws -> RaftConfigurationResponse {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.consistency = consistency
     return try await withCheckedThrowingContinuation { [options] continuation in
       server.backend.raftConfiguration(options, on: server.loop) {

@@ -53,7 +53,7 @@ import Testing
     var context = WriteContext(
       state: store.current, datacenter: "dc1", sessionTTLMinimum: .seconds(10),
       renewSession: { _ in true })
-    context.access = RequestAuthorization("", Management())
+    context.access = RequestAuthorization("", in: .default, Management())
     context.logins = service
     context.now = WallClock.now()
     context.current = { [store] in store.current }

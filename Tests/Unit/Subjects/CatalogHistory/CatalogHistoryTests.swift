@@ -40,7 +40,7 @@ extension CatalogChange {
   }
 
   private func reader(_ permissions: Permission...) throws -> Reader {
-    try RequestAuthorization("token", Allowing(Set(permissions))).reader()
+    try RequestAuthorization("token", in: .default, Allowing(Set(permissions))).reader()
   }
 
   @Test func aRemovedNodeTakesItsInstancesAndChecksAlongInOneTransaction() {

@@ -219,7 +219,7 @@ extension Row<KVEntry> {
 
   @Test func hiddenChangesNeitherFillAPageNorEndTheWait() throws {
     for key in ["hidden", "shown", "hidden2", "hidden3"] { catalog.kv(.set, key) }
-    let reader = try RequestAuthorization("token", Allowing([.keyRead("shown")])).reader()
+    let reader = try RequestAuthorization("token", in: .default, Allowing([.keyRead("shown")])).reader()
     let first = KVListChanges(prefix: "", after: 0, count: 1).page(in: catalog.state, for: reader).value.page
     #expect(first.lines == ["2 shown="] && !first.hasMore && first.index == 4)
     #expect(KVListChanges(prefix: "hid", after: 0, count: 1).page(in: catalog.state, for: reader).index == 0)
@@ -288,7 +288,7 @@ extension Row<KVEntry> {
     rollback.unchangedSince = unchangedSince
     rollback.skipsPurged = skipsPurged
     var context = WriteContext(state: catalog.state, datacenter: "dc1", components: Components())
-    context.access = allowing.map { RequestAuthorization("token", Allowing($0)) }
+    context.access = allowing.map { RequestAuthorization("token", in: .default, Allowing($0)) }
     switch try rollback.transaction(context) {
     case .immediate(let outcome): return outcome
     case .command(let command, let reply):

@@ -36,10 +36,10 @@ final class World {
       switch access {
       case .management: write = try request.authorized(context)
       case .token(let authorizer):
-        context.access = RequestAuthorization("token", OneToken(authorizer: authorizer))
+        context.access = RequestAuthorization("token", in: .default, OneToken(authorizer: authorizer))
         write = try request.authorized(context)
       case .careless(let authorizer):
-        context.access = RequestAuthorization("token", OneToken(authorizer: authorizer))
+        context.access = RequestAuthorization("token", in: .default, OneToken(authorizer: authorizer))
         write = try request.prepare(context)
       }
       guard case .command(let command, _) = write else { return }

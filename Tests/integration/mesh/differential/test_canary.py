@@ -3,6 +3,7 @@ import pytest
 
 from .checker import Checker, report
 from .model import outcomes
+from .placement import Placement
 from .scenario import Door, Instance, Request, Scenario
 from .testbed import Testbed
 
@@ -50,7 +51,7 @@ LIES = [
 @pytest.mark.duration(10)
 def test_the_checker_notices_each_kind_of_wrong_answer(binary):
     probes = [(request, outcomes(shop(), request)) for request in REQUESTS.values()]
-    with Testbed(binary, "builtin", "allow", 78) as testbed:
+    with Testbed(binary, "builtin", "allow", 78, Placement({})) as testbed:
         for lie, noticed_by in LIES:
             testbed.deploy(shop(**lie))
             found = Checker(testbed.ask).check(probes)

@@ -15,10 +15,12 @@ from harness.secured import ACCESS_CONTROL, ROOT_TOKEN, create_token
 
 from ..mesh import Kind, Mesh, Proxy
 from ..services import Service
+from .placement import Placement
 from .scenario import PREFIX, Answer, Entry, Instance, Request, Scenario
 from .traffic import Recorder, call
 
 PROXY_RULES = 'mesh = "read" service_prefix "" { policy = "write" } node_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }'
+EVERYWHERE = ' namespace_prefix "" { service_prefix "" { policy = "write" } node_prefix "" { policy = "read" } }'
 # The entries whose names cannot change.
 GLOBAL_ENTRIES = [("mesh", "mesh"), ("proxy-defaults", "global")]
 # The patterns that tag Envoy's metrics would cost it 0.2 s for each new cluster.
@@ -32,11 +34,14 @@ GATEWAYS = ["terminating-gateway", "ingress-gateway", "api-gateway"]
 class Testbed:
     __test__ = False
 
-    def __init__(self, binary: str, kind: Kind, default: str, network: int) -> None:
+    def __init__(self, binary: str, kind: Kind, default: str, network: int, placement: Placement) -> None:
         """All addresses begin with 127.`network`."""
         self.kind = kind
         self.network = network
         config = {**ACCESS_CONTROL, "log_level": "warn", **({"default_intention_policy": "allow"} if default == "allow" else {})}
+        self._placement = placement
+        if placement.names:
+            config["tenancy"] = {"enabled": True}
         authority = {"connect": {"enabled": True, "ca_config": {"csr_max_per_second": 0}}}
         self.server = Agent(binary, f"127.{network}.0.1", config | authority, token=ROOT_TOKEN)
         client = {"ports": {"grpc": 8502}, "start_join": [self.server.ip]}
@@ -50,7 +55,7 @@ class Testbed:
         self._written: list[Entry] = []
         self._callers: list[Entry] = []
         self._count = 0
-        # The proxies of the current mesh by their ids: the arguments that start them, and the ports on which they listen.
+        # The proxies of the current mesh by their namespaces and ids: the arguments that start them, and the ports on which they listen.
         self._expected: dict[str, tuple[list[str], list[int]]] = {}
 
     def __enter__(self) -> Self:
@@ -58,7 +63,9 @@ class Testbed:
             stack.enter_context(self.server)
             stack.enter_context(self.agent)
             wait_until("the client agent has joined", lambda: self.agent.ask(f"/v1/catalog/node/{self.agent.name}"))
-            self._token = create_token(self.agent, PROXY_RULES)
+            for name in self._placement.names:
+                self.agent.put("/v1/namespace", {"Name": name})
+            self._token = create_token(self.agent, PROXY_RULES + EVERYWHERE * bool(self._placement.names))
             self._stack = stack.pop_all()
         return self
 
@@ -75,8 +82,10 @@ class Testbed:
         return f"m{self._count}-"
 
     def ask(self, request: Request) -> Answer:
-        answer = call(self.ip, request._replace(host=request.host.replace(PREFIX, self._prefix)))
-        return answer._replace(host=answer.host.replace(self._prefix, PREFIX), caller=answer.caller.replace(self._prefix, PREFIX))
+        sent = self._placement.host(request.host)
+        answer = call(self.ip, request._replace(host=sent.replace(PREFIX, self._prefix)))
+        host = answer.host.replace(self._prefix, PREFIX)
+        return answer._replace(host=request.host if host == sent else host, caller=answer.caller.replace(self._prefix, PREFIX))
 
     def deploy(self, mesh: Scenario) -> None:
         """Replaces the current mesh, and returns when all proxies have the new one."""
@@ -85,7 +94,7 @@ class Testbed:
         self._expected = {}
         self._callers = []
         for entry in mesh.entries:
-            self._put("/v1/config", entry)
+            self._put("/v1/config", self._placement.entry(entry))
             if entry["Kind"] not in dict(GLOBAL_ENTRIES):
                 self._written.append(entry)
         for instance in mesh.instances:
@@ -101,7 +110,7 @@ class Testbed:
         self._register_callers(mesh)
         for identifier, (arguments, _) in self._expected.items():
             if identifier not in self._proxies:
-                self._proxies[identifier] = self._mesh.begin_proxy(*arguments, f"-proxy-id={identifier}", f"-token={self._token}")
+                self._proxies[identifier] = self._mesh.begin_proxy(*arguments, f"-token={self._token}")
         for identifier in self._expected:
             wait_until(f"{identifier} has its configuration", lambda: self._has_arrived(identifier))  # noqa: B023 - It is called at once.
 
@@ -119,7 +128,8 @@ class Testbed:
             self._register_sidecar(caller, "passing", [])
         while self._written:
             entry = self._written.pop()
-            self.agent.call("DELETE", f"/v1/config/{entry['Kind']}/{entry['Name'].replace(PREFIX, self._prefix)}")
+            name = entry["Name"].replace(PREFIX, self._prefix)
+            self.agent.call("DELETE", f"/v1/config/{entry['Kind']}/{name}?{self._placement.query(entry['Name'])}")
         for kind, name in GLOBAL_ENTRIES:
             if not successor.all(kind):
                 self.agent.call("DELETE", f"/v1/config/{kind}/{name}")
@@ -133,22 +143,25 @@ class Testbed:
                 "Meta": {"version": instance.version}, "Weights": dict(zip(("Passing", "Warning"), instance.weights, strict=True))}
 
     def _register_outside(self, instance: Instance) -> None:
-        self._put("/v1/catalog/register", {
+        self._put(f"/v1/catalog/register?{self._placement.query(instance.service)}", {
             "Node": "outside", "Address": self.agent.ip, "Service": {"Service": instance.service, **self._service(instance)},
             "Check": {"CheckID": instance.id, "Name": "health", "ServiceID": instance.id, "Status": instance.health}})
 
-    def _expect(self, identifier: str, arguments: list[str], ports: list[int], has_own_port: bool) -> int:
+    def _expect(self, name: str, identifier: str, arguments: list[str], ports: list[int], has_own_port: bool) -> int:
         """Returns the port of the proxy's registration."""
         own = FIRST_PROXY_PORT + len(self._expected)
-        self._expected[identifier] = arguments, [*ports, own] if has_own_port else ports
+        namespace = self._placement.of(name)
+        arguments = [*arguments, f"-proxy-id={identifier}", f"-namespace={namespace}"]
+        self._expected[f"{namespace}/{identifier}"] = arguments, [*ports, own] if has_own_port else ports
         return own
 
     def _register_sidecar(self, service: Entry, health: str, upstreams: list[Entry]) -> None:
-        port = self._expect(f"{service['ID']}-sidecar-proxy", [], [upstream["LocalBindPort"] for upstream in upstreams], True)
+        port = self._expect(service["Name"], f"{service['ID']}-sidecar-proxy", [], [it["LocalBindPort"] for it in upstreams], True)
         check = {"CheckID": f"{PREFIX}{service['ID']}", "Name": "health", "TTL": "24h", "Status": health}
         sidecar = {"Address": self.ip, "Port": port, "Checks": [check], "Weights": service.get("Weights"),
                    "Proxy": {"LocalServiceAddress": self.agent.ip, "Upstreams": upstreams, "Config": self._options}}
-        self._put("/v1/agent/service/register?replace-existing-checks=true", {**service, "Connect": {"SidecarService": sidecar}})
+        self._put(f"/v1/agent/service/register?replace-existing-checks=true&{self._placement.query(service['Name'])}",
+                  {**service, "Connect": {"SidecarService": sidecar}})
 
     def _register_instance(self, instance: Instance) -> None:
         self._register_sidecar({"Name": instance.service, **self._service(instance)}, instance.health, [])
@@ -156,9 +169,9 @@ class Testbed:
     def _register_gateway(self, kind: str, name: str, ports: list[int]) -> None:
         # Gateways with listeners report their health at -address.
         address = self._mesh.at(FIRST_GATEWAY_PORT + GATEWAYS.index(kind))
-        port = self._expect(kind, [f"-gateway={kind.removesuffix('-gateway')}", f"-address={address}"], ports, has_own_port=not ports)
-        self._put("/v1/agent/service/register", {"Kind": kind, "ID": kind, "Name": name, "Address": self.ip, "Port": port,
-                                                 "Proxy": {"Config": self._options}})
+        port = self._expect(name, kind, [f"-gateway={kind.removesuffix('-gateway')}", f"-address={address}"], ports, has_own_port=not ports)
+        self._put(f"/v1/agent/service/register?{self._placement.query(name)}",
+                  {"Kind": kind, "ID": kind, "Name": name, "Address": self.ip, "Port": port, "Proxy": {"Config": self._options}})
 
     def _register_callers(self, mesh: Scenario) -> None:
         for owner, kind in {door.owner: door.kind for door in mesh.doors}.items():
@@ -166,8 +179,8 @@ class Testbed:
             if kind != "sidecar":
                 self._register_gateway(kind, owner, [door.port for door in doors])
                 continue
-            upstreams = [{"DestinationName": door.upstream, "LocalBindAddress": self.ip, "LocalBindPort": door.port, "Config": door.config}
-                         for door in doors]
+            upstreams = [{"DestinationName": door.upstream, "LocalBindAddress": self.ip, "LocalBindPort": door.port, "Config": door.config,
+                          "DestinationNamespace": self._placement.of(door.upstream)} for door in doors]
             self._callers.append({"ID": owner.removeprefix(PREFIX), "Name": owner, "Port": 1})
             self._register_sidecar(self._callers[-1], "passing", upstreams)
 
@@ -175,9 +188,12 @@ class Testbed:
 
     def _is_in_catalog(self, mesh: Scenario) -> bool:
         """Agents synchronise their services and checks with the catalog by themselves."""
-        registered = {service["ID"] for service in self._get(f"/v1/catalog/node-services/{self.agent.name}")["Services"] or []
-                      if service["Address"] == self.ip}
-        checks = self._get(f"/v1/health/node/{self.agent.name}")
+        everywhere = self._placement.query("*")
+        services = self._get(f"/v1/catalog/node-services/{self.agent.name}?{everywhere}")["Services"] or []
+        registered = {f"{service.get('Namespace', '')}/{service['ID']}" for service in services if service["Address"] == self.ip}
+        # A sidecar that the current mesh has in another namespace stays registered.
+        checks = [check for check in self._get(f"/v1/health/node/{self.agent.name}?{everywhere}")
+                  if f"{check.get('Namespace', '')}/{check['ServiceID']}" in registered]
         health = {(check["ServiceID"], check["CheckID"], check["Status"]) for check in checks if check["ServiceID"].startswith("instance")}
         wanted = {(f"{instance.id}-sidecar-proxy", f"{self._prefix}{instance.id}", instance.health)
                   for instance in mesh.instances if not instance.is_outside}
@@ -186,7 +202,7 @@ class Testbed:
     def _are_routes_bound(self, mesh: Scenario) -> bool:
         """The leader binds routes to API gateways some time after they are written."""
         routes = {route["Name"].replace(PREFIX, self._prefix) for route in mesh.all("http-route") + mesh.all("tcp-route")}
-        bound = self._get("/v1/config/bound-api-gateway") if routes else []
+        bound = self._get(f"/v1/config/bound-api-gateway?{self._placement.query('*')}") if routes else []
         return routes <= {route["Name"] for gateway in bound for listener in gateway["Listeners"] for route in listener.get("Routes") or []}
 
     def _has_arrived(self, identifier: str) -> bool:

@@ -109,6 +109,10 @@ spec:
             - -sync-namespace-suffix={{ .Values.syncCatalog.addK8SNamespaceSuffix }}
             - -certificate-lifetime={{ .Values.controller.certificateLifetime }}
             - -log-level={{ .Values.logLevel }}
+            {{- if .Values.mirrorNamespaces.enabled }}
+            - -mirror-namespaces
+            - -mirror-prefix={{ .Values.mirrorNamespaces.prefix }}
+            {{- end }}
             {{- range .Values.sidecar.namespaces }}
             - -mesh-namespace={{ . }}
             {{- end }}

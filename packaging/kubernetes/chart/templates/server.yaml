@@ -13,6 +13,9 @@ autopilot: {min_quorum: {{ .Values.server.replicas }}}
 auto_reload_config: true
 connect: {enabled: true}
 ui_config: {enabled: true}
+{{- if .Values.mirrorNamespaces.enabled }}
+tenancy: {enabled: true}
+{{- end }}
 {{- if .Values.tls }}
 ports: {http: -1, https: 8501, grpc: -1, grpc_tls: 8502}
 tls:
@@ -142,6 +145,10 @@ spec:
             - -gossip-encryption={{ .Values.gossipEncryption }}
             - -certificate-lifetime={{ .Values.server.certificateLifetime }}
             - -log-level={{ .Values.logLevel }}
+            {{- if .Values.mirrorNamespaces.enabled }}
+            - -mirror-namespaces
+            - -mirror-prefix={{ .Values.mirrorNamespaces.prefix }}
+            {{- end }}
             {{- range .Values.sidecar.namespaces }}
             - -mesh-namespace={{ . }}
             {{- end }}

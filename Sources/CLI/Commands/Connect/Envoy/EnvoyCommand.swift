@@ -125,6 +125,7 @@ enum EnvoyCommand {
       }
       let name = known.proxy.value.destinationServiceName
       envoy.service = name.isEmpty ? known.service : name
+      envoy.namespace = known.scope.namespace
     }
     let port = try await AgentPort.find(invocation, client)
     envoy.agent = port.agent

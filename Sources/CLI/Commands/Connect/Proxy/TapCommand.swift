@@ -16,7 +16,7 @@ enum TapCommand {
 
             $ consul connect tap web
         """,
-      clientFlags: ClientFlags.connection, flags: [json.any]
+      clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [json.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
       guard let name = invocation.arguments.first else {

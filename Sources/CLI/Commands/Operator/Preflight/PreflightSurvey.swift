@@ -29,7 +29,8 @@ struct PreflightSurvey {
     try await examineMembers(peers: peers)
     let agent = try await examineAgent()
     try await examineFederation()
-    try await examineEnterprise()
+    try await examineEnterprise(
+      askingProconsul: agent?["Member"]?["Tags"]?["build"]?.string?.contains("proconsul") == true)
     try await examineAuthority()
     try await examineConfigEntries()
     try await examineServices()
@@ -102,8 +103,9 @@ struct PreflightSurvey {
     report.add(peerings.flatMap(EditionRules.findings(peering:)))
   }
 
-  private mutating func examineEnterprise() async throws {
-    for feature in EditionRules.features {
+  private mutating func examineEnterprise(askingProconsul: Bool) async throws {
+    // Its own namespaces are no sign of Consul Enterprise.
+    for feature in EditionRules.features where !(askingProconsul && feature.name == "namespaces") {
       guard let list = try await read(.enterprise, feature.name, feature.path) else { continue }
       report.add(EditionRules.findings(feature, list.array ?? []))
     }

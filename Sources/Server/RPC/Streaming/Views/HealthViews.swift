@@ -131,7 +131,7 @@ package final class HealthViews: HealthStreams {
     guard let observer = state.withLock({ $0.observer }) else { return }
     var query = HealthServiceNodes(service: key.service, connect: key.connect)
     query.peer = key.peer
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     options.datacenter = key.datacenter
     options.token = key.token
     observer(query, options, query.answer(view).answer)

@@ -5,7 +5,7 @@ import ProconsulStore
 
 /// Begins or ends the maintenance of a node or an instance in the catalog, whether its agent runs or not. The result is false if
 /// there is no such node or instance.
-package struct CatalogMaintenance: WriteRequest, RPCWriteRequest {
+package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
   package static let method = "Catalog.Maintenance"
   package static var authorizesItself: Bool { true }
   package typealias Response = Bool
@@ -33,6 +33,7 @@ package struct CatalogMaintenance: WriteRequest, RPCWriteRequest {
     var check = HealthCheck()
     check.node = node
     check.serviceID = service?.id ?? ""
+    check.scope = service?.scope ?? .default
     check.checkID = CheckID.centralMaintenance(of: check.serviceID)
     check.name = service == nil ? "Central Node Maintenance" : "Central Service Maintenance"
     check.status = CheckStatus.critical.rawValue
@@ -46,7 +47,7 @@ package struct CatalogMaintenance: WriteRequest, RPCWriteRequest {
     var operation = TxnOp()
     operation.check = Boxed(TxnCheckOp(isEnabled ? .set : .delete, check))
     request.ops = [operation]
-    return .command(Command(request)) { (result) throws(ServerError) in
+    return .command(Command(request).in(.default)) { (result) throws(ServerError) in
       if case .failed(let text) = result { throw .rejected(text) }
       return result.as(TxnResponse.self)?.errors.isEmpty == true
     }

@@ -9,7 +9,7 @@ extension Node: Guarded {
 }
 
 extension NodeService: Guarded {
-  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(service), at: peerName) }
+  package func isVisible(to reader: Reader) -> Bool { reader.in(scope).allows(.serviceRead(service), at: peerName) }
 }
 
 extension ServiceSummary: Guarded {
@@ -17,7 +17,7 @@ extension ServiceSummary: Guarded {
 }
 
 extension GatewayService: Guarded {
-  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(service.name)) }
+  package func isVisible(to reader: Reader) -> Bool { service.isVisible(to: reader) }
 }
 
 extension HealthCheck: Guarded {
@@ -29,8 +29,10 @@ extension HealthCheck: Guarded {
 
 extension ServiceInstance: Guarded {
   package func isVisible(to reader: Reader) -> Bool {
-    reader.allows(.nodeRead(node.value.node), at: node.value.peerName)
-      && reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
+    guard reader.allows(.nodeRead(node.value.node), at: node.value.peerName) else { return false }
+    // The terminating gateway of a service may be in another namespace.
+    if service.value.scope != reader.scope { return service.value.isVisible(to: reader) }
+    return reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
   }
 }
 

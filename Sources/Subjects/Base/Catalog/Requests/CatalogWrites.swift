@@ -5,7 +5,7 @@ import ProconsulStore
 package import ProconsulTelemetry
 
 /// Registers a node with a service and checks.
-package struct CatalogRegister: WriteRequest {
+package struct CatalogRegister: NamespacedWrite {
   package static let method = "Catalog.Register"
   package static let duration = RequestMetrics.duration("catalog.register", isHot: true)
   package var request: RegisterRequest
@@ -64,7 +64,7 @@ package struct CatalogRegister: WriteRequest {
 }
 
 /// Removes a service, a check or a whole node from the catalog.
-package struct CatalogDeregister: WriteRequest {
+package struct CatalogDeregister: NamespacedWrite {
   package static let method = "Catalog.Deregister"
   package static let duration = RequestMetrics.duration("catalog.deregister")
   package var request: DeregisterRequest
@@ -83,6 +83,10 @@ package struct CatalogDeregister: WriteRequest {
     var request = request
     request.datacenter = context.datacenter
     request.token = try context.author(cause).logged
+    // A node and its own checks are in the default namespace.
+    let isOfNode = request.serviceID.isEmpty && context.state.check(request.checkID, node: request.node) == nil
+    let context =
+      isOfNode && context.state.isNodeCheck(request.checkID, node: request.node) ? context.in(.default) : context
     if request.serviceID.isEmpty,
       context.state.check(request.checkID, node: request.node)?.value.isCentralMaintenance == true
     {
@@ -92,7 +96,7 @@ package struct CatalogDeregister: WriteRequest {
     if let unknown = unknown(in: context.state), try context.reader()?.allows(.nodeWrite(request.node)) == false {
       throw .invalid(unknown)
     }
-    return .command(Command(request)) { (result) throws(ServerError) in
+    return .command(Command(request).in(context.state.scope)) { (result) throws(ServerError) in
       try result.success(prefix: "")
     }
   }
@@ -111,3 +115,9 @@ package struct CatalogDeregister: WriteRequest {
 extension DeregisterRequest: RPCWriteRequest {}
 
 extension RegisterRequest: RPCWriteRequest {}
+
+extension StateSnapshot {
+  fileprivate func isNodeCheck(_ id: String, node: String) -> Bool {
+    tables.nodes[NodeKey(node).bytes]?.checks.contains { $0.value.checkID.isSameName(as: id) } ?? false
+  }
+}

@@ -3,12 +3,15 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes with their services and checks: the local ones, then those of each peer.
-package struct NodeDetailsList: PlainQuery {
+package struct NodeDetailsList: PlainQuery, NamespacedQuery {
   package static let method = "Internal.NodeDump"
+  /// Whether to list the nodes on which the namespace has no instance.
+  private var includesUnusedNodes = true
 
   package init() {}
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[NodeDetails]> {
+    guard includesUnusedNodes else { return state.detailsOfUsedNodes() }
     var result = state.nodeDetails()
     for peer in result.follow(state.peerNames) {
       let imported = result.follow(state.nodeDetails(peer: peer))
@@ -25,6 +28,27 @@ package struct NodeDetailsList: PlainQuery {
     return isFiltered
   }
 
+  /// All parts list the same local nodes first, as far as the reader sees them there.
+  package static func joined(_ parts: [[NodeDetails]]) -> [NodeDetails]? {
+    var nodes: [NodeDetails] = []
+    var places: [ObjectIdentifier: Int] = [:]
+    for details in parts.joined() {
+      if let place = places[ObjectIdentifier(details.node)] {
+        nodes[place].add(details)
+      } else {
+        places[ObjectIdentifier(details.node)] = nodes.count
+        nodes.append(details)
+      }
+    }
+    return nodes
+  }
+
+  package var withoutNodes: Self {
+    var query = self
+    query.includesUnusedNodes = false
+    return query
+  }
+
   package static func response(_ reply: [NodeDetails]) -> IndexedNodeDump {
     var response = IndexedNodeDump(reply.filter(\.node.value.peerName.isEmpty))
     response.importedDump = reply.filter { !$0.node.value.peerName.isEmpty }.map { NodeDumpEntry($0) }
@@ -37,7 +61,7 @@ package struct NodeDetailsList: PlainQuery {
 }
 
 /// One node with its services and checks.
-package struct NodeDetailsQuery: NodeQuery {
+package struct NodeDetailsQuery: NodeQuery, NamespacedQuery {
   package static let method = "Internal.NodeInfo"
   package var node: String
   /// The peer that the node is imported from; "" for a local node.
@@ -52,6 +76,10 @@ package struct NodeDetailsQuery: NodeQuery {
     if node.isVisible(to: reader) { return reply?.limit(to: reader) ?? false }
     reply = nil
     return true
+  }
+
+  package static func joined(_ parts: [NodeDetails?]) -> NodeDetails?? {
+    .some(NodeDetailsList.joined(parts.map { $0.map { [$0] } ?? [] })?.first)
   }
 
   package static func response(_ reply: NodeDetails?) -> IndexedNodeDump { IndexedNodeDump(reply.map { [$0] } ?? []) }
@@ -108,7 +136,7 @@ package struct NodeDumpEntry: Record {
 }
 
 /// All instances with their checks, and the services behind gateways.
-package struct ServiceDump: CacheableQuery {
+package struct ServiceDump: CacheableQuery, NamespacedQuery {
   package static let method = "Internal.ServiceDump"
   /// Only instances of this kind; nil for all.
   package var kind: String?
@@ -144,6 +172,10 @@ package struct ServiceDump: CacheableQuery {
     return QueryResult(
       index: max(found.index, gateways.index), value: Reply(instances: found.value, gateways: gateways.value),
       watch: found.watch + gateways.watch)
+  }
+
+  package static func joined(_ parts: [Reply]) -> Reply? {
+    Reply(instances: parts.flatMap(\.instances), gateways: parts.flatMap(\.gateways))
   }
 
   package var request: ServiceDumpRequest {
@@ -211,5 +243,13 @@ package struct IndexedNodesWithGateways: RPCReply {
     $0.field("ImportedNodes", \.importedNodes)
     $0.field("Gateways", \.gateways, .neverNil)
     $0.embed(\.meta)
+  }
+}
+
+extension NodeDetails {
+  /// Adds what another namespace has on the same node.
+  fileprivate mutating func add(_ other: NodeDetails) {
+    services += other.services
+    checks += other.checks.filter { !$0.value.serviceID.isEmpty }
   }
 }

@@ -27,7 +27,7 @@ extension CatalogDeregister: NodeWrite {
 }
 
 /// A write with the epoch of its agent (`WriteFences`). Without an epoch, it is the same on the wire as `Write`.
-package struct Fenced<Write: NodeWrite>: WriteRequest, RPCWriteRequest {
+package struct Fenced<Write: NodeWrite>: RPCWriteRequest, NamespacedWrite {
   package static var epochField: String { "SyncEpoch" }
   package static var method: String { Write.method }
   package static var duration: MetricSample? { Write.duration }

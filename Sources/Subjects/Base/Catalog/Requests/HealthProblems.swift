@@ -5,18 +5,39 @@ package import ProconsulStore
 
 /// The local checks that do not pass, each with the instances that it affects. The cost grows with their number, not with
 /// the size of the catalog.
-package struct HealthProblems: PlainQuery, IndexedQuery {
+package struct HealthProblems: PlainQuery, IndexedQuery, NamespacedQuery {
   package static let method = "Health.Problems"
 
   package init() {}
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[HealthProblem]> {
     let tables = state.tables
-    let failing = tables.checks.index(Schemas.CheckIndex.status).values(prefix: .of("", closed: true))
+    func failing(in tables: Tables) -> [Row<HealthCheck>] {
+      Array(tables.checks.index(Schemas.CheckIndex.status).values(prefix: .of("", closed: true)))
+    }
+    let ofNodes =
+      state.scope.isDefault
+      ? []
+      : failing(in: tables.in(.default)).filter { $0.value.serviceID.isEmpty && tables.isPresent(on: $0.value.nodeKey) }
     let index = [IndexName.checks, IndexName.services].map { tables.index(of: IndexName.of("", $0)) }.max() ?? 0
-    return QueryResult(
-      index: index, value: failing.map { HealthProblem($0, in: tables) },
-      watch: [.checks(peer: ""), .services(peer: "")])
+    let problems = (ofNodes + failing(in: tables)).map { HealthProblem($0, in: tables) }
+    return state.followingNodes(
+      QueryResult(index: index, value: problems, watch: [.checks(peer: ""), .services(peer: "")]))
+  }
+
+  /// A node's check appears once, with the instances of all namespaces.
+  package static func joined(_ parts: [[HealthProblem]]) -> [HealthProblem]? {
+    var problems: [HealthProblem] = []
+    var places: [ObjectIdentifier: Int] = [:]
+    for problem in parts.joined() {
+      if let place = places[ObjectIdentifier(problem.check)] {
+        problems[place].instances += problem.instances
+      } else {
+        places[ObjectIdentifier(problem.check)] = problems.count
+        problems.append(problem)
+      }
+    }
+    return problems
   }
 
   package func limit(_ reply: inout [HealthProblem], to reader: Reader) -> Bool {
@@ -44,7 +65,7 @@ package struct HealthProblem: Record {
 
   init(_ row: Row<HealthCheck>, in tables: Tables) {
     check = row
-    since = tables.failureTime(of: row.value)
+    since = tables.in(row.value.scope).failureTime(of: row.value)
     let node = row.value.nodeKey
     let address = tables.nodes[node.bytes]?.node.value.address ?? ""
     if let entry = tables.services[node.bytes(of: row.value.serviceID)] {
@@ -69,6 +90,7 @@ package struct AffectedInstance: Record {
   /// Where the checked program listens, which may be the sidecar.
   package var address = ""
   package var port = 0
+  package var scope = Scope.default
 
   package init() {}
 
@@ -77,6 +99,7 @@ package struct AffectedInstance: Record {
     service = instance.isSidecar ? instance.proxy.value.destinationServiceName : instance.service
     address = instance.address.isEmpty ? nodeAddress : instance.address
     port = instance.defaultPort
+    scope = instance.scope
   }
 
   package static let schema = Schema<AffectedInstance>("AffectedInstance") {
@@ -84,6 +107,7 @@ package struct AffectedInstance: Record {
     $0.field("Service", \.service)
     $0.field("Address", \.address)
     $0.field("Port", \.port)
+    $0.scope(\.scope)
   }
 }
 

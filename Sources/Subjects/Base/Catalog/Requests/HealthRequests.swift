@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The instances of a service with the checks of each and of its node.
-package struct HealthServiceNodes: CacheableQuery {
+package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
   package static let method = "Health.ServiceNodes"
   package var service: String
   /// Instances must have all of these.
@@ -136,7 +136,7 @@ package enum HealthFilter: Int, Sendable {
 }
 
 /// The checks of all instances of a service.
-package struct HealthServiceChecks: ReadQuery {
+package struct HealthServiceChecks: NamespacedQuery {
   package static let method = "Health.ServiceChecks"
   package var service: String
   package var selection: NodeSelection
@@ -168,24 +168,33 @@ package struct HealthServiceChecks: ReadQuery {
 }
 
 /// The checks of a node and of all its services.
-package struct HealthNodeChecks: NodeQuery {
+package struct HealthNodeChecks: NodeQuery, NamespacedQuery {
   package static let method = "Health.NodeChecks"
   package var node: String
   package var peer = ""
+  private var includesNodeChecks = true
 
   package init(node: String) { self.node = node }
 
+  package var withoutNodes: Self {
+    var query = self
+    query.includesNodeChecks = false
+    return query
+  }
+
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> {
-    state.checks(node: node, peer: peer)
+    includesNodeChecks
+      ? state.withNodeChecks { $0.checks(node: node, peer: peer) } : state.checks(node: node, peer: peer)
   }
 
   package typealias Response = IndexedHealthChecks
 }
 
 /// All checks in one status, or in `any`.
-package struct HealthChecksInState: ReadQuery {
+package struct HealthChecksInState: NamespacedQuery {
   package static let method = "Health.ChecksInState"
   package var status: String
+  private var includesNodeChecks = true
   package var selection: NodeSelection
   package var peer: String
 
@@ -195,8 +204,17 @@ package struct HealthChecksInState: ReadQuery {
     self.selection = selection
   }
 
+  package var withoutNodes: Self {
+    var query = self
+    query.includesNodeChecks = false
+    return query
+  }
+
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[Row<HealthCheck>]> {
-    state.checks(state: status, peer: peer).map {
+    let found =
+      includesNodeChecks
+      ? state.withNodeChecks { $0.checks(state: status, peer: peer) } : state.checks(state: status, peer: peer)
+    return found.map {
       selection.apply(to: $0, in: state) { state.node(named: $0.value.node, peer: peer) }
     }
   }

@@ -35,7 +35,7 @@ package enum NodesContent: FilteredContent {
 }
 
 /// A query for a node, by name or id, and its services.
-package protocol NodeServicesQuery: NodeQuery where Reply == NodeServices? {
+package protocol NodeServicesQuery: NodeQuery, NamespacedQuery where Reply == NodeServices? {
   /// Whether to merge config entries into proxies and gateways.
   var mergesConfiguration: Bool { get set }
 }
@@ -47,6 +47,11 @@ extension NodeServicesQuery {
     return found.merged(in: state) { node, merge in
       if let services = node?.services { node?.services = services.map(merge) }
     }
+  }
+
+  package static func joined(_ parts: [NodeServices?]) -> NodeServices?? {
+    let found = parts.compactMap(\.self)
+    return .some(found.first.map { NodeServices(node: $0.node, services: found.flatMap(\.services)) })
   }
 
   /// If the node is hidden, so are its services.
@@ -113,7 +118,11 @@ package struct NodeServicesByID: Record {
 
   init(_ found: NodeServices) {
     node = found.node
-    for service in found.services { services[service.value.id] = service }
+    for service in found.services {
+      // Ids are unique only within a namespace.
+      services[service.value.scope.isDefault ? service.value.id : "\(service.value.scope)/\(service.value.id)"] =
+        service
+    }
   }
 
   package static let schema = Schema<NodeServicesByID>("structs.NodeServices") {

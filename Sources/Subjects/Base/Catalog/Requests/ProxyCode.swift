@@ -56,10 +56,10 @@ extension NodeService {
 
 extension StateSnapshot {
   package func centralCode(for service: NodeService) -> [ProxyCode] {
-    guard let query = service.configurationQuery else { return [] }
+    guard let query = service.configurationQuery(hasTenancy: false) else { return [] }
     var merged = service.withoutProxyCode
     merged.proxy.value.envoyExtensions = []
-    merged.merge(query.configuration(in: WatchedEntries(self)))
+    merged.merge(query.configuration(in: WatchedEntries(self)), hasTenancy: false)
     return merged.proxyCode
   }
 }

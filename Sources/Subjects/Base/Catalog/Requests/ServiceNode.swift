@@ -43,6 +43,7 @@ package struct ServiceNode: Record {
     $0.field("ServiceConnect", \.service.connect)
     $0.field("ServiceLocality", \.service.locality, .notSelectable)
     $0.field("PeerName", \.service.peerName, .omitEmpty)
+    $0.scope(\.service.scope)
     $0.field("CreateIndex", \.service.createIndex)
     $0.field("ModifyIndex", \.service.modifyIndex)
     $0.embed(\.service, prefix: "Service", except: ["LocallyRegisteredAsSidecar"])

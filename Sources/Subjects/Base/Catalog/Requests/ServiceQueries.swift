@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All service names with their tags.
-package struct CatalogServices: CacheableQuery {
+package struct CatalogServices: CacheableQuery, NamespacedQuery {
   package static let method = "Catalog.ListServices"
   /// Only services with an instance on a node with this metadata.
   package var nodeMeta: StringMap
@@ -104,7 +104,7 @@ package enum ServicesContent: IndexedContent {
 }
 
 /// The instances of a service, without their health.
-package struct CatalogServiceNodes: CacheableQuery {
+package struct CatalogServiceNodes: CacheableQuery, NamespacedQuery {
   package static let method = "Catalog.ServiceNodes"
   package var service: String
   /// Instances must have all of these.
@@ -205,7 +205,7 @@ package enum ServiceNodesContent: FilteredContent {
 }
 
 /// The names of all services.
-package struct CatalogServiceList: CacheableQuery, PlainQuery, IndexedQuery {
+package struct CatalogServiceList: CacheableQuery, PlainQuery, IndexedQuery, NamespacedQuery {
   package typealias Value = [ServiceName]
   package typealias Response = IndexedReply<Self>
   package static let method = "Catalog.ServiceList"
@@ -213,7 +213,7 @@ package struct CatalogServiceList: CacheableQuery, PlainQuery, IndexedQuery {
   package init() {}
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> {
-    state.services().map { $0.map { ServiceName($0.name) } }
+    state.services().map { $0.map { ServiceName($0.name, in: state.scope) } }
   }
 
   package static let schema = describe("structs.IndexedServiceList", "Services", .neverNil)
@@ -222,5 +222,5 @@ package struct CatalogServiceList: CacheableQuery, PlainQuery, IndexedQuery {
 package typealias IndexedServiceList = IndexedReply<CatalogServiceList>
 
 extension ServiceName: Guarded {
-  package func isVisible(to reader: Reader) -> Bool { reader.allows(.serviceRead(name)) }
+  package func isVisible(to reader: Reader) -> Bool { reader.in(scope).allows(.serviceRead(name)) }
 }

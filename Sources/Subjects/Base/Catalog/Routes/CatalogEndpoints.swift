@@ -19,32 +19,34 @@ extension Endpoints {
     Endpoint(
       "/v1/catalog/register", [], countedAs: "catalog_register",
       Route(
-        .put, .servers, Catalog.register,
+        .put, .servers, in: .namespace, Catalog.register,
         doc: .init("Writes a node, service or check directly to the catalog.", needs: "node:write, service:write"))),
     Endpoint(
       "/v1/catalog/deregister", [], countedAs: "catalog_deregister",
       Route(
-        .put, .servers, Catalog.deregister,
+        .put, .servers, in: .namespace, Catalog.deregister,
         doc: .init("Removes a node, service or check from the catalog.", needs: "node:write or service:write"))),
     Endpoint(
       "/v1/catalog/maintenance/", [],
       Route(
-        .put, .servers, Catalog.maintenance,
+        .put, .servers, in: .namespace, Catalog.maintenance,
         doc: .init(
           "Begins or ends the maintenance of a node or an instance, without its agent.", suffix: ":node",
           needs: "node:write or service:write", parameters: ["enable", "service-id", "reason"], isAddition: true))),
     Endpoint(
       "/v1/catalog/datacenters", [], countedAs: "catalog_datacenters",
-      Route(.get, .open, Catalog.datacenters, doc: .init("Lists the known datacenters.", parameters: ["cached"]))),
+      Route(
+        .get, .open, in: .datacenter, Catalog.datacenters,
+        doc: .init("Lists the known datacenters.", parameters: ["cached"]))),
     Endpoint(
       "/v1/catalog/nodes", read, countedAs: "catalog_nodes",
       Route(
-        .get, .servers, Catalog.nodes,
+        .get, .servers, in: .datacenter, Catalog.nodes,
         doc: .init("Lists nodes.", needs: "node:read", parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/catalog/services", read, countedAs: "catalog_services",
       Route(
-        .get, .servers, Catalog.services,
+        .get, .servers, in: .namespace, Catalog.services,
         doc: .init(
           "Lists service names with their tags.", needs: "service:read",
           parameters: ["node-meta", "peer", "filter", "cached"]))
@@ -52,14 +54,14 @@ extension Endpoints {
     Endpoint(
       "/v1/catalog/service/", read, countedAs: serviceNodes,
       Route(
-        .get, .servers, Catalog.service,
+        .get, .servers, in: .namespace, Catalog.service,
         doc: .init(
           "Lists the instances of a service.", suffix: ":service", needs: "service:read and node:read",
           parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
     Endpoint(
       "/v1/catalog/connect/", read, countedAs: serviceNodes,
       Route(
-        .get, .servers, Catalog.connect,
+        .get, .servers, in: .namespace, Catalog.connect,
         doc: .init(
           "Lists the proxies and mesh-native instances of a service.", suffix: ":service",
           needs: "service:read and node:read",
@@ -67,21 +69,21 @@ extension Endpoints {
     Endpoint(
       "/v1/catalog/node/", read, countedAs: "catalog_node_services",
       Route(
-        .get, .servers, Catalog.node,
+        .get, .servers, in: .namespace, Catalog.node,
         doc: .init(
           "Shows a node with its services, keyed by ID.", suffix: ":node", needs: "node:read and service:read",
           parameters: ["peer", "merge-central-config", "filter"]))),
     Endpoint(
       "/v1/catalog/node-services/", read, countedAs: "catalog_node_service_list",
       Route(
-        .get, .servers, Catalog.nodeServices,
+        .get, .servers, in: .namespaceOrAll, Catalog.nodeServices,
         doc: .init(
           "Shows a node with its services as a list.", suffix: ":node", needs: "node:read and service:read",
           parameters: ["peer", "merge-central-config", "filter"]))),
     Endpoint(
       "/v1/catalog/gateway-services/", read, countedAs: "catalog_gateway_services",
       Route(
-        .get, .servers, Catalog.gatewayServices,
+        .get, .servers, in: .namespace, Catalog.gatewayServices,
         doc: .init(
           "Lists the services behind an ingress or terminating gateway.", suffix: ":gateway", needs: "service:read"))),
   ]

@@ -13,28 +13,28 @@ extension Endpoints {
     Endpoint(
       "/v1/health/node/", read,
       Route(
-        .get, .servers, Health.node,
+        .get, .servers, in: .namespaceOrAll, Health.node,
         doc: .init(
           "Lists the checks of a node.", suffix: ":node", needs: "node:read, service:read",
           parameters: ["peer", "filter"]))),
     Endpoint(
       "/v1/health/checks/", read,
       Route(
-        .get, .servers, Health.checks,
+        .get, .servers, in: .namespaceOrAll, Health.checks,
         doc: .init(
           "Lists the checks of a service.", suffix: ":service", needs: "service:read and node:read",
           parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/health/state/", read,
       Route(
-        .get, .servers, Health.state,
+        .get, .servers, in: .namespaceOrAll, Health.state,
         doc: .init(
           "Lists the checks in a state, or all for `any`.", suffix: ":state", needs: "node:read, service:read",
           parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/health/service/", .consistency,
       Route(
-        .get, .servers, Health.service,
+        .get, .servers, in: .namespace, Health.service,
         doc: .init(
           "Lists the instances of a service with their nodes and checks.", suffix: ":service",
           needs: "service:read and node:read",
@@ -42,14 +42,14 @@ extension Endpoints {
     Endpoint(
       "/v1/health/services", .consistency,
       Route(
-        .get, .servers, Health.services,
+        .get, .servers, in: .namespaceOrAll, Health.services,
         doc: .init(
           "Lists the instances of all services, or of some, with their nodes and checks.",
           needs: "service:read and node:read", parameters: ["service", "passing", "peer", "filter"], isAddition: true))),
     Endpoint(
       "/v1/health/connect/", .consistency,
       Route(
-        .get, .servers, Health.connect,
+        .get, .servers, in: .namespace, Health.connect,
         doc: .init(
           "Lists the proxies and mesh-native instances of a service with their checks.", suffix: ":service",
           needs: "service:read and node:read",
@@ -57,7 +57,7 @@ extension Endpoints {
     Endpoint(
       "/v1/health/ingress/", .consistency,
       Route(
-        .get, .servers, Health.ingress,
+        .get, .servers, in: .namespace, Health.ingress,
         doc: .init(
           "Lists the ingress gateways for a service with their checks.", suffix: ":service",
           needs: "service:read and node:read",

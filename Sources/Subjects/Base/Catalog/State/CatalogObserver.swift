@@ -21,8 +21,8 @@ package struct CatalogObserver: Sendable {
 extension Tables {
   /// Snapshots do not contain it.
   package var catalogObserver: CatalogObserver? {
-    get { self[Schemas.catalogObserver] }
-    set { self[Schemas.catalogObserver] = newValue }
+    get { self[shared: Schemas.catalogObserver] }
+    set { self[shared: Schemas.catalogObserver] = newValue }
   }
 }
 

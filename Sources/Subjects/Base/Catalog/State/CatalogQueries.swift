@@ -53,13 +53,21 @@ extension StateSnapshot {
   package func nodeServices(_ name: String, peer: String = "") -> QueryResult<NodeServices?> {
     let (entry, watch) = findNode(NodeKey(name, peer: peer))
     guard let entry else {
+      let name = IndexName.of(peer, IndexName.nodeExtinction)
       return QueryResult(
-        index: tables.index(of: IndexName.of(peer, IndexName.nodeExtinction)), value: nil, watch: watch)
+        index: tables.sharedIndex(of: name), value: nil, watch: scope.isDefault ? watch : watch.map { $0.in(.default) })
     }
     let services = tables.services.rows.values(prefix: entry.key.prefix).map(\.service)
-    return QueryResult(
-      index: tables.index(of: IndexName.node(entry.key)),
-      value: NodeServices(node: entry.node, services: services), watch: watch)
+    var result = QueryResult<NodeServices?>(
+      index: tables.index(of: IndexName.node(entry.key)), value: NodeServices(node: entry.node, services: services),
+      watch: watch)
+    if !scope.isDefault {
+      // A namespace has a row for the node only while it has something on it.
+      if result.index == 0 { result.index = tables.index(of: IndexName.of(peer, IndexName.nodeExtinction)) }
+      result.index = max(result.index, entry.node.value.modifyIndex)
+      result.watch += watch.map { $0.in(.default) }
+    }
+    return result
   }
 
   /// Shorter names are not treated as a prefix of an id.

@@ -9,6 +9,7 @@ extension SnapshotRecord {
 extension SnapshotWriter {
   /// Writes each node, followed by its services and its checks.
   mutating func addRegistrations(of tables: Tables) throws {
+    guard tables.scope.isDefault else { return try addRegistrationsWithoutNodes(of: tables) }
     for entry in tables.nodes.rows.values {
       let node = RegisterRequest(describing: entry.node.value)
       try add(node)
@@ -24,6 +25,17 @@ extension SnapshotWriter {
       }
     }
   }
+
+  private mutating func addRegistrationsWithoutNodes(of tables: Tables) throws {
+    for entry in tables.services.rows.values {
+      var request = RegisterRequest()
+      request.node = entry.nodeName
+      request.skipNodeUpdate = true
+      request.service = entry.service.value
+      request.checks = entry.checks.map(\.value)
+      try add(request)
+    }
+  }
 }
 
 extension StateTransaction {
@@ -33,7 +45,11 @@ extension StateTransaction {
     var node = request.nodeRow
     node.createIndex = request.createIndex
     node.modifyIndex = request.modifyIndex
-    if nodeEntry(node.key)?.node.value != node { store(node) }
+    if !scope.isDefault {
+      if nodeEntry(node.key) == nil { throw .inconsistent(StateError.missingNode.description) }
+    } else if nodeEntry(node.key)?.node.value != node {
+      store(node)
+    }
     if let service = request.serviceRow {
       if service.id.isEmpty || service.service.isEmpty {
         throw .inconsistent(StateError.incompleteService(node: node.node).description)

@@ -6,10 +6,14 @@ extension StateTransaction {
 
   /// Stores a check unless it is unchanged. Its node, and its service if it has one, must exist.
   mutating func put(_ check: HealthCheck) {
+    if check.serviceID.isEmpty, !scope.isDefault { return within(.default) { $0.put(check) } }
     var check = check
     let node = check.nodeKey
     if check.status.isEmpty { check.status = CheckStatus.critical.rawValue }
-    if check.status == CheckStatus.critical.rawValue { destroySessions(ofCheck: check.checkID, node: node) }
+    if check.status == CheckStatus.critical.rawValue {
+      destroySessions(ofCheck: check.checkID, node: node)
+      destroySessionsInNamespaces(of: check)
+    }
     update(check)
   }
 
@@ -21,6 +25,7 @@ extension StateTransaction {
       check.serviceName = service.service
       check.serviceTags = service.tags
     }
+    check.scope = scope
     let old = checkRow(check.checkID, node: node)?.value
     noteStatus(of: check, before: old?.status)
     if let old {
@@ -44,6 +49,7 @@ extension StateTransaction {
       checkChanged(old.value)
     }
     attach(row)
+    shareChangeOfNodeCheck(from: old, to: row)
     if let old, old.value.status != check.status {
       notifyWatchers(of: .checkStatus(old.value.status.folded, peer: check.peerName.folded))
     }
@@ -58,7 +64,18 @@ extension StateTransaction {
     forgetFailureTime(of: removed)
     checkChanged(removed)
     if removed.serviceID.isEmpty { bumpIndex(IndexName.services, of: node.peer) }
+    shareChangeOfNodeCheck(from: row, to: nil)
     destroySessions(ofCheck: id, node: node)
+    destroySessionsInNamespaces(of: removed)
+  }
+
+  /// The health of an instance in any namespace includes the checks of its node.
+  private mutating func shareChangeOfNodeCheck(from old: Row<HealthCheck>?, to new: Row<HealthCheck>?) {
+    guard tables.hasNamespaces else { return }
+    let old = old.flatMap { $0.value.serviceID.isEmpty ? $0 : nil }
+    let new = new.flatMap { $0.value.serviceID.isEmpty ? $0 : nil }
+    guard let check = (new ?? old)?.value else { return }
+    share(.check(old: old, new: new), of: check.nodeKey) { $0.checkChanged(check) }
   }
 
   private mutating func checkChanged(_ check: HealthCheck) {

@@ -12,23 +12,30 @@ extension StateSnapshot {
 
   /// All nodes with their services and checks, sorted by name.
   package func nodeDetails(peer: String = "") -> QueryResult<[NodeDetails]> {
-    dump(peer, tables.nodes.rows.values(prefix: .of(peer, closed: true)).map { details($0) })
+    followingNodes(dump(peer, tables.nodes.rows.values(prefix: .of(peer, closed: true)).map { details($0) }))
+  }
+
+  /// The same for the local nodes on which this namespace has instances.
+  func detailsOfUsedNodes() -> QueryResult<[NodeDetails]> {
+    let names = Set(tables.services.rows.values(prefix: .of("", closed: true)).map(\.nodeName))
+    return dump("", names.sorted(by: bytewiseLess).compactMap { tables.nodes[.of("", $0)] }.map { details($0) })
   }
 
   /// One node with its services and checks.
   package func nodeDetails(_ name: String, peer: String = "") -> QueryResult<NodeDetails?> {
     let node = NodeKey(name, peer: peer)
     let (entry, watch) = findNode(node)
-    return QueryResult(
-      index: catalogIndex(peer, checks: true), value: entry.map { details($0) },
-      watch: watch + [.nodeChecks(entry?.key ?? node)])
+    return followingNodes(
+      QueryResult(
+        index: catalogIndex(peer, checks: true), value: entry.map { details($0) },
+        watch: watch + [.nodeChecks(entry?.key ?? node)]))
   }
 
   private func details(_ entry: NodeEntry) -> NodeDetails {
     let prefix = entry.key.prefix
     return NodeDetails(
       node: entry.node, services: tables.services.rows.values(prefix: prefix).map(\.service),
-      checks: Array(tables.checks.rows.values(prefix: prefix)))
+      checks: (scope.isDefault ? [] : entry.checks) + tables.checks.rows.values(prefix: prefix))
   }
 
   /// All instances with their checks, sorted by node and id; optionally of one kind (`ServiceKind`).
@@ -44,10 +51,22 @@ extension StateSnapshot {
     return dump(peer, complete(entries, checks: true))
   }
 
-  /// Counts the objects of this cluster.
+  /// Counts the objects of this cluster, in all namespaces.
   package func usage() -> UsageCounts {
-    var counts = UsageCounts()
+    var counts = usageOfNamespace()
     counts.nodes = tables.nodes.ownCount
+    for scope in tables.scopes where scope != self.scope {
+      let other = self.in(scope).usageOfNamespace()
+      for count in [\UsageCounts.services, \.serviceInstances, \.kvEntries, \.sessions] {
+        counts[keyPath: count] += other[keyPath: count]
+      }
+      counts.instancesByKind.merge(other.instancesByKind, uniquingKeysWith: +)
+    }
+    return counts
+  }
+
+  private func usageOfNamespace() -> UsageCounts {
+    var counts = UsageCounts()
     counts.serviceInstances = tables.services.ownCount
     counts.kvEntries = tables.kv.count
     counts.sessions = tables.sessions.count

@@ -6,7 +6,7 @@ package final class NodeEntry: Sendable {
   /// The folded name, as used in keys.
   package let name: String
   package let node: Row<Node>
-  let checks: [Row<HealthCheck>]
+  package let checks: [Row<HealthCheck>]
 
   init(name: String, node: Row<Node>, checks: [Row<HealthCheck>]) {
     self.name = name

@@ -21,7 +21,7 @@ extension StateTransaction {
     let isKnown = nodeEntry(withIDOf: node) != nil
     if isKnown, renamedNode(node) == nil { return }
     guard let other = nodeEntry(node.key), !other.node.value.id.isSameName(as: node.id) else { return }
-    let agent = checkRow(CheckID.serfHealth, node: node.key)?.value.status
+    let agent = tables[shared: Schemas.checks][node.key.bytes(of: CheckID.serfHealth)]?.value.status
     if agent == nil || agent == CheckStatus.critical.rawValue { return }
     if other.node.value.id.isEmpty, !isKnown { return }
     throw .nodeNameTaken(
@@ -30,6 +30,7 @@ extension StateTransaction {
 
   /// Stores a node with a verified identity. Renaming a node removes its services and checks.
   mutating func put(_ node: Node) {
+    guard scope.isDefault else { return within(.default) { $0.put(node) } }
     var node = node
     var before = nodeEntry(node.key)?.node.value
     if let renamed = renamedNode(node) {
@@ -49,6 +50,11 @@ extension StateTransaction {
     let row = Row(node)
     tables.nodes.put(NodeEntry(name: key.name, node: row, checks: old?.checks ?? []), owner: owner)
     report(.node(old: old?.node, new: row))
+    nodeWasStored(key)
+    share(.node(old: old?.node, new: row), of: key) { $0.nodeWasStored(key) }
+  }
+
+  private mutating func nodeWasStored(_ key: NodeKey) {
     nodeChanged(key)
     notifyWatchers(of: .nodes(peer: key.peer))
     servicesChanged(of: key)
@@ -56,20 +62,30 @@ extension StateTransaction {
   }
 
   mutating func removeNode(_ node: NodeKey) {
+    guard scope.isDefault else { return within(.default) { $0.removeNode(node) } }
     guard nodeEntry(node) != nil else { return }
-    for service in Array(tables.services.rows.values(prefix: node.prefix)) {
-      removeService(service.service.value.id, node: node)
+    inNamespaces(on: node) {
+      $0.removeServices(of: node)
+      $0.destroySessions(ofNode: node)
     }
+    removeServices(of: node)
     for check in Array(tables.checks.rows.values(prefix: node.prefix)) { removeCheck(check.value.checkID, node: node) }
     removeCoordinates(of: node)
     destroySessions(ofNode: node)
     assert(!tables.services.rows.values(prefix: node.prefix).contains { _ in true }, "no instance outlives its node")
     let removed = tables.nodes.remove(node.bytes, owner: owner)
     report(.node(old: removed?.node, new: nil))
+    share(.node(old: removed?.node, new: nil), of: node)
     notifyWatchers(of: .nodes(peer: node.peer))
     bumpIndex(IndexName.nodes, of: node.peer)
     removeIndex(IndexName.node(node))
     bumpIndex(IndexName.of(node.peer, IndexName.nodeExtinction))
+  }
+
+  private mutating func removeServices(of node: NodeKey) {
+    for service in Array(tables.services.rows.values(prefix: node.prefix)) {
+      removeService(service.service.value.id, node: node)
+    }
   }
 
   mutating func nodeChanged(_ node: NodeKey) {

@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 import ProconsulStore
 
 extension StateTransaction {
@@ -9,6 +10,7 @@ extension StateTransaction {
     var service = service
     // Only relevant to the agent that registered it.
     service.locallyRegisteredAsSidecar = false
+    service.scope = scope
     if followsConsul { service.weights = service.weights?.orDefault ?? Weights() }
     assignVirtualIP(to: &service)
     if let old = serviceEntry(service.id, node: node)?.service.value {
@@ -27,6 +29,8 @@ extension StateTransaction {
     let old = serviceEntry(service.id, node: node)
     let entry = ServiceEntry(nodeName: node.name, service: Row(service), checks: old?.checks ?? [])
     tables.services.put(entry, owner: owner)
+    if old == nil { countUsage { $0.instances += 1 } }
+    beginPresence(on: node)
     report(.instance(of: node, old: old?.service, new: entry.service))
     if let old {
       updateNames(old, replacedBy: entry)
@@ -47,6 +51,8 @@ extension StateTransaction {
     nodeChanged(node)
     updateNames(entry, replacedBy: nil)
     releaseVirtualIP(afterRemoving: entry)
+    countUsage { $0.instances -= 1 }
+    updatePresence(on: node)
   }
 
   private mutating func serviceChanged(_ entry: ServiceEntry) {

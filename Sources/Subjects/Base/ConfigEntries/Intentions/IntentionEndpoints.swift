@@ -11,56 +11,56 @@ extension Endpoints {
     Endpoint(
       "/v1/connect/intentions", [.metaOnFailure],
       Route(
-        .get, .servers, Intentions.list,
+        .get, .servers, in: .namespaceOrAll, Intentions.list,
         doc: .init("Lists intentions.", needs: "intention:read", parameters: ["filter"])),
       Route(
-        .post, .servers, Intentions.create,
+        .post, .servers, in: .namespace, Intentions.create,
         doc: .init("Creates an intention with an ID, for older clients.", needs: "intention:write"))),
     Endpoint(
       "/v1/connect/intentions/match", [.metaOnFailure, .consistency],
       Route(
-        .get, .servers, Intentions.match,
+        .get, .servers, in: .namespace, Intentions.match,
         doc: .init(
           "Lists the intentions that apply to a source or destination, by precedence.", needs: "intention:read",
           parameters: ["by", "name", "cached"]))),
     Endpoint(
       "/v1/connect/intentions/check", [],
       Route(
-        .get, .servers, Intentions.check,
+        .get, .servers, in: .namespace, Intentions.check,
         doc: .init(
           "Reports whether a source may connect to a destination.", needs: "service:read",
           parameters: ["source", "destination", "source-type"]))),
     Endpoint(
       "/v1/connect/intentions/exact", [],
       Route(
-        .get, .servers, Intentions.readExact,
+        .get, .servers, in: .namespace, Intentions.readExact,
         doc: .init(
           "Shows the intention between two services.", needs: "intention:read", parameters: ["source", "destination"])),
       Route(
-        .put, .servers, Intentions.upsert,
+        .put, .servers, in: .namespace, Intentions.upsert,
         doc: .init(
           "Creates or replaces the intention between two services.", needs: "intention:write",
           parameters: ["source", "destination"])),
       Route(
-        .delete, .servers, Intentions.deleteExact,
+        .delete, .servers, in: .namespace, Intentions.deleteExact,
         doc: .init(
           "Deletes the intention between two services.", needs: "intention:write",
           parameters: ["source", "destination"]))),
     Endpoint(
       "/v1/connect/intentions/", [],
       Route(
-        .get, .servers, Intentions.readByID,
+        .get, .servers, in: .namespace, Intentions.readByID,
         doc: .init("Shows an intention by ID, for older clients.", suffix: ":id", needs: "intention:read")),
       Route(
-        .put, .servers, Intentions.update,
+        .put, .servers, in: .namespace, Intentions.update,
         doc: .init("Updates an intention by ID, for older clients.", suffix: ":id", needs: "intention:write")),
       Route(
-        .delete, .servers, Intentions.deleteByID,
+        .delete, .servers, in: .namespace, Intentions.deleteByID,
         doc: .init("Deletes an intention by ID, for older clients.", suffix: ":id", needs: "intention:write"))),
     Endpoint(
       "/v1/agent/connect/authorize", [],
       Route(
-        .post, .handler, Intentions.authorize,
+        .post, .handler, in: .namespace, Intentions.authorize,
         doc: .init("Decides whether a client certificate's identity may connect to a service.", needs: "service:write"))
     ),
   ]
@@ -80,17 +80,21 @@ enum Intentions {
   }
 
   static func match(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let options = request.readOptions(exchange)
+    var options = request.readOptions(exchange)
     guard let by = request.query["by"] else { throw .server("?by is missing; add by=source or by=destination") }
     guard let side = IntentionSide(rawValue: by) else {
       throw .server("Unknown value for ?by; use by=source or by=destination")
     }
-    var names: [String] = []
-    for text in request.query.all("name") { names.append(try end(text, of: "name")) }
-    if names.isEmpty { throw .server("?name is missing; add name=SERVICE") }
-    let services = names
-    exchange.readCached(IntentionMatch(services, as: side), options) { answer in
-      let found = Dictionary(zip(services, answer.value), uniquingKeysWith: { first, _ in first })
+    let texts = request.query.all("name")
+    let services = try texts.map { (text) throws(HTTPError) in try end(text, of: "name", request) }
+    guard let scope = services.first?.scope else { throw .server("?name is missing; add name=SERVICE") }
+    guard scope != .allNamespaces, services.allSatisfy({ $0.scope == scope }) else {
+      throw .badRequest("The names are in several namespaces; ask for one namespace at a time")
+    }
+    options.scope = scope
+    let names = request.acceptsNamespaces ? texts : services.map(\.name)
+    exchange.readCached(IntentionMatch(services.map(\.name), as: side), options) { [options] answer in
+      let found = Dictionary(zip(names, answer.value), uniquingKeysWith: { first, _ in first })
       exchange.json(exchange.head(answer, options)) {
         found.mapValues { $0.isEmpty && side == .source ? nil : $0 }.encodeJSON(&$0, [])
       }
@@ -104,7 +108,8 @@ enum Intentions {
     if let type = request.query["source-type"], !["", "consul"].contains(type) {
       throw .server("Unknown ?source-type \"\(type)\"; omit it or use consul")
     }
-    exchange.read(IntentionCheck(source: source, destination: destination), options) { answer in
+    options.scope = destination.storingScope
+    exchange.read(IntentionCheck(source: source, destination: destination.name), options) { answer in
       exchange.json { writer in
         writer.beginObject()
         writer.member("Allowed")
@@ -117,7 +122,7 @@ enum Intentions {
   // MARK: By source and destination
 
   static func readExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let options = request.readOptions(exchange)
+    var options = request.readOptions(exchange)
     // `peer:PEER/SERVICE`
     var source = request.query["source"]
     var peer = ""
@@ -129,7 +134,8 @@ enum Intentions {
       peer = String(parts[0])
       source = String(parts[1])
     }
-    let ends = try ends(source, request.query["destination"])
+    let ends = try ends(source, request.query["destination"], request)
+    options.scope = ends.destination.storingScope
     read(IntentionGet(.ends(source: ends.source, peer: peer, destination: ends.destination)), options, exchange)
   }
 
@@ -137,23 +143,27 @@ enum Intentions {
     let (source, destination) = try ends(request)
     var intention = try request.decode(Intention.self)
     intention.id = ""
-    intention.sourceName = source
-    intention.destinationName = destination
-    exchange.write(IntentionApply(.upsert, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
+    intention.source = source
+    intention.destination = destination
+    exchange.write(IntentionApply(.upsert, intention), in: destination.storingScope, datacenter: request.datacenter) {
+      _ in exchange.bool(true)
+    }
   }
 
   static func deleteExact(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var intention = Intention()
     let (source, destination) = try ends(request)
-    intention.sourceName = source
-    intention.destinationName = destination
-    exchange.write(IntentionApply(.delete, intention), datacenter: request.datacenter) { _ in exchange.bool(true) }
+    intention.source = source
+    intention.destination = destination
+    exchange.write(IntentionApply(.delete, intention), in: destination.storingScope, datacenter: request.datacenter) {
+      _ in exchange.bool(true)
+    }
   }
 
   // MARK: By ID, for older clients
 
   static func create(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    write(.create, try request.decode(Intention.self), request.datacenter, exchange)
+    write(.create, try intention(in: request), request.datacenter, exchange)
   }
 
   static func readByID(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -163,7 +173,7 @@ enum Intentions {
   }
 
   static func update(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var intention = try request.decode(Intention.self)
+    var intention = try intention(in: request)
     intention.id = request.suffix
     write(.update, intention, request.datacenter, exchange)
   }
@@ -182,7 +192,8 @@ enum Intentions {
   }
 
   private static func write(_ op: IntentionOp, _ intention: Intention, _ datacenter: String, _ exchange: Exchange) {
-    exchange.write(IntentionApply(op, intention), datacenter: datacenter) { id in
+    let scope = intention.namesNamespaces ? intention.destination.storingScope : .default
+    exchange.write(IntentionApply(op, intention), in: scope, datacenter: datacenter) { id in
       exchange.json { writer in
         writer.beginObject()
         writer.member("ID")
@@ -194,29 +205,52 @@ enum Intentions {
 
   // MARK: Names
 
-  private static func ends(_ request: borrowing Request) throws(HTTPError) -> (source: String, destination: String) {
-    try ends(request.query["source"], request.query["destination"])
-  }
-
-  private static func ends(_ source: String?, _ destination: String?) throws(HTTPError) -> (
-    source: String, destination: String
-  ) {
-    guard let source else { throw .server("?source is missing; add source=SERVICE") }
-    guard let destination else {
-      throw .server("?destination is missing; add destination=SERVICE")
+  /// The intention in the body. An end that names no namespace is in that of the request.
+  private static func intention(in request: borrowing Request) throws(HTTPError) -> Intention {
+    var intention = try request.decode(Intention.self)
+    guard request.acceptsNamespaces else { return intention }
+    let members = try request.json().object?.filter { $0.value.string?.isEmpty == false } ?? []
+    let own = request.scope
+    func scope(_ field: String) -> Scope {
+      members.last { $0.key.isSameName(as: field) }?.value.string.map(Scope.init(namespace:)) ?? own
     }
-    return (try end(source, of: "source"), try end(destination, of: "destination"))
+    for partition in [intention.sourcePartition, intention.destinationPartition] {
+      try Namespaces.check(partition: partition)
+    }
+    intention.source = ServiceName(intention.sourceName, in: scope("SourceNS"))
+    intention.destination = ServiceName(intention.destinationName, in: scope("DestinationNS"))
+    return intention
   }
 
-  /// The service in `[[partition/]namespace/]service`. The partition and namespace are ignored.
-  private static func end(_ text: String, of parameter: String) throws(HTTPError) -> String {
+  private static func ends(_ request: borrowing Request) throws(HTTPError) -> (
+    source: ServiceName, destination: ServiceName
+  ) {
+    try ends(request.query["source"], request.query["destination"], request)
+  }
+
+  private static func ends(_ source: String?, _ destination: String?, _ request: borrowing Request) throws(HTTPError)
+    -> (source: ServiceName, destination: ServiceName)
+  {
+    guard let source else { throw .server("?source is missing; add source=SERVICE") }
+    guard let destination else { throw .server("?destination is missing; add destination=SERVICE") }
+    return (try end(source, of: "source", request), try end(destination, of: "destination", request))
+  }
+
+  /// Reads `[[partition/]namespace/]service`. An agent without namespaces ignores all but the service.
+  private static func end(_ text: String, of parameter: String, _ request: borrowing Request) throws(HTTPError)
+    -> ServiceName
+  {
     let problem = "\(parameter) \"\(text)\" is invalid: "
     if text.hasPrefix("peer:") {
       throw .server(problem + "a peer cannot be named here; use the service-intentions config entry")
     }
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     if parts.count > 3 { throw .server(problem + "it has too many slashes; use SERVICE or NAMESPACE/SERVICE") }
-    return String(parts.last ?? "")
+    let name = parts.last ?? ""
+    guard request.acceptsNamespaces, parts.count > 1 else { return ServiceName(name, in: request.scope) }
+    if parts.count == 3 { try Namespaces.check(partition: parts[0]) }
+    let namespace = parts[parts.count - 2]
+    return ServiceName(name, in: namespace == anyService ? .allNamespaces : try Namespaces.scope(named: namespace))
   }
 
   // MARK: Decisions for proxies
@@ -240,9 +274,9 @@ enum Intentions {
     guard let identity = SPIFFEIdentity(uri: asked.clientCertURI) else {
       throw .badRequest("ClientCertURI is not a SPIFFE ID of the mesh; send the URI SAN of the client's certificate")
     }
-    // Only the default namespace exists, so intentions never apply to services in another.
-    guard case .service("default", _, let source) = identity.kind else {
-      throw .badRequest("ClientCertURI does not identify a service in the default namespace")
+    guard let source = identity.service, source.scope.isDefault || api.hasTenancy else {
+      let place = api.hasTenancy ? "" : " in the default namespace"
+      throw .badRequest("ClientCertURI does not identify a service\(place)")
     }
     try exchange.permissions.require(.serviceWrite(asked.target))
     var options = request.readOptions(exchange)
@@ -262,4 +296,9 @@ enum Intentions {
       }
     }
   }
+}
+
+extension ServiceName {
+  /// The namespace that has the intentions with this destination.
+  fileprivate var storingScope: Scope { scope == .allNamespaces ? .default : scope }
 }

@@ -8,9 +8,15 @@ package struct IntentionQueryRequest: RPCReadRequest {
   var match: IntentionQueryMatch?
   var check: IntentionQueryCheck?
   var exact: IntentionQueryExact?
+  /// Whether the namespaces in `check` and `exact` count.
+  var namesNamespaces = false
   package var options = RPCQueryOptions()
 
   package init() {}
+
+  package func service(_ name: String, in namespace: String) -> ServiceName {
+    ServiceName(name, in: namesNamespaces ? Scope(namespace: namespace) : .default)
+  }
 
   package static let schema = Schema<IntentionQueryRequest>("structs.IntentionQueryRequest") {
     $0.field("Datacenter", \.datacenter)
@@ -18,6 +24,7 @@ package struct IntentionQueryRequest: RPCReadRequest {
     $0.field("Match", \.match)
     $0.field("Check", \.check)
     $0.field("Exact", \.exact)
+    $0.field("NamesNamespaces", \.namesNamespaces, .optIn)
     $0.embed(\.options)
   }
 }

@@ -5,7 +5,7 @@ package import ProconsulMeshRules
 package import ProconsulStore
 
 /// All intentions, in order of precedence.
-package struct IntentionList: DescribedQuery {
+package struct IntentionList: DescribedQuery, NamespacedQuery {
   package static let method = "Intention.List"
   package static var needsMesh: Bool { true }
 
@@ -16,6 +16,10 @@ package struct IntentionList: DescribedQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedIntentions> {
     state.intentions().map { isLegacy ? IndexedIntentions([], from: "legacy") : IndexedIntentions($0) }
+  }
+
+  package static func joined(_ parts: [IndexedIntentions]) -> IndexedIntentions? {
+    IndexedIntentions(parts.flatMap(\.intentions).inOrder())
   }
 
   package static let arguments = describe("structs.IntentionListRequest") { $0.field("Legacy", \.query.isLegacy) }
@@ -47,20 +51,22 @@ package struct IndexedIntentions: RPCReply, GuardedReply {
 }
 
 extension Intention: Guarded {
-  /// Read access to either the source or the destination is enough.
+  /// Read access to either the source or the destination is enough, but a namespace learns nothing of another's services.
   package func isVisible(to reader: Reader) -> Bool {
-    reader.allows(.intentionRead(destinationName))
-      || (sourcePeer.isEmpty && reader.allows(.intentionRead(sourceName)))
+    let scope = destination.scope
+    let reader = scope == .allNamespaces ? reader : reader.in(scope)
+    return reader.allows(.intentionRead(destinationName))
+      || (sourcePeer.isEmpty && !reader.isOutsider && reader.in(source.scope).allows(.intentionRead(sourceName)))
   }
 }
 
 /// One intention.
-package struct IntentionGet: ReadQuery {
+package struct IntentionGet: NamespacedQuery {
   package static let method = "Intention.Get"
   package static var needsMesh: Bool { true }
 
   package enum Name: Sendable, Hashable {
-    case ends(source: String, peer: String = "", destination: String)
+    case ends(source: ServiceName, peer: String = "", destination: ServiceName)
     /// The id of an intention created through the legacy API.
     case id(String)
   }
@@ -87,14 +93,20 @@ package struct IntentionGet: ReadQuery {
     switch name {
     case .id(let id): request.intentionID = id
     case .ends(let source, let peer, let destination):
-      request.exact = IntentionQueryExact(sourceName: source, destinationName: destination, sourcePeer: peer)
+      request.exact = IntentionQueryExact(
+        sourceNS: source.namespace, sourceName: source.name, destinationNS: destination.namespace,
+        destinationName: destination.name, sourcePeer: peer)
+      request.namesNamespaces = !source.scope.isDefault || !destination.scope.isDefault
     }
     return request
   }
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
     if let exact = request.exact {
-      self.init(.ends(source: exact.sourceName, peer: exact.sourcePeer, destination: exact.destinationName))
+      self.init(
+        .ends(
+          source: request.service(exact.sourceName, in: exact.sourceNS), peer: exact.sourcePeer,
+          destination: request.service(exact.destinationName, in: exact.destinationNS)))
     } else {
       if let problem = Self.problem(ofID: request.intentionID) { throw .invalid(problem) }
       self.init(.id(request.intentionID))
@@ -118,7 +130,7 @@ package struct IntentionGet: ReadQuery {
 }
 
 /// The matching intentions for each service, in order of precedence.
-package struct IntentionMatch: CacheableQuery {
+package struct IntentionMatch: CacheableQuery, NamespacedQuery {
   package static let method = "Intention.Match"
   package static var needsMesh: Bool { true }
   package var side: IntentionSide
@@ -143,7 +155,10 @@ package struct IntentionMatch: CacheableQuery {
   package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[[Intention]]>
   {
     for service in services { try reader.require(.intentionRead(service)) }
-    return LimitedResult(evaluate(state))
+    let result = evaluate(state)
+    guard side == .source, state.tables.hasNamespaces else { return LimitedResult(result) }
+    return LimitedResult(
+      result.map { $0.map { $0.filter { $0.destination.scope == state.scope || $0.isVisible(to: reader) } } })
   }
 
   package func limit(_ reply: inout [[Intention]], to reader: Reader) -> Bool { false }
@@ -170,14 +185,15 @@ package enum IntentionMatchesContent: IndexedContent {
 }
 
 /// Whether one service may connect to another.
-package struct IntentionCheck: ReadQuery {
+package struct IntentionCheck: NamespacedQuery {
   package static let method = "Intention.Check"
   package static var needsMesh: Bool { true }
-  package var source: String
+  package var source: ServiceName
+  /// In the namespace of the query.
   package var destination: String
   private var allowsByDefault = true
 
-  package init(source: String, destination: String) {
+  package init(source: ServiceName, destination: String) {
     self.source = source
     self.destination = destination
   }
@@ -199,14 +215,16 @@ package struct IntentionCheck: ReadQuery {
 
   package var request: IntentionQueryRequest {
     var request = IntentionQueryRequest()
-    request.check = IntentionQueryCheck(sourceName: source, destinationName: destination)
+    request.check = IntentionQueryCheck(
+      sourceNS: source.namespace, sourceName: source.name, destinationName: destination)
+    request.namesNamespaces = !source.scope.isDefault
     return request
   }
 
   package init(request: IntentionQueryRequest) throws(ServerError) {
     guard let check = request.check else { throw .invalid("the request has no source and destination: set Check") }
     if check.sourceType != "consul" { throw .invalid("unknown SourceType \"\(check.sourceType)\": use consul") }
-    self.init(source: check.sourceName, destination: check.destinationName)
+    self.init(source: request.service(check.sourceName, in: check.sourceNS), destination: check.destinationName)
   }
 
   package static func response(_ reply: Bool) -> IntentionQueryCheckResponse {

@@ -7,7 +7,7 @@ import ProconsulStore
 package import ProconsulTelemetry
 
 /// Creates, updates or deletes one intention. Returns its id, or "" if it has none.
-package struct IntentionApply: WriteRequest {
+package struct IntentionApply: NamespacedWrite {
   package static let method = "Intention.Apply"
   package static let duration = RequestMetrics.duration("intention.apply")
   package var op: IntentionOp
@@ -23,7 +23,7 @@ package struct IntentionApply: WriteRequest {
     guard intention.sourcePeer.isEmpty else {
       throw .invalid("SourcePeer cannot be set here: put it in the service-intentions config entry")
     }
-    let change = try change(context)
+    let change = try placed(in: context).change(context)
     guard context.hasMesh else { throw .meshDisabled }
     do throws(ConfigEntryError) {
       _ = try context.state.outcome(of: op, change.mutation)
@@ -63,6 +63,28 @@ package struct IntentionApply: WriteRequest {
 
   package typealias Response = String
 
+  /// The request with namespaces that are valid, and that agree with the one that it was sent to.
+  private func placed(in context: WriteContext) throws(ServerError) -> IntentionApply {
+    var write = self
+    if !intention.namesNamespaces {
+      write.intention.source.scope = context.state.scope
+      write.intention.destination.scope = context.state.scope
+      return write
+    }
+    guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
+    let destination = intention.destination.scope
+    guard context.state.scope == (destination == .allNamespaces ? .default : destination) else {
+      throw .invalid("an intention is stored in the namespace of its destination")
+    }
+    for end in [intention.source, intention.destination] {
+      if end.scope != .allNamespaces, let problem = end.scope.nameProblem { throw .invalid(problem) }
+      if end.scope == .allNamespaces, end.name != anyService {
+        throw .invalid("\(end.name.goQuoted) is in the namespace *: name its namespace, or use */*")
+      }
+    }
+    return write
+  }
+
   private func change(_ context: WriteContext) throws(ServerError) -> (mutation: IntentionMutation, id: String) {
     switch op {
     case .create: try created(context)
@@ -76,9 +98,9 @@ package struct IntentionApply: WriteRequest {
   // MARK: By source and destination
 
   private func upserted(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
-    try Self.requirePermission(for: intention.destinationName, context)
+    try Self.requirePermission(for: intention.destination, context)
     if !intention.id.isEmpty { throw .invalid("an intention addressed by source and destination has no ID: omit it") }
-    let entry = context.state.entry(ServiceIntentions.self, intention.destinationName)
+    let entry = context.state.tables.intentions(to: intention.destination)
     if let entry {
       if !intention.meta.isEmpty, intention.meta != entry.meta {
         throw .invalid("Meta cannot be changed here: omit it, or edit the service-intentions config entry")
@@ -92,12 +114,13 @@ package struct IntentionApply: WriteRequest {
   private func deleted(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
     guard intention.id.isEmpty else {
       let old = try existing(context, verb: "delete")
-      try Self.requirePermission(for: old.destinationName, context)
+      try Self.requirePermission(for: old.destination, context)
       var mutation = IntentionMutation()
       mutation.id = intention.id
+      mutation.destination.scope = old.destination.scope
       return (mutation, intention.id)
     }
-    try Self.requirePermission(for: intention.destinationName, context)
+    try Self.requirePermission(for: intention.destination, context)
     return (Self.mutation(intention, nil), "")
   }
 
@@ -105,7 +128,7 @@ package struct IntentionApply: WriteRequest {
 
   private func created(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
     if !intention.id.isEmpty { throw .invalid("the server assigns the ID of a new intention: omit it") }
-    try Self.requirePermission(for: intention.destinationName, context)
+    try Self.requirePermission(for: intention.destination, context)
     try requireLegacy(context)
     try requireValid()
     var source = SourceIntention(intention)
@@ -118,9 +141,9 @@ package struct IntentionApply: WriteRequest {
 
   private func updated(_ context: WriteContext) throws(ServerError) -> (IntentionMutation, String) {
     let old = try existing(context, verb: "modify")
-    try Self.requirePermission(for: old.destinationName, context)
-    try Self.requirePermission(for: intention.destinationName, context)
-    guard intention.destinationName == old.destinationName else {
+    try Self.requirePermission(for: old.destination, context)
+    try Self.requirePermission(for: intention.destination, context)
+    guard intention.destination == old.destination else {
       throw .invalid("an intention keeps its destination: delete it and create a new one")
     }
     try requireLegacy(context)
@@ -147,7 +170,7 @@ package struct IntentionApply: WriteRequest {
 
   /// An entry that was written as a config entry may use features that the legacy API cannot represent.
   private func requireLegacy(_ context: WriteContext) throws(ServerError) {
-    guard let entry = context.state.entry(ServiceIntentions.self, intention.destinationName), !entry.isLegacy else {
+    guard let entry = context.state.tables.intentions(to: intention.destination), !entry.isLegacy else {
       return
     }
     throw .invalid(
@@ -180,16 +203,17 @@ package struct IntentionApply: WriteRequest {
 
   private static func mutation(_ intention: Intention, _ value: SourceIntention?) -> IntentionMutation {
     var mutation = IntentionMutation()
-    mutation.destination = ServiceName(intention.destinationName)
-    mutation.source = ServiceName(intention.sourceName)
+    mutation.destination = intention.destination
+    mutation.source = intention.source
     mutation.value = value
     return mutation
   }
 
   /// The error does not name the missing permission.
-  private static func requirePermission(for destination: String, _ context: WriteContext) throws(ServerError) {
-    if destination.isEmpty { throw .permissionDenied("") }
-    guard let reader = try context.reader(), !reader.allows(.intentionWrite(destination)) else { return }
+  private static func requirePermission(for destination: ServiceName, _ context: WriteContext) throws(ServerError) {
+    if destination.name.isEmpty { throw .permissionDenied("") }
+    guard let reader = try context.reader(), !reader.in(destination.scope).allows(.intentionWrite(destination.name))
+    else { return }
     throw .permissionDenied("")
   }
 }

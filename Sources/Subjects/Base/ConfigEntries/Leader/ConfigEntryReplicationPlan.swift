@@ -37,7 +37,7 @@ struct ConfigEntryReplicationPlan: Equatable {
 
     init(_ entry: ConfigEntry) {
       kind = entry.kind
-      name = entry.name.folded
+      name = entry.record.key.folded
     }
 
     func precedes(_ other: Key) -> Bool {

@@ -9,7 +9,8 @@ import ProconsulStore
 final class ConfigEntryReplicator: LeaderTask {
   private let secondary: SecondaryDatacenter
   private let datacenter: String
-  private let store: StateStore
+  /// The state of the namespace that it replicates.
+  private let current: @Sendable () -> StateSnapshot
   private let loop: any EventLoop
   /// Whether requests without a token see nothing (default policy `deny`).
   private let needsToken: Bool
@@ -17,17 +18,18 @@ final class ConfigEntryReplicator: LeaderTask {
   private let rounds: ReplicationRounds
 
   init(
-    _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool, store: StateStore, loop: any EventLoop,
+    _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool,
+    current: @escaping @Sendable () -> StateSnapshot, loop: any EventLoop,
     logger: Logger, propose: @escaping Replicator.Propose
   ) {
     self.secondary = secondary
     self.datacenter = datacenter
     self.needsToken = needsToken
-    self.store = store
+    self.current = current
     self.loop = loop
     self.propose = propose
     rounds = ReplicationRounds(
-      secondary, of: "config-entries", failure: "failed to replicate config entries",
+      secondary, of: "config-entries", in: current().scope, failure: "failed to replicate config entries",
       logger: logger)
   }
 
@@ -41,7 +43,7 @@ final class ConfigEntryReplicator: LeaderTask {
   /// Waits for a change in the primary and applies it here.
   /// - Returns: the index of the replicated state.
   private func round(since index: UInt64, token: Secret) async throws(ServerError) -> UInt64 {
-    var options = QueryOptions()
+    var options = QueryOptions(in: current().scope)
     options.token = token.revealed
     if needsToken, options.token.isEmpty {
       // Without a token, the primary does not report that results were filtered.
@@ -58,7 +60,7 @@ final class ConfigEntryReplicator: LeaderTask {
     }
     try await apply(
       ConfigEntryReplicationPlan(
-        local: store.current.configEntries(ConfigEntryReplicationPlan.kinds).value, primary: answer.value,
+        local: ConfigEntryListAll(ConfigEntryReplicationPlan.kinds).evaluate(current()).value, primary: answer.value,
         datacenter: datacenter
       ).changes)
     return answer.index

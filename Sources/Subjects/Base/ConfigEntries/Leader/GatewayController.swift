@@ -15,7 +15,9 @@ final class GatewayController: LeaderTask {
     var isLeading = false
     var isDue = false
     /// The entries that commands have named since the last run; nil if anything may have changed.
-    var changed: [(kind: ConfigEntryKind, name: String)]?
+    var changed: [(kind: ConfigEntryKind, name: ServiceName)]?
+    /// The index at which a namespace was last removed, with all its entries.
+    var lastRemoval: UInt64 = 0
   }
 
   private let datacenter: String
@@ -52,10 +54,25 @@ final class GatewayController: LeaderTask {
   }
 
   func applied(_ batch: AppliedBatch) {
-    let names = batch.commands(ConfigEntryRequest.self).map { ($0.command.entry.kind, $0.command.entry.name) }
-    if names.isEmpty { return }
-    state.withLock { $0.changed?.append(contentsOf: names) }
-    schedule()
+    var names = Self.changedEntries(batch, in: .default)
+    for (scope, batch) in batch.namespaces { names += Self.changedEntries(batch, in: scope) }
+    if names.isEmpty, batch.namespaces.isEmpty { return }
+    let removal = store.current.tables.index(of: IndexName.namespaceRemoval)
+    let isDue = state.withLock { state in
+      state.changed?.append(contentsOf: names)
+      guard exchange(&state.lastRemoval, with: removal) != removal else { return !names.isEmpty }
+      state.changed = nil
+      return true
+    }
+    if isDue { schedule() }
+  }
+
+  private static func changedEntries(_ batch: AppliedBatch, in scope: Scope) -> [(
+    kind: ConfigEntryKind, name: ServiceName
+  )] {
+    batch.commands(ConfigEntryRequest.self).map {
+      ($0.command.entry.kind, ServiceName($0.command.entry.name, in: scope))
+    }
   }
 
   /// Several changes share one run.
@@ -88,14 +105,14 @@ final class GatewayController: LeaderTask {
   }
 
   private func command(_ change: ConfigEntryChange, in current: StateSnapshot) -> Command {
-    let expected = current.configEntry(change.kind, change.name).value?.modifyIndex ?? 0
+    let expected = current.in(change.scope).configEntry(change.kind, change.name).value?.modifyIndex ?? 0
     let op: ConfigEntryOp
     var entry: ConfigEntry
     switch change {
     case .put(let written):
       op = .upsertStatusIfUnchanged
       entry = written
-    case .delete(let kind, let name):
+    case .delete(let kind, let name, _):
       var record = kind.type.init()
       record.common.name = name
       op = .deleteIfUnchanged
@@ -104,6 +121,6 @@ final class GatewayController: LeaderTask {
     entry.record.common.modifyIndex = expected
     var request = ConfigEntryRequest(op, entry)
     request.datacenter = datacenter
-    return Command(request)
+    return Command(request).in(change.scope)
   }
 }

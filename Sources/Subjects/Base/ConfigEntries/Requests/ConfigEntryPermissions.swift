@@ -1,6 +1,7 @@
 package import Model
 package import ProconsulAuthorization
 package import ProconsulKernel
+import ProconsulMeshRules
 
 // Who may read and write config entries, by their kind (Consul documentation, "Configuration entries", ACLs).
 
@@ -15,7 +16,13 @@ extension ConfigEntryKind {
     }
   }
 
-  func writePermission(_ name: String) -> Permission {
+  /// - Parameter key: the name under which the entry is stored.
+  func toWrite(_ key: String) -> RequiredPermission {
+    self == .serviceIntentions && isShared(key)
+      ? RequiredPermission(writePermission(anyService), in: .allNamespaces) : RequiredPermission(writePermission(key))
+  }
+
+  package func writePermission(_ name: String) -> Permission {
     switch traits.write {
     case .service: .serviceWrite(name)
     case .intention: .intentionWrite(name)

@@ -1,10 +1,11 @@
 package import Model
 package import ProconsulAuthorization
 package import ProconsulKernel
+import ProconsulMeshRules
 package import ProconsulStore
 
 /// One config entry.
-package struct ConfigEntryGet: CacheableQuery {
+package struct ConfigEntryGet: CacheableQuery, NamespacedQuery {
   package static let method = "ConfigEntry.Get"
   package var kind: ConfigEntryKind
   package var name: String
@@ -15,7 +16,9 @@ package struct ConfigEntryGet: CacheableQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<ConfigEntry?> { state.configEntry(kind, name) }
-  package func permission(_ reader: Reader) -> Permission? { kind.readPermission(name) }
+  package func permission(_ reader: Reader) -> Permission? {
+    kind.readPermission(kind == .serviceIntentions && kind.isShared(name) ? anyService : name)
+  }
   package func limit(_ reply: inout ConfigEntry?, to reader: Reader) -> Bool { false }
 
   package var request: ConfigEntryQuery { ConfigEntryQuery(kind, name) }
@@ -24,7 +27,7 @@ package struct ConfigEntryGet: CacheableQuery {
 }
 
 /// All config entries of a kind.
-package struct ConfigEntryList: CacheableQuery {
+package struct ConfigEntryList: CacheableQuery, NamespacedQuery {
   package static let method = "ConfigEntry.List"
   package var kind: ConfigEntryKind
 
@@ -32,6 +35,11 @@ package struct ConfigEntryList: CacheableQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedConfigEntries> {
     state.configEntries([kind]).map { IndexedConfigEntries(kind, $0) }
+  }
+
+  package static func joined(_ parts: [IndexedConfigEntries]) -> IndexedConfigEntries? {
+    guard let kind = parts.lazy.flatMap(\.entries).first?.kind, kind.traits.isNamespaced else { return parts.first }
+    return IndexedConfigEntries(kind, parts.flatMap(\.entries))
   }
 
   package var request: ConfigEntryQuery { ConfigEntryQuery(kind, "") }
@@ -69,7 +77,7 @@ package struct ConfigEntryQuery: RPCReadRequest {
 }
 
 /// The config entries of several kinds, for other datacenters.
-package struct ConfigEntryListAll: DescribedQuery {
+package struct ConfigEntryListAll: DescribedQuery, NamespacedQuery {
   package static let method = "ConfigEntry.ListAll"
   /// Empty for all kinds. Unknown kinds have no entries.
   private var kinds: [String] = []
@@ -78,8 +86,12 @@ package struct ConfigEntryListAll: DescribedQuery {
   package init(_ kinds: [ConfigEntryKind]) { self.kinds = kinds.map(\.rawValue) }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ConfigEntry]> {
-    state.configEntries(kinds.isEmpty ? ConfigEntryKind.allCases : kinds.compactMap(ConfigEntryKind.init))
+    let wanted = kinds.isEmpty ? ConfigEntryKind.allCases : kinds.compactMap(ConfigEntryKind.init)
+    return state.configEntries(wanted.filter { state.scope.isDefault || $0.traits.isNamespaced })
   }
+
+  /// An outsider would find nothing, and a secondary datacenter would then delete its copies.
+  package func permission(_ reader: Reader) -> Permission? { reader.isOutsider ? .serviceReadAll : nil }
 
   package static let arguments = describe("structs.ConfigEntryListAllRequest") { $0.field("Kinds", \.query.kinds) }
   package typealias Response = IndexedGenericConfigEntries

@@ -6,7 +6,7 @@ import ProconsulStore
 package import ProconsulTelemetry
 
 /// Creates or replaces a config entry. Returns false if a check-and-set failed.
-package struct ConfigEntryApply: WriteRequest {
+package struct ConfigEntryApply: NamespacedWrite {
   package static let method = "ConfigEntry.Apply"
   package static let duration = RequestMetrics.duration("config_entry.apply")
   package var entry: ConfigEntry
@@ -19,7 +19,18 @@ package struct ConfigEntryApply: WriteRequest {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    var request = ConfigEntryApply(try entry.checked(), expectedIndex: expectedIndex).request
+    let isForAll = entry.scope == .allNamespaces && context.state.scope.isDefault
+    let checked = try entry.checked(in: !context.hasTenancy ? nil : isForAll ? .allNamespaces : context.state.scope)
+    // Its services would get no virtual IPs.
+    if checked.kind == .terminatingGateway,
+      let missing = checked.otherScopes.sorted().first(where: {
+        $0 != .allNamespaces && !context.state.tables.contains($0)
+      })
+    {
+      try context.require(.meshWrite)
+      throw .invalid("there is no namespace \"\(missing)\": create it first")
+    }
+    var request = ConfigEntryApply(checked, expectedIndex: expectedIndex).request
     request.datacenter = context.datacenter
     request.token = try context.author().logged
     return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
@@ -47,13 +58,14 @@ package struct ConfigEntryApply: WriteRequest {
 
 extension ConfigEntry {
   /// The entry, normalized and validated.
+  /// - Parameter scope: nil without namespaces.
   /// - Throws: `ServerError.invalid` for an entry that breaks a rule.
-  func checked() throws(ServerError) -> ConfigEntry {
+  package func checked(in scope: Scope? = nil) throws(ServerError) -> ConfigEntry {
     if kind == .boundAPIGateway {
       throw .permissionDenied("the leader maintains this kind: edit the api-gateway entry or its routes instead")
     }
     do throws(ConfigEntryError) {
-      return try prepared(CertificateFacts())
+      return try prepared(CertificateFacts(), in: scope)
     } catch {
       throw .invalid(error.description)
     }
@@ -61,7 +73,7 @@ extension ConfigEntry {
 }
 
 /// Deletes a config entry. Returns false if a check-and-set failed; a missing entry is not an error.
-package struct ConfigEntryDelete: WriteRequest {
+package struct ConfigEntryDelete: NamespacedWrite {
   package static let method = "ConfigEntry.Delete"
   package static let duration = RequestMetrics.duration("config_entry.delete")
   package var kind: ConfigEntryKind
@@ -81,6 +93,9 @@ package struct ConfigEntryDelete: WriteRequest {
     }
     if kind == .proxyDefaults, let only = kind.onlyName, name != only {
       throw .invalid("this kind has no entry \(name.goQuoted): its only name is \(only.goQuoted)")
+    }
+    if kind.isShared(name), !context.state.scope.isDefault {
+      throw .invalid("this entry holds for all namespaces: delete it in the default namespace")
     }
     if context.state.configEntry(kind, name).value == nil {
       try context.require(kind.writePermission(name))

@@ -6,7 +6,7 @@ import ProconsulMeshRules
 package import ProconsulStore
 
 /// The compiled discovery chain of a service.
-package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
+package struct DiscoveryChainGet: CacheableQuery, DescribedQuery, NamespacedQuery {
   package static let method = "DiscoveryChain.Get"
   package static var needsMesh: Bool { true }
   package var service = ""
@@ -14,7 +14,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
   package var evaluateIn = ""
   package var overrides = DiscoveryChainOverrides()
   private var datacenter = ""
-  // Only the default namespace and partition exist.
+  // Consul's agents send these. The namespace is that of the call.
   private var namespace = ""
   private var partition = ""
 
@@ -34,7 +34,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Result<CompiledDiscoveryChain, ServerError>> {
     // Server names end in the trust domain, which a new datacenter learns with its first roots.
-    let roots = ConnectCARoots().evaluate(state)
+    let roots = state.read(in: .default, ConnectCARoots().evaluate)
     let compiler = DiscoveryChainCompiler(
       datacenter: evaluateIn.isEmpty ? datacenter : evaluateIn,
       trustDomain: roots.value.trustDomain, overrides: overrides)
@@ -54,7 +54,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery {
       compiled = .failure(.invalid(error.description))
     }
     return QueryResult(
-      index: max(state.configEntryIndex, roots.index, addresses.index), value: compiled,
+      index: max(source.index, roots.index, addresses.index), value: compiled,
       watch: source.points + addresses.watch + roots.watch)
   }
 

@@ -5,24 +5,26 @@ import ProconsulStore
 
 extension NodeService {
   /// The query for the central configuration; nil unless the service is a proxy or gateway.
-  package var configurationQuery: ServiceConfigurationGet? {
+  package func configurationQuery(hasTenancy: Bool) -> ServiceConfigurationGet? {
     guard let representedService else { return nil }
     let proxy = proxy.value
     var query = ServiceConfigurationGet(representedService)
     query.mode = proxy.mode
     query.meshGateway = proxy.meshGateway
     query.upstreams = proxy.upstreams.filter(\.isService).map {
-      PeeredServiceName($0.destinationName, peer: $0.destinationPeer)
+      PeeredServiceName($0.destination(from: scope, hasTenancy: hasTenancy), peer: $0.destinationPeer)
     }
     return query
   }
 
   /// Merges the result of `configurationQuery`.
-  package mutating func merge(_ central: ServiceConfiguration) {
+  package mutating func merge(_ central: ServiceConfiguration, hasTenancy: Bool) {
     if representedService == nil { return }
     var merged = proxy.value
     merged.merge(central)
-    if kind == ServiceKind.connectProxy { merged.mergeUpstreams(central.upstreams) }
+    if kind == ServiceKind.connectProxy {
+      merged.mergeUpstreams(central.upstreams) { [scope] in $0.destination(from: scope, hasTenancy: hasTenancy) }
+    }
     proxy = Boxed(merged)
   }
 }
@@ -40,17 +42,17 @@ extension ConnectProxyConfig {
   }
 
   /// A transparent proxy also gets the upstreams that only config entries name.
-  fileprivate mutating func mergeUpstreams(_ central: [UpstreamSettings]) {
+  fileprivate mutating func mergeUpstreams(_ central: [UpstreamSettings], _ destination: (Upstream) -> ServiceName) {
     var settings: [[String]: DynamicMap] = [:]
-    for found in central { settings[[found.upstream.serviceName.name, found.upstream.peer]] = found.config }
+    for found in central { settings[[found.upstream.serviceName.label, found.upstream.peer]] = found.config }
     var named: Set<[String]> = []
     for index in upstreams.indices where upstreams[index].isService {
-      let key = [upstreams[index].destinationName, upstreams[index].destinationPeer]
+      let key = [destination(upstreams[index]).label, upstreams[index].destinationPeer]
       named.insert(key)
       if let config = settings[key] { upstreams[index].merge(config) }
     }
     guard mode == "transparent" else { return }
-    for found in central where named.insert([found.upstream.serviceName.name, found.upstream.peer]).inserted {
+    for found in central where named.insert([found.upstream.serviceName.label, found.upstream.peer]).inserted {
       upstreams.append(Upstream(found))
     }
   }
@@ -90,7 +92,7 @@ extension Upstream {
     self.init()
     destinationName = settings.upstream.serviceName.name
     destinationPeer = settings.upstream.peer
-    destinationNamespace = "default"
+    destinationNamespace = settings.upstream.serviceName.namespace
     destinationPartition = "default"
     config = settings.config
     meshGateway.mode = settings.config.meshGatewayMode
@@ -120,13 +122,13 @@ extension QueryResult {
     let source = WatchedEntries(state)
     var result = self
     change(&result.value) { row in
-      guard let query = row.value.configurationQuery else { return row }
+      guard let query = row.value.configurationQuery(hasTenancy: state.tables.hasNamespaces) else { return row }
       var service = row.value
-      service.merge(query.configuration(in: source))
+      service.merge(query.configuration(in: source.in(service.scope)), hasTenancy: state.tables.hasNamespaces)
       return Row(service)
     }
     guard !source.points.isEmpty else { return result }
-    result.index = max(index, state.configEntryIndex)
+    result.index = max(index, source.index)
     result.watch += source.points
     return result
   }

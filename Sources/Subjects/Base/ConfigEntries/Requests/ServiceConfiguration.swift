@@ -92,7 +92,8 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
     var names = upstreams.map { (name: $0, protocol: protocolOf($0)) }
     // A transparent proxy also reaches services that are not listed as upstreams.
     if Self.first(registered.mode, result.mode) == "transparent" {
-      for name in overrides.map({ PeeredServiceName($0.name, peer: $0.peer) }) where !upstreams.contains(name) {
+      for name in overrides.map({ PeeredServiceName($0.target(from: source.scope), peer: $0.peer) })
+      where !upstreams.contains(name) {
         names.append((name, protocolOf(name)))
       }
       // Registrations that were merged before name the wildcard, and get a protocol for it.
@@ -124,8 +125,9 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
 
   /// - Parameter protocol: the upstream's protocol, unless the upstream configuration overrides it.
   private func config(of upstream: PeeredServiceName, `protocol`: String) -> DynamicMap {
-    let name = upstream.serviceName.name
-    let special = overrides.first { $0.name == name && $0.peer == upstream.peer } ?? UpstreamConfig()
+    let special =
+      overrides.first { $0.target(from: source.scope) == upstream.serviceName && $0.peer == upstream.peer }
+      ?? UpstreamConfig()
     let general = own.upstreamConfig?.defaults ?? UpstreamConfig()
     func find(_ value: (UpstreamConfig) -> Dynamic?) -> Dynamic? { value(special) ?? value(general) }
     let gateway = Self.first(
@@ -149,7 +151,7 @@ struct ServiceConfigurationResolver<Source: ConfigEntrySource> {
   /// An upstream's protocol from its service defaults or the proxy defaults; "" if neither sets one.
   private func protocolOf(_ upstream: PeeredServiceName) -> String {
     guard upstream.peer.isEmpty else { return "" }
-    return ServiceProtocol.configured(source.entry(ServiceDefaults.self, upstream.serviceName.name), global) ?? ""
+    return ServiceProtocol.configured(source.entry(ServiceDefaults.self, upstream.serviceName), global) ?? ""
   }
 
   private static func first(_ texts: String...) -> String { texts.first { !$0.isEmpty } ?? "" }

@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The central configuration for the proxies of a service. Agents request it before they register a proxy.
-package struct ServiceConfigurationGet: DescribedQuery {
+package struct ServiceConfigurationGet: DescribedQuery, NamespacedQuery {
   package static let method = "ConfigEntry.ResolveServiceConfig"
   package var service = ""
   /// The upstreams of the registration.
@@ -26,7 +26,7 @@ package struct ServiceConfigurationGet: DescribedQuery {
     var found = configuration(in: source)
     // Agents without proxy modes expect upstreams in another format, but accept a response without any.
     if mode == nil { found.upstreams = [] }
-    return QueryResult(index: state.configEntryIndex, value: found, watch: source.points)
+    return QueryResult(index: source.index, value: found, watch: source.points)
   }
 
   func configuration(in source: WatchedEntries) -> ServiceConfiguration {

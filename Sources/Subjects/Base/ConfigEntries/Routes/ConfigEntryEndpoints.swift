@@ -11,17 +11,17 @@ extension Endpoints {
     Endpoint(
       "/v1/config", [.metaOnFailure],
       Route(
-        .put, .servers, ConfigEntries.apply,
+        .put, .servers, in: .namespaceOrAll, ConfigEntries.apply,
         doc: .init("Creates or replaces a config entry.", needs: "depends on the kind", parameters: ["cas"]))),
     Endpoint(
       "/v1/config/", [.metaOnFailure],
       Route(
-        .get, .servers, ConfigEntries.read,
+        .get, .servers, in: .namespaceOrAll, ConfigEntries.read,
         doc: .init(
           "Shows a config entry; without a name, lists those of a kind; without a kind, all.", suffix: ":kind/:name",
           needs: "depends on the kind", parameters: ["filter"])),
       Route(
-        .delete, .servers, ConfigEntries.delete,
+        .delete, .servers, in: .namespaceOrAll, ConfigEntries.delete,
         doc: .init("Deletes a config entry.", suffix: ":kind/:name", needs: "depends on the kind", parameters: ["cas"]))
     ),
   ]
@@ -36,7 +36,7 @@ enum ConfigEntries {
 
   static func read(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let (kindName, name) = target(request)
-    let options = request.readOptions(exchange)
+    var options = request.readOptions(exchange)
     if kindName.isEmpty { return listAll(options, exchange) }
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
       return exchange.failRead(
@@ -45,18 +45,20 @@ enum ConfigEntries {
     guard let name else {
       let filter = request.query["filter"] ?? ""
       let choose = try ConfigEntryFilter.make(filter, kind, for: exchange)
-      return exchange.read(ConfigEntryList(kind), options) { answer in
+      return exchange.read(ConfigEntryList(kind), options) { [options] answer in
         choose(answer.value.entries) { send($0, exchange.head(answer, options), exchange) }
       }
     }
-    exchange.read(ConfigEntryGet(kind, name), options) { answer in
+    let key = try key(kind, name, in: request.scope)
+    if request.scope == .allNamespaces { options.scope = .default }
+    exchange.read(ConfigEntryGet(kind, key), options) { [options] answer in
       guard let entry = answer.value else {
         var head = exchange.head(answer, options)
         head.status = .notFound
         head.contentType = .text
         return exchange.text(head, "Config entry not found for \"\(kindName)\" / \"\(name)\"")
       }
-      exchange.json(exchange.head(answer, options)) { entry.encodeJSON(&$0) }
+      exchange.json(exchange.head(answer, options)) { shown(entry, exchange).encodeJSON(&$0) }
     }
   }
 
@@ -67,20 +69,35 @@ enum ConfigEntries {
   }
 
   private static func send(_ entries: [ConfigEntry], _ head: ResponseHead, _ exchange: Exchange) {
-    exchange.list(head, entries) { $1.encodeJSON(&$0) }
+    exchange.list(head, entries) { shown($1, exchange).encodeJSON(&$0) }
+  }
+
+  private static func shown(_ entry: ConfigEntry, _ exchange: Exchange) -> ConfigEntry {
+    exchange.api.hasTenancy ? entry.spellingNamespaces : entry
+  }
+
+  /// The name under which an entry is stored.
+  private static func key(_ kind: ConfigEntryKind, _ name: String, in scope: Scope) throws(HTTPError) -> String {
+    guard scope == .allNamespaces, kind.traits.isNamespaced else { return name }
+    guard kind == .serviceIntentions, name == anyService else {
+      throw .badRequest("Only the service-intentions named * can be in the namespace *; name one namespace")
+    }
+    return ServiceIntentions.keyOfAllNamespaces
   }
 
   static func apply(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let failure = "Request decoding failed: "
     let body = try request.json(failure: failure)
-    let entry: ConfigEntry
+    var entry: ConfigEntry
     do throws(ConfigEntryError) {
-      entry = try ConfigEntry(body: body)
+      entry = try ConfigEntry(body: body, acceptsNamespaces: request.acceptsNamespaces)
     } catch {
       throw .badRequest(failure + error.description)
     }
+    let isShared = entry.kind.isShared(try key(entry.kind, entry.name, in: request.scope))
+    if request.acceptsNamespaces { entry = entry.placed(in: entry.kind.traits.isNamespaced ? request.scope : .default) }
     let change = ConfigEntryApply(entry, expectedIndex: try request.unsignedParameter("cas"))
-    exchange.write(change, datacenter: "") { exchange.bool($0) }
+    exchange.write(change, in: isShared ? .default : nil, datacenter: "") { exchange.bool($0) }
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -90,7 +107,10 @@ enum ConfigEntries {
       throw .badRequest("\(MatchedPhrase.unknownEntryKind): \(kindName)" + ConfigEntryKind.suggestion(for: kindName))
     }
     let expected = try request.unsignedParameter("cas")
-    exchange.write(ConfigEntryDelete(kind, name, expectedIndex: expected), datacenter: "") { isDeleted in
+    let key = try key(kind, name, in: request.scope)
+    exchange.write(
+      ConfigEntryDelete(kind, key, expectedIndex: expected), in: kind.isShared(key) ? .default : nil, datacenter: ""
+    ) { isDeleted in
       if expected != nil { return exchange.bool(isDeleted) }
       exchange.json { writer in
         writer.beginObject()

@@ -10,12 +10,12 @@ extension Endpoints {
     Endpoint(
       "/v1/discovery-chain/", [.metaOnFailure, .consistency],
       Route(
-        .get, .servers, DiscoveryChains.get,
+        .get, .servers, in: .namespace, DiscoveryChains.get,
         doc: .init(
           "Shows a service's compiled discovery chain.", suffix: ":service", needs: "service:read",
           parameters: ["compile-dc", "cached"])),
       Route(
-        .post, .servers, DiscoveryChains.getWithOverrides,
+        .post, .servers, in: .namespace, DiscoveryChains.getWithOverrides,
         doc: .init(
           "Compiles a discovery chain with the overrides in the body.", suffix: ":service", needs: "service:read",
           parameters: ["compile-dc", "cached"])))

@@ -13,9 +13,9 @@ extension ConfigEntryRequest: RecordCommand {
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
-    [RequiredPermission(entry.kind.writePermission(entry.name))]
+    [entry.kind.toWrite(entry.record.key)]
       + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
-      + entry.referencedServices.map { RequiredPermission(.serviceRead($0)) }
+      + entry.referencedServices.map { RequiredPermission(.serviceRead($0.name), in: $0.scope) }
   }
 
   package var requiredFeatures: [LogFeature] {
@@ -53,7 +53,8 @@ extension IntentionRequest: RecordCommand {
     {
       names.append(stored)
     }
-    return names.map { RequiredPermission(.intentionWrite($0), isHidden: true) }
+    let scope = mutation.destination.scope == .allNamespaces ? Scope.allNamespaces : nil
+    return names.map { RequiredPermission(.intentionWrite($0), in: scope, isHidden: true) }
   }
 
   package var requiredFeatures: [LogFeature] {
@@ -74,6 +75,8 @@ extension IntentionRequest: RecordCommand {
 extension StateSnapshot {
   /// The result of a command if it would leave the config entries as they are.
   fileprivate func resultIfEntriesStay(_ command: Command) -> CommandResult? {
+    // The trial could not tell a refusal by the namespace from a result.
+    guard scope.isDefault else { return nil }
     var trial = StateTransaction(self, recordsChanges: false)
     let result = trial.apply(command, index: .max)
     return trial.tables.index(of: IndexName.configEntries) == .max ? nil : result

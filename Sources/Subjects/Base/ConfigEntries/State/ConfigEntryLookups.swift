@@ -4,7 +4,7 @@ package import ProconsulStore
 
 extension Tables: ConfigEntrySource {
   func configEntry(_ kind: ConfigEntryKind, _ name: String) -> ConfigEntry? {
-    configEntries[.of(kind.rawValue, name)]?.entry
+    configEntries(holding: kind, name)[.of(kind.rawValue, name)]?.entry
   }
 
   package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {
@@ -12,7 +12,9 @@ extension Tables: ConfigEntrySource {
   }
 
   package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
-    configEntries.rows.values(prefix: .of(Kind.kind.rawValue, closed: true)).compactMap { $0.entry.as(Kind.self) }
+    configEntries(holding: Kind.kind).rows.values(prefix: .of(Kind.kind.rawValue, closed: true)).compactMap {
+      $0.entry.as(Kind.self)
+    }
   }
 
   package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] {
@@ -22,13 +24,22 @@ extension Tables: ConfigEntrySource {
   /// The names of the services whose service-defaults have a `Destination`.
   var destinations: [String] { entries(ServiceDefaults.self, mentioning: [""], as: .destination).map(\.name) }
 
-  /// The entries that may have intentions with a local service as their source.
+  /// The entries of all namespaces that may have intentions with a service of this one as their source.
   func intentionEntries(from source: String) -> [ServiceIntentions] {
-    entries(ServiceIntentions.self, mentioning: [source, anyService], as: .source)
+    entries(ServiceIntentions.self, mentioning: [source, anyService], as: .source).filter { $0.scope == scope }
+      + linkedEntries(ServiceIntentions.self)
+      + [entry(ServiceIntentions.self, ServiceIntentions.keyOfAllNamespaces)].compactMap(\.self)
+  }
+
+  /// The entries whose destination includes a service of this namespace.
+  fileprivate func intentionEntries(to service: String) -> [ServiceIntentions] {
+    Set([service, anyService, ServiceIntentions.keyOfAllNamespaces]).compactMap { entry(ServiceIntentions.self, $0) }
   }
 }
 
 extension StateSnapshot: ConfigEntrySource {
+  package var scopes: [Scope] { tables.scopes }
+
   package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? { tables.entry(kind, name) }
   package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] { tables.entries(kind) }
 
@@ -45,7 +56,7 @@ extension StateSnapshot: ConfigEntrySource {
   /// The entries of the given kinds, in that order, sorted by name.
   package func configEntries(_ kinds: [ConfigEntryKind]) -> QueryResult<[ConfigEntry]> {
     let entries = kinds.flatMap { kind in
-      tables.configEntries.rows.values(prefix: .of(kind.rawValue, closed: true)).map(\.entry)
+      tables.configEntries(holding: kind).rows.values(prefix: .of(kind.rawValue, closed: true)).map(\.entry)
     }
     return QueryResult(
       index: configEntryIndex, value: entries, watch: kinds.map { .configEntries($0) })
@@ -63,30 +74,36 @@ extension StateSnapshot: ConfigEntrySource {
     guard side == .destination else {
       // Consul also lists the sources of that name in peers, beside a local one.
       let found = tables.intentionEntries(from: service).flatMap { entry in
-        let names = Set(entry.intentions(from: service).map(\.sourceName))
-        return entry.sources.filter { names.contains($0.name) }.map { Intention($0, of: entry) }
+        let names = Set(entry.intentions(from: ServiceName(service, in: scope)).map(\.source))
+        return entry.sources.filter { names.contains($0.target(from: entry.scope)) }.map { Intention($0, of: entry) }
       }
-      return ordered(found)
+      var result = ordered(found)
+      result.watch += tables.linkWatch
+      return result
     }
-    let entries = Set([service, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
+    let entries = tables.intentionEntries(to: service)
     return QueryResult(
       index: configEntryIndex, value: entries.flatMap(\.intentions).inOrder(),
-      watch: [.configEntry(.serviceIntentions, service.folded), .configEntry(.serviceIntentions, anyService)])
+      watch: [service.folded, anyService, ServiceIntentions.keyOfAllNamespaces].map {
+        .configEntry(.serviceIntentions, $0)
+      })
   }
 
   /// The intentions that decide whether one service may call another, in order of precedence.
-  func intentions(from source: String, to destination: String) -> [Intention] {
-    let entries = Set([destination, anyService]).compactMap { tables.entry(ServiceIntentions.self, $0) }
-    return entries.flatMap { $0.intentions(from: source) }.inOrder()
+  func intentions(from source: ServiceName, to destination: String) -> [Intention] {
+    tables.intentionEntries(to: destination).flatMap { $0.intentions(from: source) }.inOrder()
   }
 
   /// An intention by source and destination.
-  package func intention(source: String, peer: String = "", destination: String) -> QueryResult<Intention?> {
+  package func intention(source: ServiceName, peer: String = "", destination: ServiceName) -> QueryResult<Intention?> {
     QueryResult(
       index: configEntryIndex,
-      value: tables.entry(ServiceIntentions.self, destination)?
-        .intention { $0.name == source && $0.peer == peer && $0.samenessGroup.isEmpty },
-      watch: [.configEntry(.serviceIntentions, destination.folded)])
+      value: tables.intentions(to: destination)?.intention {
+        $0.target(from: destination.scope) == source && $0.peer == peer && $0.samenessGroup.isEmpty
+      },
+      watch: [destination.name.folded, ServiceIntentions.keyOfAllNamespaces].map {
+        .configEntry(.serviceIntentions, $0)
+      })
   }
 
   /// An intention of the legacy API, by id.

@@ -7,7 +7,7 @@ extension StateTransaction {
   /// - Returns: for a check-and-set, whether the index matched.
   mutating func apply(_ request: ConfigEntryRequest) throws(StateError) -> CommandResult {
     let entry = request.entry
-    let old = tables.configEntry(entry.kind, entry.name)
+    let old = tables.configEntry(entry.kind, entry.record.key)
     switch ConfigEntryOp(rawValue: request.op) {
     case .upsert: try setConfigEntry(entry, datacenter: request.datacenter)
     case .upsertIfUnchanged:
@@ -17,11 +17,11 @@ extension StateTransaction {
       guard (old?.modifyIndex ?? 0) == entry.modifyIndex else { return .bool(false) }
       try setConfigEntry(entry, datacenter: request.datacenter, withStatus: true)
     case .delete:
-      try deleteConfigEntry(entry.kind, entry.name, datacenter: request.datacenter)
+      try deleteConfigEntry(entry.kind, entry.record.key, datacenter: request.datacenter)
       return .done
     case .deleteIfUnchanged:
       if let old, old.modifyIndex != entry.modifyIndex { return .bool(false) }
-      try deleteConfigEntry(entry.kind, entry.name, datacenter: request.datacenter)
+      try deleteConfigEntry(entry.kind, entry.record.key, datacenter: request.datacenter)
     case nil: throw .unknownOperation(kind: "config entry", operation: request.op)
     }
     return .bool(true)
@@ -37,8 +37,9 @@ extension StateTransaction {
   package mutating func setConfigEntry(
     _ entry: ConfigEntry, datacenter: String, withStatus: Bool = false
   ) throws(StateError) {
-    let old = tables.configEntry(entry.kind, entry.name)
+    let old = tables.configEntry(entry.kind, entry.record.key)
     var entry = entry
+    if entry.scope != .allNamespaces { entry.record.common.scope = scope }
     if !withStatus { entry = entry.keepingStatus(of: old) }
     entry.record.common.createIndex = old?.record.common.createIndex ?? index
     if let old {
@@ -52,6 +53,7 @@ extension StateTransaction {
     try check(.put(entry), datacenter)
     let links = linkedServices(before: entry.kind, entry.name)
     store(entry)
+    announceChange(from: old, to: entry)
     assignVirtualIPs(for: entry, linkedBefore: links)
   }
 
@@ -61,20 +63,25 @@ extension StateTransaction {
   package mutating func deleteConfigEntry(
     _ kind: ConfigEntryKind, _ name: String, datacenter: String
   ) throws(StateError) {
-    let key = Key.of(kind.rawValue, name)
-    guard let row = tables.configEntries[key] else { return }
-    try check(.delete(kind, name: row.entry.name), datacenter)
+    guard let row = tables.configEntries[.of(kind.rawValue, name)] else { return }
+    try check(.delete(kind, name: row.entry.name, in: row.entry.scope), datacenter)
     let links = linkedServices(before: kind, name)
-    tables.configEntries.remove(key, owner: owner)
-    report(.configEntry(kind, name: row.entry.name, existed: true, exists: false))
-    updateMentions(from: row.entry, to: nil)
-    configEntryChanged(kind, name)
+    remove(row.entry)
     if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
     if let links { linksChanged(of: name, before: links) }
   }
 
+  mutating func remove(_ entry: ConfigEntry) {
+    tables.configEntries.remove(.of(entry.kind.rawValue, entry.record.key), owner: owner)
+    report(.configEntry(entry.kind, name: entry.record.key, existed: true, exists: false))
+    updateMentions(from: entry, to: nil)
+    updateLinks(from: entry, to: nil)
+    configEntryChanged(entry.kind, entry.record.key)
+    announceChange(from: entry, to: nil)
+  }
+
   /// The services behind a terminating gateway before a change of its entry; nil for entries of other kinds.
-  private func linkedServices(before kind: ConfigEntryKind, _ name: String) -> [String]? {
+  private func linkedServices(before kind: ConfigEntryKind, _ name: String) -> [ServiceName]? {
     kind == .terminatingGateway ? linkedServices(name) : nil
   }
 
@@ -89,16 +96,17 @@ extension StateTransaction {
   /// Stores an entry unchanged, with its own indexes.
   mutating func store(_ entry: ConfigEntry) {
     put(entry)
-    configEntryChanged(entry.kind, entry.name)
+    configEntryChanged(entry.kind, entry.record.key)
   }
 
   private mutating func put(_ entry: ConfigEntry) {
     let old = tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
-    report(.configEntry(entry.kind, name: entry.name, existed: old != nil, exists: true))
+    report(.configEntry(entry.kind, name: entry.record.key, existed: old != nil, exists: true))
     updateMentions(from: old?.entry, to: entry)
+    updateLinks(from: old?.entry, to: entry)
   }
 
-  private mutating func configEntryChanged(_ kind: ConfigEntryKind, _ name: String) {
+  mutating func configEntryChanged(_ kind: ConfigEntryKind, _ name: String) {
     bumpIndex(IndexName.configEntries)
     if kind == .ingressGateway || kind == .terminatingGateway { gatewaysChanged() }
     notifyWatchers(of: .configEntries(kind))
@@ -177,10 +185,17 @@ extension Tables {
   ) throws(ConfigEntryError) -> IntentionChange.Outcome {
     let entry =
       mutation.id.isEmpty
-      ? entry(ServiceIntentions.self, mutation.destination.name) : legacyIntentions(id: mutation.id)
+      ? intentions(to: mutation.destination) : legacyIntentions(id: mutation.id)
     let outcome = try IntentionChange.outcome(op, mutation, entry: entry)
     guard case .write(let written) = outcome else { return outcome }
     return .write(try written.validated())
+  }
+
+  /// The entry of exactly this destination, which is in this namespace or in all.
+  func intentions(to destination: ServiceName) -> ServiceIntentions? {
+    entry(
+      ServiceIntentions.self,
+      destination.scope == .allNamespaces ? ServiceIntentions.keyOfAllNamespaces : destination.name)
   }
 
   /// The config entry with an intention of the legacy API.

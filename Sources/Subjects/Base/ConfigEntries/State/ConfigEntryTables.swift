@@ -6,10 +6,15 @@ extension Tables {
     _read { yield self[Schemas.configEntries] }
     _modify { yield &self[Schemas.configEntries] }
   }
+
+  /// The table with the entry of this kind and key, which is that of the default namespace if the entry holds in all.
+  func configEntries(holding kind: ConfigEntryKind, _ key: String = "") -> Table<ConfigEntryRow> {
+    scope.isDefault || !kind.isShared(key) ? configEntries : self[shared: Schemas.configEntries]
+  }
 }
 
 extension Schemas {
-  static let configEntries = TableKey<ConfigEntryRow>(primary: { .of($0.entry.kind.rawValue, $0.entry.name) })
+  static let configEntries = TableKey<ConfigEntryRow>(primary: { .of($0.entry.kind.rawValue, $0.entry.record.key) })
 }
 
 extension IndexName {
@@ -30,10 +35,14 @@ extension WatchPoint {
   }
 
   private static let kindTopic = WatchTopic { old, new, _, kind in
-    old.configEntries.rows.differs(from: new.configEntries.rows, below: .of(kind, closed: true))
+    guard let known = ConfigEntryKind(rawValue: kind) else { return false }
+    return old.configEntries(holding: known).rows.differs(
+      from: new.configEntries(holding: known).rows, below: .of(kind, closed: true))
   }
   private static let entryTopic = WatchTopic { old, new, name, kind in
-    old.configEntries[.of(kind, name)] !== new.configEntries[.of(kind, name)]
+    guard let known = ConfigEntryKind(rawValue: kind) else { return false }
+    return old.configEntries(holding: known, name)[.of(kind, name)]
+      !== new.configEntries(holding: known, name)[.of(kind, name)]
   }
 }
 

@@ -1,4 +1,5 @@
 package import Model
+import ProconsulKernel
 import ProconsulMeshRules
 package import ProconsulStore
 
@@ -11,14 +12,16 @@ extension Tables {
       (entry(IngressGateway.self, name).map { links(of: $0) } ?? [])
       + (entry(TerminatingGateway.self, name).map { links(of: $0) } ?? [])
     return found.sorted { a, b in
-      a.service.name == b.service.name ? a.port < b.port : bytewiseLess(a.service.name, b.service.name)
+      a.service == b.service ? a.port < b.port : a.service.precedes(b.service)
     }
   }
 
   private func links(of gateway: IngressGateway) -> [GatewayService] {
     gateway.listeners.flatMap { listener in
-      let candidates = { names(ofKind: KindOf.connectEnabled).filter { speaks($0, listener.protocol) } }
-      return expand(gateway.common, listener.services, candidates, \.name) { link, service in
+      let candidates = { (tables: Tables) in
+        tables.names(ofKind: KindOf.connectEnabled).filter { tables.speaks($0, listener.protocol) }
+      }
+      return expand(gateway.common, listener.services, candidates) { link, service in
         link.port = listener.port
         link.protocol = listener.protocol
         link.hosts = service.hosts
@@ -27,8 +30,10 @@ extension Tables {
   }
 
   private func links(of gateway: TerminatingGateway) -> [GatewayService] {
-    let candidates = { (names(ofKind: KindOf.typical) + destinations).filter(isOutsideMesh) }
-    return expand(gateway.common, gateway.services, candidates, \.name) { link, service in
+    let candidates = { (tables: Tables) in
+      (tables.names(ofKind: KindOf.typical) + tables.destinations).filter(tables.isOutsideMesh)
+    }
+    return expand(gateway.common, gateway.services, candidates) { link, service in
       link.caFile = service.caFile
       link.certFile = service.certFile
       link.keyFile = service.keyFile
@@ -38,21 +43,27 @@ extension Tables {
   }
 
   /// One link for each named service and, for the wildcard, for each other candidate.
-  private func expand<Service>(
-    _ gateway: ConfigEntryFields, _ services: [Service], _ candidates: () -> [String], _ name: (Service) -> String,
+  private func expand<Service: NamespaceReference>(
+    _ gateway: ConfigEntryFields, _ services: [Service], _ candidates: (Tables) -> [String],
     _ fill: (inout GatewayService, Service) -> Void
   ) -> [GatewayService] {
-    var taken = Set(services.map { name($0).folded })
-    return services.flatMap { service in
-      let isWildcard = name(service) == anyService
-      let names = isWildcard ? candidates().filter { taken.insert($0.folded).inserted } : [name(service)]
+    var taken = Set(services.map { $0.target(from: scope).folded })
+    // A wildcard in one namespace comes before that for all.
+    let ordered = services.filter { $0.namespace != anyService } + services.filter { $0.namespace == anyService }
+    return ordered.flatMap { service in
+      let target = service.target(from: scope)
+      let isWildcard = target.name == anyService
+      let names =
+        isWildcard
+        ? scopes(in: [target.scope]).flatMap { scope in candidates(self.in(scope)).map { ServiceName($0, in: scope) } }
+          .filter { taken.insert($0.folded).inserted } : [target]
       return names.map { name in
         var link = GatewayService()
-        link.gateway = ServiceName(gateway.name)
-        link.service = ServiceName(name)
+        link.gateway = ServiceName(gateway.name, in: scope)
+        link.service = name
         link.gatewayKind = gateway.kind
         link.isFromWildcard = isWildcard
-        link.serviceKind = kind(ofService: name)
+        link.serviceKind = self.in(name.scope).kind(ofService: name.name)
         link.createIndex = gateway.modifyIndex
         link.modifyIndex = gateway.modifyIndex
         fill(&link, service)
@@ -61,50 +72,75 @@ extension Tables {
     }
   }
 
-  /// The names of the gateways of a kind that expose a service.
-  package func gateways(_ kind: ConfigEntryKind, leadingTo service: String) -> [String] {
+  /// The namespaces that references lead into.
+  fileprivate func scopes(in named: Set<Scope>) -> [Scope] { named.contains(.allNamespaces) ? scopes : named.sorted() }
+
+  /// The gateways of a kind, in any namespace, that expose a service of this one.
+  package func gateways(_ kind: ConfigEntryKind, leadingTo name: String) -> [ServiceName] {
+    let service = ServiceName(name, in: scope)
     switch kind {
     case .ingressGateway:
-      let isInMesh = kindNames[.of(KindOf.connectEnabled, service)] != nil
-      return entries(IngressGateway.self).filter { gateway in
+      let isInMesh = kindNames[.of(KindOf.connectEnabled, name)] != nil
+      return (entries(IngressGateway.self) + linkedEntries(IngressGateway.self)).filter { gateway in
         gateway.listeners.contains { listener in
           listener.services.contains {
-            $0.name == anyService ? isInMesh && speaks(service, listener.protocol) : $0.name.isSameName(as: service)
+            $0.target(from: gateway.scope).covers(service)
+              && ($0.name != anyService || (isInMesh && speaks(name, listener.protocol)))
           }
         }
-      }.map(\.common.name)
+      }.map(\.service)
     case .terminatingGateway:
-      let names =
-        (service == anyService ? [] : [service])
-        + (hasTerminatingWildcard && isOutsideMesh(service) ? [anyService] : [])
-      return entries(TerminatingGateway.self, mentioning: names, as: .service(kind)).map(\.common.name)
+      let isCandidate = hasTerminatingWildcard && isOutsideMesh(name)
+      let names = (name == anyService ? [] : [name]) + (isCandidate ? [anyService] : [])
+      let others = linkedEntries(TerminatingGateway.self).filter { gateway in
+        gateway.services.contains {
+          $0.target(from: gateway.scope).covers(service) && ($0.name != anyService || isCandidate)
+        }
+      }
+      return (entries(TerminatingGateway.self, mentioning: names, as: .service(kind)) + others).map(\.service)
     case .apiGateway:
       // A bound gateway also lists the former services of its routes.
-      let candidates = entries(BoundAPIGateway.self).filter { gateway in
-        gateway.services.routes.contains { $0.service.isSameName(as: service) }
-      }
-      return candidates.map(\.common.name).filter { name in
-        attachedListeners(of: name).flatMap(\.services).contains { $0.name.isSameName(as: service) }
+      let own = entries(BoundAPIGateway.self).filter { $0.services.routes.contains { $0.service.isSameName(as: name) } }
+      return (own.map(\.service) + apiGatewaysElsewhere).filter { gateway in
+        self.in(gateway.scope).attachedListeners(of: gateway.name).flatMap(\.services).contains {
+          $0.name.folded == service.folded
+        }
       }
     default: return []
     }
+  }
+
+  /// The API gateways of other namespaces that may have a route into this one.
+  fileprivate var apiGatewaysElsewhere: [ServiceName] {
+    guard hasNamespaces else { return [] }
+    let http = (entries(HTTPRoute.self) + linkedEntries(HTTPRoute.self)).flatMap { route in
+      route.parents.map { $0.target(from: route.scope) }
+    }
+    let tcp = (entries(TCPRoute.self) + linkedEntries(TCPRoute.self)).flatMap { route in
+      route.parents.map { $0.target(from: route.scope) }
+    }
+    return Set((http + tcp).map(\.folded)).filter { $0.scope != scope }.sorted { $0.precedes($1) }
   }
 
   /// What the result of `gateways` depends on, except for the entries of API gateways and their routes.
   package func watch(_ kind: ConfigEntryKind, leadingTo service: ServiceKey) -> [WatchPoint] {
     let defaults = WatchPoint.configEntry(.serviceDefaults, service.name)
     switch kind {
-    case .ingressGateway: return [.configEntries(kind), .configEntries(.proxyDefaults), defaults, .connect(service)]
+    case .ingressGateway:
+      return [.configEntries(kind), .configEntries(.proxyDefaults), defaults, .connect(service)] + linkWatch
     case .terminatingGateway:
       return [service.name, anyService].map { .mentions(of: $0, as: .service(kind)) }
-        + (hasTerminatingWildcard ? [defaults, .instances(service)] : [])
+        + (hasTerminatingWildcard ? [defaults, .instances(service)] : []) + linkWatch
     default: return []
     }
   }
 
   // MARK: Wildcard candidates
 
-  private var hasTerminatingWildcard: Bool { isMentioned(anyService, as: .service(.terminatingGateway)) }
+  private var hasTerminatingWildcard: Bool {
+    isMentioned(anyService, as: .service(.terminatingGateway))
+      || linkedEntries(TerminatingGateway.self).contains { $0.services.contains { $0.name == anyService } }
+  }
 
   private func names(ofKind kind: String) -> [String] {
     kindNames.rows.values(prefix: .of(kind, closed: true)).map(\.name)
@@ -133,9 +169,9 @@ extension StateSnapshot {
   /// The services behind an ingress or a terminating gateway.
   package func gatewayServices(_ gateway: String) -> QueryResult<[GatewayService]> {
     let services = tables.services(behindGateway: gateway)
-    let exists = [ConfigEntryKind.ingressGateway, .terminatingGateway]
-      .contains { tables.configEntry($0, gateway) != nil }
-    return following(services, catalog: exists, [tables.entry(IngressGateway.self, gateway)].compactMap(\.self))
+    return following(
+      services,
+      of: [ConfigEntryKind.ingressGateway, .terminatingGateway].compactMap { tables.configEntry($0, gateway) })
   }
 
   /// The DNS names by which clients outside the mesh reach an ingress or API gateway; empty for other services.
@@ -144,7 +180,7 @@ extension StateSnapshot {
   package func dnsNames(ofGateway name: String, datacenter: String, domain: String) -> [String] {
     if let gateway = entry(IngressGateway.self, name) {
       let links = tables.services(behindGateway: name)
-      return IngressGateway.dnsNames(of: gateway.listeners, links: links, datacenter: datacenter, domain: domain)
+      return gateway.dnsNames(of: gateway.listeners, links: links, datacenter: datacenter, domain: domain)
     }
     let gateway = entry(APIGateway.self, name)
     return gateway?.dnsNames(of: attachedListeners(of: name), datacenter: datacenter, domain: domain) ?? []
@@ -152,15 +188,17 @@ extension StateSnapshot {
 
   /// The links of all gateways.
   package func gatewayServices() -> QueryResult<[GatewayService]> {
-    let ingress = tables.entries(IngressGateway.self)
-    let others = tables.entries(TerminatingGateway.self).map(\.common.name)
-    let all = Set(ingress.map(\.common.name) + others).sorted(by: bytewiseLess)
-    return following(all.flatMap { tables.services(behindGateway: $0) }, catalog: !all.isEmpty, ingress)
+    let gateways = configEntries([.ingressGateway, .terminatingGateway]).value
+    return following(
+      Set(gateways.map(\.name)).sorted(by: bytewiseLess).flatMap { tables.services(behindGateway: $0) }, of: gateways)
   }
 
   /// The services that have proxies, native instances or a terminating gateway. External destinations are not among them.
   func callableServices() -> QueryResult<[String]> {
-    let linked = entries(TerminatingGateway.self).flatMap { tables.services(behindGateway: $0.name) }
+    let gateways = entries(TerminatingGateway.self) + tables.linkedEntries(TerminatingGateway.self)
+    let linked = gateways.flatMap { tables.in($0.scope).services(behindGateway: $0.name) }.filter {
+      $0.service.scope == scope
+    }
     let inMesh = serviceNames(kind: KindOf.connectEnabled).value
     return callable(inMesh, linked.map(\.service.name), watch: [.index(IndexName.gatewayServices)])
   }
@@ -209,7 +247,14 @@ extension StateSnapshot {
   package func apiGatewayNodes(_ service: String, peer: String = "") -> QueryResult<[ServiceInstance]> {
     var result = gatewayInstances(.apiGateway, leadingTo: ServiceKey(service, peer: peer), checks: true)
     result.index = max(result.index, configEntryIndex)
-    result.watch += [ConfigEntryKind.apiGateway, .boundAPIGateway, .httpRoute, .tcpRoute].map { .configEntries($0) }
+    result.watch +=
+      [ConfigEntryKind.apiGateway, .boundAPIGateway, .httpRoute, .tcpRoute].map { .configEntries($0) }
+      + tables.linkWatch
+    for gateway in tables.apiGatewaysElsewhere {
+      let bound = read(in: gateway.scope) { $0.configEntry(.boundAPIGateway, gateway.name) }
+      result.index = max(result.index, bound.index)
+      result.watch += bound.watch
+    }
     return result.map { complete($0, checks: true) }
   }
 
@@ -218,19 +263,41 @@ extension StateSnapshot {
     _ kind: ConfigEntryKind, leadingTo service: ServiceKey, checks: Bool
   ) -> QueryResult<[ServiceEntry]> {
     guard service.peer.isEmpty else { return QueryResult(index: 0, value: [], watch: [.connect(service)]) }
-    let names = tables.gateways(kind, leadingTo: service.name).map { ServiceKey($0) }
+    let names = tables.gateways(kind, leadingTo: service.name)
     var result = QueryResult<[ServiceEntry]>(
-      index: linkIndex(catalog: !tables.isEmpty(kind)), value: [], watch: tables.watch(kind, leadingTo: service))
+      index: linkIndex(catalog: !names.isEmpty || !tables.isEmpty(kind)), value: [],
+      watch: tables.watch(kind, leadingTo: service))
     for name in names {
-      let found = instances(of: name, Schemas.ServiceIndex.name).filter { $0.service.value.kind == kind.rawValue }
-      result.value += found
-      result.index = max(result.index, serviceIndex(name, exists: !found.isEmpty, checks: checks))
-      result.watch.append(checks ? .index(IndexName.service(name)) : .instances(name))
+      let found = read(in: name.scope) { $0.instances(ofGateway: ServiceKey(name.name), kind, checks: checks) }
+      result.value += found.value
+      result.index = max(result.index, found.index)
+      result.watch += found.watch
     }
     return result
   }
 
-  /// A result that depends on the gateways' config entries.
+  private func instances(ofGateway name: ServiceKey, _ kind: ConfigEntryKind, checks: Bool) -> QueryResult<
+    [ServiceEntry]
+  > {
+    let found = instances(of: name, Schemas.ServiceIndex.name).filter { $0.service.value.kind == kind.rawValue }
+    return QueryResult(
+      index: serviceIndex(name, exists: !found.isEmpty, checks: checks), value: found,
+      watch: [checks ? .index(IndexName.service(name)) : .instances(name)])
+  }
+
+  /// A result that depends on the entries of these gateways, and so on the namespaces that they lead into.
+  private func following<Value>(_ value: Value, of gateways: [ConfigEntry]) -> QueryResult<Value> {
+    let named = Set(gateways.flatMap(\.otherScopes) + [scope])
+    let ingress = gateways.compactMap { $0.as(IngressGateway.self) }
+    var result = read(inEach: tables.scopes(in: named)) { $0.following([Void](), catalog: !gateways.isEmpty, ingress) }
+    if named.contains(.allNamespaces) {
+      result.index = max(result.index, tables.sharedIndex(of: IndexName.namespaceRemoval))
+      result.watch.append(.namespaces)
+    }
+    return result.map { _ in value }
+  }
+
+  /// A result that depends on the gateways' config entries, as far as one namespace goes.
   ///
   /// - Parameters:
   ///   - catalog: whether it also depends on the catalog and on service-defaults.
@@ -259,7 +326,9 @@ extension StateTransaction {
 
   /// Records such a change for an added, changed or removed instance, unless another one of its service needs a gateway.
   mutating func gatewaysChanged(_ entry: ServiceEntry) {
-    guard entry.needsGateway, !tables.isEmpty(.terminatingGateway) else { return }
+    guard entry.needsGateway,
+      !tables.isEmpty(.terminatingGateway) || !tables.linkedEntries(TerminatingGateway.self).isEmpty
+    else { return }
     let place = Key.of(entry.nodeName, entry.service.value.id)
     let all = tables.services.index(Schemas.ServiceIndex.name).values(prefix: entry.serviceKey.prefix)
     let hasOthers = all.contains { $0.needsGateway && Key.of($0.nodeName, $0.service.value.id) != place }

@@ -77,7 +77,7 @@ extension StateTransaction {
     guard let entry = new ?? old else { return }
     if entry.kind == .serviceIntentions {
       let sources = [old, new].map { $0?.as(ServiceIntentions.self)?.sources ?? [] }
-      return updateMentions(from: sources[0], to: sources[1], of: entry.name)
+      return updateMentions(from: sources[0], to: sources[1], of: entry.record.key)
     }
     let before = old?.mentions ?? []
     let after = new?.mentions ?? []
@@ -118,7 +118,11 @@ extension ConfigEntry {
   /// Those of entries other than intentions.
   fileprivate var mentions: [Mention] {
     if self.as(ServiceDefaults.self)?.destination != nil { return [Mention(.destination, "", in: name)] }
-    let services = (record as? any ChainEntry)?.destinations ?? self.as(TerminatingGateway.self)?.services.map(\.name)
+    let services =
+      (record as? any ChainEntry)?.destinations
+      ?? self.as(TerminatingGateway.self)?.services.filter {
+        $0.target(from: scope).covers(ServiceName($0.name, in: scope))
+      }.map(\.name)
     return (services ?? []).map { Mention(.service(kind), $0, in: name) }
   }
 }

@@ -5,7 +5,7 @@ import ProconsulMeshRules
 package import ProconsulStore
 
 /// The services behind a gateway with their instances, for the UI.
-package struct GatewayServiceDump: ReadQuery {
+package struct GatewayServiceDump: NamespacedQuery {
   package static let method = "Internal.GatewayServiceDump"
   package var gateway: String
 
@@ -13,7 +13,7 @@ package struct GatewayServiceDump: ReadQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[LinkedInstance]> {
     state.details(behind: gateway) { link in
-      let instances = state.healthServiceNodes(link.service.name)
+      let instances = state.read(in: link.service.scope) { $0.healthServiceNodes(link.service.name) }
       let found = instances.value.map { LinkedInstance(link, $0) }
       return QueryResult(
         index: instances.index, value: found.isEmpty ? [LinkedInstance(link)] : found, watch: instances.watch)
@@ -69,7 +69,7 @@ package struct LinkedInstance: Record, Guarded {
 }
 
 /// The intentions of the services behind a gateway, in order of precedence.
-package struct GatewayIntentions: ReadQuery {
+package struct GatewayIntentions: NamespacedQuery {
   package static let method = "Internal.GatewayIntentions"
   package static var needsMesh: Bool { true }
   package var gateway: String
@@ -77,10 +77,12 @@ package struct GatewayIntentions: ReadQuery {
   package init(gateway: String) { self.gateway = gateway }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedIntentions> {
-    state.details(behind: gateway) { state.intentions(about: $0.service.name, as: .destination) }.map { found in
+    state.details(behind: gateway) { link in
+      state.read(in: link.service.scope) { $0.intentions(about: link.service.name, as: .destination) }
+    }.map { found in
       var known: Set<[String]> = []
       return IndexedIntentions(
-        found.filter { known.insert([$0.sourcePeer, $0.sourceName, $0.destinationName]).inserted }.inOrder())
+        found.filter { known.insert([$0.sourcePeer, $0.source.label, $0.destination.label]).inserted }.inOrder())
     }
   }
 

@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The services behind an ingress or a terminating gateway.
-package struct CatalogGatewayServices: CacheableQuery, IndexedQuery {
+package struct CatalogGatewayServices: CacheableQuery, IndexedQuery, NamespacedQuery {
   package typealias Value = [GatewayService]
   package typealias Response = IndexedReply<Self>
   package static let method = "Catalog.GatewayServices"
@@ -25,7 +25,7 @@ package struct CatalogGatewayServices: CacheableQuery, IndexedQuery {
 }
 
 /// The gateways of a kind that expose a service.
-package struct ServiceGateways: ReadQuery {
+package struct ServiceGateways: NamespacedQuery {
   package static let method = "Internal.ServiceGateways"
   package var service: String
   package var kind: String

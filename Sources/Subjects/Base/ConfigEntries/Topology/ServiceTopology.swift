@@ -4,8 +4,8 @@ package import ProconsulKernel
 import ProconsulMeshRules
 package import ProconsulStore
 
-/// The upstreams and downstreams of a mesh service, for the UI.
-package struct ServiceTopologyGet: ReadQuery {
+/// The upstreams and downstreams of a mesh service within its namespace, for the UI.
+package struct ServiceTopologyGet: NamespacedQuery {
   package static let method = "Internal.ServiceTopology"
   package var service: String
   /// `ServiceKind.typical` or that of an ingress or API gateway.

@@ -47,13 +47,25 @@ struct TopologySearch {
   private var registeredCallers: [Caller] {
     let inMesh = state.serviceNames(kind: KindOf.connectEnabled).value
     let sidecars: [Caller] = proxies.map {
-      ($0.proxy.value.destinationServiceName, $0.registeredUpstreams(in: server.datacenter))
+      (
+        $0.proxy.value.destinationServiceName,
+        $0.registeredUpstreams(in: server.datacenter, hasTenancy: state.tables.hasNamespaces)
+      )
     }
     let ingress: [Caller] = state.entries(IngressGateway.self).map { gateway in
-      (gateway.name, gateway.listeners.flatMap(\.services).flatMap { $0.name == anyService ? inMesh : [$0.name] })
+      (
+        gateway.name,
+        gateway.listeners.flatMap(\.services).filter { $0.namespace.isEmpty || $0.namespace == anyService }.flatMap {
+          $0.name == anyService ? inMesh : [$0.name]
+        }
+      )
     }
     let api: [Caller] = state.entries(APIGateway.self).map { gateway in
-      (gateway.name, state.attachedListeners(of: gateway.name).flatMap(\.services).map(\.name))
+      (
+        gateway.name,
+        state.attachedListeners(of: gateway.name).flatMap(\.services).map(\.name).filter { $0.scope == state.scope }
+          .map(\.name)
+      )
     }
     return sidecars + ingress + api
   }
@@ -101,7 +113,8 @@ struct TopologySearch {
     let compiler = DiscoveryChainCompiler(datacenter: server.datacenter, trustDomain: "")
     let targets = (try? compiler.compile(upstream, in: state))?.targets ?? [:]
     return targets.values.contains {
-      $0.service.isSameName(as: service) && $0.datacenter == server.datacenter && $0.peer.isEmpty
+      $0.serviceName.covers(ServiceName(service, in: state.scope)) && $0.datacenter == server.datacenter
+        && $0.peer.isEmpty
     }
   }
 
@@ -115,7 +128,8 @@ struct TopologySearch {
   }
 
   private func decision(_ source: String, _ destination: String) -> IntentionSummary {
-    IntentionSummary(
+    let source = ServiceName(source, in: state.scope)
+    return IntentionSummary(
       IntentionDecision(
         source: source, among: state.intentions(from: source, to: destination),
         allowsByDefault: server.allowsByDefault),
@@ -134,11 +148,12 @@ struct TopologySearch {
 extension NodeService {
   fileprivate var isTransparent: Bool { proxy.value.mode == "transparent" }
 
-  /// The upstreams in this datacenter that a proxy's registration lists.
-  fileprivate func registeredUpstreams(in datacenter: String) -> [String] {
+  /// The upstreams in this datacenter and namespace that a proxy's registration lists.
+  fileprivate func registeredUpstreams(in datacenter: String, hasTenancy: Bool) -> [String] {
     proxy.value.upstreams.filter {
       ["", "service"].contains($0.destinationType) && $0.destinationPeer.isEmpty
         && ["", datacenter].contains($0.datacenter)
+        && $0.destination(from: scope, hasTenancy: hasTenancy).scope == scope
     }.map(\.destinationName)
   }
 }

@@ -5,11 +5,13 @@ import ProconsulMeshRules
 package import ProconsulStore
 
 /// The services that intentions allow a service to call. Consul's agents request them for transparent proxies.
-package protocol UpstreamQuery: ReadQuery
+package protocol UpstreamQuery: NamespacedQuery
 where Reply == [ServiceName], Request == ServiceSpecificRequest, Response == IndexedServiceList {
   var service: String { get }
   /// Whether connections are allowed if no intention matches.
   var allowsByDefault: Bool { get set }
+  /// Whether the caller could use the services of other namespaces.
+  var spansNamespaces: Bool { get set }
   init(service: String)
   /// The names of the candidate upstreams.
   ///
@@ -24,31 +26,64 @@ extension UpstreamQuery {
     return query
   }
 
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> {
-    let entries = state.tables.intentionEntries(from: service)
-    let general = entries.first { $0.name == anyService }?.intentions(from: service) ?? []
-    let allowsOthers = mayCall(general)
-    let decisions = Dictionary(entries.map { (Key.of($0.name), mayCall($0.intentions(from: service) + general)) }) {
-      $1
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> { evaluate(state) { _ in true } }
+
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[ServiceName]> {
+    var result = evaluate(state) { !reader.in($0).isOutsider }
+    let isFiltered = result.value.limit(to: reader)
+    return LimitedResult(result, isFiltered: isFiltered && !reader.isAnonymous)
+  }
+
+  private func evaluate(_ state: StateSnapshot, in isVisible: (Scope) -> Bool) -> QueryResult<[ServiceName]> {
+    let source = ServiceName(service, in: state.scope)
+    var entries = Dictionary(grouping: state.tables.intentionEntries(from: service), by: \.scope)
+    let widest = entries.removeValue(forKey: .allNamespaces)?.first?.intentions(from: source) ?? []
+    let isAnywhere = spansNamespaces && state.tables.hasNamespaces && mayCall(widest, from: source)
+    let others = !spansNamespaces ? [] : isAnywhere ? state.scopes : entries.keys.sorted()
+    var result = state.read(inEach: [state.scope] + others.filter { $0 != state.scope && isVisible($0) }) {
+      upstreams(of: source, in: $0, entries[$0.scope] ?? [], beside: widest)
     }
+    result.watch += [service, anyService].map { .mentions(of: $0, as: .source) } + state.tables.linkWatch
+    result.watch.append(.configEntry(.serviceIntentions, ServiceIntentions.keyOfAllNamespaces))
+    if isAnywhere {
+      result.index = max(result.index, state.tables.sharedIndex(of: IndexName.namespaceRemoval))
+      result.watch.append(.namespaces)
+    }
+    return result
+  }
+
+  /// Those in one namespace.
+  ///
+  /// - Parameter widest: the source's intentions for all namespaces.
+  private func upstreams(
+    of source: ServiceName, in state: StateSnapshot, _ entries: [ServiceIntentions], beside widest: [Intention]
+  ) -> QueryResult<[ServiceName]> {
+    let general = (entries.first { $0.name == anyService }?.intentions(from: source) ?? []) + widest
+    let allowsOthers = mayCall(general, from: source)
+    let decisions = Dictionary(
+      entries.map { (Key.of($0.name), mayCall($0.intentions(from: source) + general, from: source)) }
+    ) { $1 }
     let found = candidates(in: state, among: allowsOthers ? nil : entries)
     let allowed = decisions.isEmpty ? found.value : found.value.filter { decisions[.of($0)] ?? allowsOthers }
     return QueryResult(
-      index: max(found.index, state.configEntryIndex), value: allowed.map { ServiceName($0) },
-      watch: found.watch + [.mentions(of: service, as: .source), .mentions(of: anyService, as: .source)])
+      index: max(found.index, state.configEntryIndex), value: allowed.map { ServiceName($0, in: state.scope) },
+      watch: found.watch)
   }
 
   /// An intention with L7 permissions may allow some requests.
-  private func mayCall(_ intentions: [Intention]) -> Bool {
+  private func mayCall(_ intentions: [Intention], from source: ServiceName) -> Bool {
     IntentionDecision(
-      source: service, among: intentions.inOrder(), allowsByDefault: allowsByDefault, allowsPermissions: true
+      source: source, among: intentions.inOrder(), allowsByDefault: allowsByDefault, allowsPermissions: true
     ).isAllowed
   }
 
   package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
 
   package var request: ServiceSpecificRequest { ServiceSpecificRequest(service) }
-  package init(request: ServiceSpecificRequest) throws(ServerError) { try self.init(service: request.requiredName()) }
+  package init(request: ServiceSpecificRequest) throws(ServerError) {
+    try self.init(service: request.requiredName())
+    spansNamespaces = request.options.knowsNamespaces
+  }
 }
 
 /// The services that a service may call: those of the mesh, and those behind terminating gateways.
@@ -56,6 +91,7 @@ package struct IntentionUpstreams: UpstreamQuery, CacheableQuery {
   package static let method = "Internal.IntentionUpstreams"
   package let service: String
   package var allowsByDefault = true
+  package var spansNamespaces = true
 
   package init(service: String) { self.service = service }
 
@@ -69,6 +105,7 @@ package struct IntentionDestinations: UpstreamQuery, CacheableQuery {
   package static let method = "Internal.IntentionUpstreamsDestination"
   package let service: String
   package var allowsByDefault = true
+  package var spansNamespaces = true
 
   package init(service: String) { self.service = service }
 

@@ -4,7 +4,7 @@ package import ProconsulKernel
 import ProconsulStore
 
 /// Writes a key that the leader deletes after some time. It is a method of its own, so that a leader without TTLs refuses it.
-package struct KVSetExpiring: DescribedWrite {
+package struct KVSetExpiring: DescribedWrite, NamespacedWrite {
   package static let method = "KVS.SetExpiring"
   package static let duration = KVApply.duration
   package static let timesToLive = GoDuration.seconds(1)...GoDuration.hours(10 * 365 * 24)

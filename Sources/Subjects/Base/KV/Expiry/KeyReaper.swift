@@ -22,7 +22,7 @@ final class KeyReaper: LeaderTask {
   private static let expired = MetricsRegistry.shared.counter("kvs.expired")
 
   private let datacenter: String
-  private let store: StateStore
+  private let current: @Sendable () -> StateSnapshot
   private let proposals: LeaderProposals
   private let loop: any EventLoop
   private let now: @Sendable () -> Timestamp
@@ -30,7 +30,7 @@ final class KeyReaper: LeaderTask {
 
   init(_ leader: LeaderContext) {
     datacenter = leader.datacenter
-    store = leader.store
+    current = leader.current
     proposals = leader.proposals
     loop = leader.loop
     now = leader.wallClock
@@ -51,7 +51,7 @@ final class KeyReaper: LeaderTask {
   func applied(_ batch: AppliedBatch) { schedule() }
 
   private func schedule() {
-    let current = store.current
+    let current = current()
     guard !current.expiringKeys.isEmpty,
       let due = current.keysToExpire.first(where: { _ in true })?.value.expirationTime
     else { return }
@@ -66,7 +66,7 @@ final class KeyReaper: LeaderTask {
   private func reap() {
     let now = now()
     let rows = Array(
-      store.current.keysToExpire.prefix(Self.deletionsAtOnce).prefix { $0.value.expirationTime <= now })
+      current().keysToExpire.prefix(Self.deletionsAtOnce).prefix { $0.value.expirationTime <= now })
     state.withLock {
       $0.timer.take()?.task.cancel()
       $0.pending += rows.count

@@ -99,11 +99,11 @@ final class MemoryBackend: Backend, Sendable {
   }
 
   private func access(_ token: String, _ query: some ReadQuery) -> RequestAuthorization? {
-    query.isOpen ? nil : resolver.withLock { $0 }.map { RequestAuthorization(token, $0) }
+    query.isOpen ? nil : resolver.withLock { $0 }.map { RequestAuthorization(token, in: .default, $0) }
   }
 
   func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     if let failure = failure(datacenter) { return completion(.failure(failure)) }
@@ -113,10 +113,11 @@ final class MemoryBackend: Backend, Sendable {
         self.contents.withLock { $0.renewed.append(session.value.id) }
         return true
       })
-    if let resolver = resolver.withLock({ $0 }) { context.access = RequestAuthorization(token, resolver) }
+    if let resolver = resolver.withLock({ $0 }) { context.access = RequestAuthorization(token, in: scope, resolver) }
     context.current = { [store] in store.current }
     context.now = WallClock.now()
     context.logins = logins
+    context.hasTenancy = store.current.tables.hasNamespaces
     do throws(ServerError) {
       completion(.success(try perform(request.authorized(context))))
     } catch {

@@ -30,7 +30,8 @@ import Testing
     // Some options matter on clients only, others in a secondary datacenter.
     let agents = [
       try await RunningAgent("127.88.1.1", samples.base),
-      try await RunningAgent("127.88.1.2", samples.base, "server = false limits { rpc_rate = 100 }"),
+      try await RunningAgent(
+        "127.88.1.2", samples.base, "server = false limits { rpc_rate = 100 } tenancy { enabled = true }"),
       try await RunningAgent("127.88.1.3", samples.base, "datacenter = \"dc2\" primary_datacenter = \"dc1\""),
     ]
     for setting in SettingTable.all {

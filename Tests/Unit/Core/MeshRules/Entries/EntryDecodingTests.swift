@@ -25,7 +25,7 @@ import Testing
       "invalid config entry kind: control-plane-request-limit"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "a", "Partition": "b"}"#,
-      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the "
+      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not enabled here; remove the "
         + "key\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Subsets": {"v1": {"Bogus": 1}}}"#,

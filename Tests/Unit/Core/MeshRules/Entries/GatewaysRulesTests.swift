@@ -110,7 +110,7 @@ import Testing
       "the client certificate for \"a\" is incomplete; set all of CertFile, KeyFile and CAFile"),
     Refusal(
       #"{"Kind": "terminating-gateway", "Name": "t", "Services": [{"Name": "a", "Namespace": "other"}]}"#,
-      "1 error occurred:\n\t* invalid config key \"Services[0].Namespace\": namespaces are not supported; "
+      "1 error occurred:\n\t* invalid config key \"Services[0].Namespace\": namespaces are not enabled here; "
         + "remove the key\n\n"),
     Refusal(
       #"""

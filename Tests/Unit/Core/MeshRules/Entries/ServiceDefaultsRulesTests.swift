@@ -158,13 +158,13 @@ import Testing
         + "Config.Abort.Percentage must be a number from 0 to 100\n\n\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "team"}"#,
-      "1 error occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the key\n\n"),
+      "1 error occurred:\n\t* invalid config key \"Namespace\": namespaces are not enabled here; remove the key\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Partition": "team"}"#,
       "1 error occurred:\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"{"Kind": "service-defaults", "Name": "web", "Namespace": "default", "Partition": "default"}"#,
-      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not supported; remove the "
+      "2 errors occurred:\n\t* invalid config key \"Namespace\": namespaces are not enabled here; remove the "
         + "key\n\t* invalid config key \"Partition\"\n\n"),
     Refusal(
       #"""

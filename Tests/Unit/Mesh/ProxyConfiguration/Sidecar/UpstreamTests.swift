@@ -237,12 +237,14 @@ import Testing
 private struct BrokenChains: ProxyInputs {
   var others: StateInputs
 
-  mutating func answer<Query: CacheableQuery>(_ query: Query, in datacenter: String, isRequired: Bool) -> Query.Reply? {
+  mutating func answer<Query: CacheableQuery>(_ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool)
+    -> Query.Reply?
+  {
     if query is DiscoveryChainGet { return DiscoveryChainGet.Reply.failure(.invalid("no such subset")) as? Query.Reply }
-    return others.answer(query, in: datacenter, isRequired: isRequired)
+    return others.answer(query, of: scope, in: datacenter, isRequired: isRequired)
   }
 
-  mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {
+  mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate? {
     others.certificate(of: service, hosts: hosts)
   }
 }

@@ -134,15 +134,18 @@ struct StateInputs: ProxyInputs {
 
   init(_ datacenters: [TestDatacenter]) { self.datacenters = datacenters }
 
-  func answer<Query: CacheableQuery>(_ query: Query, in datacenter: String, isRequired: Bool) -> Query.Reply? {
+  func answer<Query: CacheableQuery>(_ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool) -> Query
+    .Reply?
+  {
     guard let place = datacenters.first(where: { datacenter.isEmpty || $0.name == datacenter }) else { return nil }
     let context = ServerContext(datacenter: place.name, allowsByDefault: place.allowsByDefault)
-    return query.with(context).evaluate(place.state).value
+    return query.with(context).evaluate(place.state.in(scope)).value
   }
 
-  func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {
+  func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate? {
     var certificate = IssuedCertificate()
-    certificate.certPEM = "CERTIFICATE OF \(service)" + (hosts.isEmpty ? "" : " FOR \(hosts.joined(separator: ", "))")
+    certificate.certPEM =
+      "CERTIFICATE OF \(service.label)" + (hosts.isEmpty ? "" : " FOR \(hosts.joined(separator: ", "))")
     return certificate
   }
 }
@@ -152,13 +155,15 @@ struct SilentInputs: ProxyInputs {
   /// The methods that were called, and in brackets those that a proxy does not wait for.
   private(set) var asked: Set<String> = []
 
-  mutating func answer<Query: CacheableQuery>(_ query: Query, in datacenter: String, isRequired: Bool) -> Query.Reply? {
+  mutating func answer<Query: CacheableQuery>(_ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool)
+    -> Query.Reply?
+  {
     asked.insert(isRequired ? Query.method : "(\(Query.method))")
     return nil
   }
 
-  mutating func certificate(of service: String, hosts: [String]) -> IssuedCertificate? {
-    asked.insert("certificate of \(service)")
+  mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate? {
+    asked.insert("certificate of \(service.label)")
     return nil
   }
 }

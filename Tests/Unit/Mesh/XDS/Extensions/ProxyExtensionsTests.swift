@@ -75,7 +75,7 @@ import Testing
   /// What the sidecar is sent with an extension; Envoy knows all of its fields.
   private func sidecar(with items: ProxyExtension..., kind: String = "connect-proxy") throws -> [EnvoyMessage] {
     var messages = Self.sidecar
-    let failures = messages.apply(items, proxyKind: kind)
+    let failures = messages.apply(items, proxyKind: kind, in: .default)
     #expect(failures.problems == [] && failures.indispensable.isEmpty)
     for message in messages {
       #expect(throws: Never.self) { try EnvoyMessages.encode(message.message, as: message.type.rawValue) }
@@ -85,7 +85,7 @@ import Testing
 
   private func problems(with items: ProxyExtension...) throws -> [String] {
     var messages = Self.sidecar
-    let problems = messages.apply(items, proxyKind: "connect-proxy").problems
+    let problems = messages.apply(items, proxyKind: "connect-proxy", in: .default).problems
     #expect(messages == Self.sidecar)
     return problems
   }
@@ -347,7 +347,7 @@ import Testing
     let works = overriding(patch("/respect_dns_ttl", true))
     var messages = Self.sidecar
     let failures = messages.apply(
-      [item("builtin/other", [:], required: isRequired), works], proxyKind: "connect-proxy")
+      [item("builtin/other", [:], required: isRequired), works], proxyKind: "connect-proxy", in: .default)
     let reasons = isRequired ? failures.indispensable.map(\.reason) : failures.problems
     #expect(reasons == ["extension builtin/other: there is no such extension"])
     #expect(try message("api.default", in: messages)["respectDnsTtl"] == true)

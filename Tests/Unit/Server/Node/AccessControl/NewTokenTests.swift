@@ -39,7 +39,7 @@ import Testing
       let token = try await world.token("node_prefix \"\" { policy = \"read\" }")
       for server in servers {
         #expect(try await mayRead(token, at: server), "round \(round) at \(server.id)")
-        var options = QueryOptions()
+        var options = QueryOptions(in: .default)
         (options.token, options.consistency) = (token, .stale)
         _ = try await server.query(CatalogNodes(), options)
       }

@@ -59,9 +59,9 @@ private final class TokenServers: Backend {
   }
 
   func write<Request: WriteRequest>(
-    _ request: Request, datacenter: String, token: String, on loop: any EventLoop,
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
-  ) { nothing.write(request, datacenter: datacenter, token: token, on: loop, completion) }
+  ) { nothing.write(request, in: scope, datacenter: datacenter, token: token, on: loop, completion) }
 
   func saveSnapshot(
     _ options: QueryOptions, on loop: any EventLoop,

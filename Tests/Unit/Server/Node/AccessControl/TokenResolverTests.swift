@@ -184,7 +184,7 @@ import Testing
     #expect(resolver.lifetime(of: "t") == 60_000_000_000)
     clock.advance(60)
     #expect(allows("t", .keyRead("a")) == nil)
-    #expect(store.current.expiredTokens(at: clock.now, limit: 10) == ["accessor-t"])
+    #expect(store.current.expiredTokens(at: clock.now, limit: 10).map(\.accessorID) == ["accessor-t"])
   }
 
   @Test func aPolicyThatCannotBeReadGrantsNothing() {

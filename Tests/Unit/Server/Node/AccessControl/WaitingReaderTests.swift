@@ -80,7 +80,8 @@ import Testing
   private func wait() -> BlockingQuery<KVList> {
     let query = KVList(prefix: "a")
     let blocking = BlockingQuery(
-      query, store: store, minIndex: query.evaluate(store.current).index, access: RequestAuthorization("t", resolver),
+      query, in: .default, store: store, minIndex: query.evaluate(store.current).index,
+      access: RequestAuthorization("t", in: .default, resolver),
       on: loop
     ) { [self] result in outcome.withLock { $0 = result } }
     blocking.start(timeout: .minutes(5))
@@ -104,7 +105,8 @@ import Testing
     let query = KVList(prefix: "a/missing")
     let index = query.evaluate(store.current).index
     let waiting = BlockingQuery(
-      query, store: store, minIndex: index, access: RequestAuthorization("t", resolver), on: loop
+      query, in: .default, store: store, minIndex: index, access: RequestAuthorization("t", in: .default, resolver),
+      on: loop
     ) {
       [self] result in outcome.withLock { $0 = result }
     }
@@ -154,8 +156,8 @@ import Testing
   private func answer(after position: ReadPosition) throws -> Answer<KVList.Reply>? {
     outcome.withLock { $0 = nil }
     let query = BlockingQuery(
-      KVList(prefix: "a"), store: store, minIndex: position.index, heldAccessIndex: position.accessIndex,
-      access: RequestAuthorization("t", resolver), on: loop
+      KVList(prefix: "a"), in: .default, store: store, minIndex: position.index, heldAccessIndex: position.accessIndex,
+      access: RequestAuthorization("t", in: .default, resolver), on: loop
     ) { [self] result in outcome.withLock { $0 = result } }
     query.start(timeout: .minutes(5))
     query.cancel()

@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import ProconsulCertificates
 import ProconsulSubjectTestSupport
+import ProconsulTestSupport
 import Testing
 import TransportSecurity
 
@@ -365,7 +366,9 @@ extension LeafCertificates {
     for service: String, hosts: [String] = [], minIndex: UInt64 = 0, wait: Int = 0, on loop: any EventLoop
   ) async throws -> Answer<IssuedCertificate> {
     try await withCheckedThrowingContinuation { continuation in
-      _ = certificate(for: service, hosts: hosts, token: "", minIndex: minIndex, maxTime: .seconds(wait), on: loop) {
+      _ = certificate(
+        for: ServiceName(service), hosts: hosts, token: "", minIndex: minIndex, maxTime: .seconds(wait), on: loop
+      ) {
         continuation.resume(with: $0.mapError { $0 as any Error })
       }
     }

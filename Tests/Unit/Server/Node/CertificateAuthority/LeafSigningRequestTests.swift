@@ -28,6 +28,7 @@ import Testing
     do {
       let (request, _) = try request(uris, dnsNames: dnsNames)
       try request.check(trustDomain: domain, datacenter: "dc1")
+      try request.requireNamespace(in: StateSnapshot())
       return nil
     } catch let error as ServerError {
       return error.description
@@ -104,13 +105,14 @@ import Testing
     #expect(!ServerNames(domain: "corp.example.").areCovered(by: "*.dc1.consul"))
   }
 
-  @Test func aServiceHasOneNameInTheOneNamespace() throws {
+  @Test func aServiceHasOneNameInANamespaceThatExists() throws {
     func problem(_ namespace: String, _ name: String) throws -> String? {
       try Self.problem([Self.uri(.service(namespace: namespace, datacenter: "dc1", name: name))])
     }
     #expect(try problem("default", "web.v1") == nil)
     #expect(
-      try problem("billing", "web") == "the CSR is for a different namespace, billing: use default")
+      try problem("billing", "web")
+        == "the CSR is for a different namespace, billing: use default, or another that exists")
     #expect(try problem("*", "web")?.contains("different namespace") == true)
     #expect(try problem("default", "*") == "the CSR is for the wildcard *: name one service")
     let partition = "spiffe://\(Self.domain)/ap/other/ns/default/dc/dc1/svc/web"

@@ -40,7 +40,7 @@ import Testing
     ) async throws -> CachedAnswer<[ServiceInstance]> {
       var query = HealthServiceNodes(service: service)
       change(&query)
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.minIndex = index
       return try await withCheckedThrowingContinuation { [query, options] continuation in
         cache.query(query, options, on: loop) { continuation.resume(with: $0.mapError { $0 as any Error }) }

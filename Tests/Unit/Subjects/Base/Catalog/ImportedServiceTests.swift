@@ -46,7 +46,7 @@ import Testing
 
   /// The name of a service here gives no right to one elsewhere.
   @Test(arguments: rights) func whoMayReadAllMaySeeThem(allowed: Set<Permission>, count: Int) throws {
-    let reader = try RequestAuthorization("secret", Allowing(allowed)).reader()
+    let reader = try RequestAuthorization("secret", in: .default, Allowing(allowed)).reader()
     var query = HealthServiceNodes(service: "web")
     query.peer = "east"
     #expect(try query.answer(store.current, for: reader).result.value.count == count)

@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulMeshRules
 import ProconsulSubjectTestSupport
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulBaseSubjects

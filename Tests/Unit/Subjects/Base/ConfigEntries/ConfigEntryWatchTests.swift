@@ -2,6 +2,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulSubjectTestSupport
 import Synchronization
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -25,7 +25,7 @@ import Testing
         case .put(var entry):
           entry.record.common.modifyIndex = index
           #expect(catalog.write(entry, .upsertStatusIfUnchanged) == .bool(true))
-        case .delete(let kind, let name):
+        case .delete(let kind, let name, _):
           var record = kind.type.init()
           (record.common.name, record.common.modifyIndex) = (name, index)
           #expect(catalog.write(ConfigEntry(record), .deleteIfUnchanged) == .bool(true))

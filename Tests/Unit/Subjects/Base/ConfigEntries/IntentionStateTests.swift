@@ -1,6 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulSubjectTestSupport
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulBaseSubjects

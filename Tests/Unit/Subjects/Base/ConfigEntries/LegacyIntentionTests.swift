@@ -28,7 +28,8 @@ import Testing
 
   private func isAllowed(_ source: String, _ destination: String, in state: StateSnapshot) -> Bool {
     IntentionDecision(
-      source: source, among: state.intentions(about: destination, as: .destination).value, allowsByDefault: true
+      source: ServiceName(source), among: state.intentions(about: destination, as: .destination).value,
+      allowsByDefault: true
     ).isAllowed
   }
 

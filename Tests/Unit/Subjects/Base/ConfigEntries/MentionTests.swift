@@ -19,7 +19,10 @@ import Testing
   /// Finds referring entries by reading all of them.
   private struct ScannedEntries: ConfigEntrySource {
     let state: StateSnapshot
+    let scope = Scope.default
+    let scopes = [Scope.default]
 
+    func `in`(_: Scope) -> Self { self }
     func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? { state.entry(kind, name) }
     func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] { state.entries(kind) }
   }
@@ -173,12 +176,12 @@ import Testing
       let name = dice.name()
       #expect(
         state.intentions(about: name, as: .source).value.filter(\.sourcePeer.isEmpty)
-          == all.filter { $0.concerns(name, as: .source) }.inOrder(),
+          == all.filter { $0.sourcePeer.isEmpty && $0.source.covers(ServiceName(name)) }.inOrder(),
         place)
       for allows in [true, false] {
         func mayCall(_ other: String) -> Bool {
           let intentions = state.intentions(about: other, as: .destination).value
-          return IntentionDecision(source: name, among: intentions, allowsByDefault: allows).isAllowed
+          return IntentionDecision(source: ServiceName(name), among: intentions, allowsByDefault: allows).isAllowed
         }
         let linked = state.gatewayServices().value.filter { $0.gatewayKind == ServiceKind.terminatingGateway }
           .map(\.service.name).filter { state.entry(ServiceDefaults.self, $0)?.destination == nil }

@@ -92,9 +92,9 @@ import Testing
   }
 
   private func merged(_ service: NodeService) throws -> NodeService {
-    let query = try #require(service.configurationQuery)
+    let query = try #require(service.configurationQuery(hasTenancy: false))
     var service = service
-    service.merge(query.evaluate(store.current).value)
+    service.merge(query.evaluate(store.current).value, hasTenancy: false)
     return service
   }
 
@@ -153,7 +153,7 @@ import Testing
     let found = try merged(gateway)
     #expect(found.proxy.value.config["protocol"] == "http" && found.proxy.value.meshGateway.mode == "local")
     #expect(found.problems.isEmpty)
-    #expect(NodeService().configurationQuery == nil)
+    #expect(NodeService().configurationQuery(hasTenancy: false) == nil)
   }
 
   /// The index is that of the entries, so that their changes wake whoever waits.

@@ -147,10 +147,13 @@ import Testing
 
   @Test func whatTheTokenMayNotSeeIsLeftOut() throws {
     let some = Allowing([.nodeRead("b"), .serviceRead("web")])
-    let seen = try found(Self.change { $0.token = "own" }, RequestAuthorization("", some).reader())
+    let seen = try found(Self.change { $0.token = "own" }, RequestAuthorization("", in: .default, some).reader())
     #expect(seen.instances.map(\.node.value.node) == ["b"] && seen.isFiltered)
-    #expect(try found(Self.change { _ in }, RequestAuthorization("", Allowing([])).reader()).instances.isEmpty)
+    #expect(
+      try found(Self.change { _ in }, RequestAuthorization("", in: .default, Allowing([])).reader()).instances.isEmpty)
     // The query's own token decides, if it is one.
-    #expect(try found(Self.change { $0.token = "unknown" }, RequestAuthorization("", some).reader()).instances.isEmpty)
+    #expect(
+      try found(Self.change { $0.token = "unknown" }, RequestAuthorization("", in: .default, some).reader()).instances
+        .isEmpty)
   }
 }

@@ -203,25 +203,23 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
     (endSession("s"), [.sessionWrite("n")]), (endSession("never"), []),
   ]
 
-  @Test(arguments: cases.indices) func operationsNeedTheRightsOfAllTheyTouch(place: Int) {
+  @Test(arguments: cases.indices) func operationsNeedTheRightsOfAllTheyTouch(place: Int) throws {
     let (op, permissions) = Self.cases[place]
     let asked = Mutex<[Permission]>([])
-    var rules = TxnRules(
-      state: stateWithNode(), datacenter: "dc1",
-      refusal: { permission in
-        asked.withLock { $0.append(permission) }
-        return nil
-      })
+    let recorder = Allowing { permission in
+      asked.withLock { $0.append(permission) }
+      return true
+    }
+    var rules = TxnRules(state: stateWithNode(), datacenter: "dc1", reader: try recorder.reader())
     var ops = [op]
     rules.apply(to: &ops)
     #expect(asked.withLock { $0 } == permissions)
     #expect(rules.errors.isEmpty)
   }
 
-  @Test func checksOfServicesThatComeWithTheTransactionNeedTheRightsOfThese() {
-    var rules = TxnRules(state: StateSnapshot(), datacenter: "dc1") {
-      $0 == .serviceWrite("db") ? AccessRefusal($0, accessor: "a", isAnonymous: false) : nil
-    }
+  @Test func checksOfServicesThatComeWithTheTransactionNeedTheRightsOfThese() throws {
+    var rules = TxnRules(
+      state: StateSnapshot(), datacenter: "dc1", reader: try Allowing { $0 != .serviceWrite("db") }.reader())
     var ops = [service("set", "web", id: "w"), check("set", "c", service: "w", serviceName: "db")]
     rules.apply(to: &ops)
     #expect(rules.errors.isEmpty)
@@ -235,7 +233,7 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
     let state = stateWithNode()
     let read = TxnRead([node("get", "n"), service("get", "", id: "w")])
     for (token, isFiltered) in [("token", true), ("", false)] {
-      let reader = try RequestAuthorization(token, Allowing([.nodeRead("n")])).reader()
+      let reader = try RequestAuthorization(token, in: .default, Allowing([.nodeRead("n")])).reader()
       let found = try read.answer(state, for: reader)
       #expect(found.result.value.response.results.map { $0.node != nil } == [true])
       #expect(found.isFiltered == isFiltered && found.includesMetadata)
@@ -245,7 +243,7 @@ private func context(_ state: StateSnapshot = StateSnapshot(), delayed: String =
   @Test func missingRightsAreListedAmongTheOtherErrors() throws {
     let ops = [kv("set", "a"), kv("get", ""), kv("set", "b"), node("set", "n")]
     var context = context()
-    context.access = RequestAuthorization("token", Allowing([.keyWrite("a")]))
+    context.access = RequestAuthorization("token", in: .default, Allowing([.keyWrite("a")]))
     guard case .immediate(let outcome) = try TxnApply(ops).prepare(context) else {
       Issue.record("the transaction would be logged")
       return

@@ -9,12 +9,16 @@ enum EditionRules {
     /// The field that names an object.
     var key = "Name"
     let remedy: String
+    /// Nil if Proconsul lacks the feature.
+    var problem: String?
   }
 
   static let features = [
     Feature(
       name: "namespaces", path: "/v1/namespaces",
-      remedy: "Move their services, keys and ACLs to the default namespace, and delete them."),
+      remedy:
+        "Copy their contents to a new datacenter that has tenancy.enabled, or move them to the default namespace.",
+      problem: "Proconsul cannot read the namespaces in the data of Consul Enterprise."),
     Feature(
       name: "admin partitions", path: "/v1/partitions",
       remedy: "Move their agents and data to the default partition, or to datacenters of their own."),
@@ -33,7 +37,9 @@ enum EditionRules {
     let names = objects.compactMap { $0[feature.key]?.string }.filter { $0 != "default" }
     return [enterprise()]
       + names.map {
-        PreflightFinding(.blocker, .enterprise, "Proconsul has no \(feature.name).", remedy: feature.remedy, item: $0)
+        PreflightFinding(
+          .blocker, .enterprise, feature.problem ?? "Proconsul has no \(feature.name).", remedy: feature.remedy,
+          item: $0)
       }
   }
 

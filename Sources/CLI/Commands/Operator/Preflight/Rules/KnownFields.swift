@@ -26,9 +26,13 @@ struct KnownFields {
   private mutating func keep(_ members: DynamicObject, _ fields: [Field], path: String) -> DynamicObject {
     var kept = DynamicObject()
     for (name, value) in members {
-      if ["Namespace", "Partition"].contains(name), value == "default" { continue }
+      // Consul Enterprise's records in other namespaces are not taken over.
+      let isScope = ["Namespace", "Partition"].contains(name)
+      if isScope, value == "default" { continue }
       let folded = name.lowercased()
-      if let field = fields.first(where: { ([$0.name] + $0.aliases).contains { $0.lowercased() == folded } }) {
+      if let field = fields.first(where: { ([$0.name] + $0.aliases).contains { $0.lowercased() == folded } }),
+        !(isScope && field.options.contains(.optInShown))
+      {
         kept.append(name, keep(value, field.shape, path: "\(path)\(name)."))
       } else if Self.hasValue(value), !unknown.contains(path + name) {
         unknown.append(path + name)

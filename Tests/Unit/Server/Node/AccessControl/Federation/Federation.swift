@@ -94,7 +94,7 @@ extension TestServer {
   func read<Query: ReadQuery>(
     _ query: Query, _ token: String = Federation.management, in datacenter: String = ""
   ) async throws -> Query.Reply {
-    var options = QueryOptions()
+    var options = QueryOptions(in: .default)
     (options.token, options.datacenter) = (token, datacenter)
     return try await self.query(query, options).value
   }

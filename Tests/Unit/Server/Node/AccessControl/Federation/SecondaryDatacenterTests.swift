@@ -72,7 +72,7 @@ import Testing
     try await pair.first.manage(Self.policy("p"))
     try await eventually { pair.isEqual }
     func status(_ datacenter: String) async throws -> ACLReplicationStatus {
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       options.datacenter = datacenter
       return try await withCheckedThrowingContinuation { continuation in
         pair.first.backend.replicationStatus(options, on: pair.first.loop) {
@@ -295,7 +295,7 @@ import Testing
     var question = ACLAuthorizationRequest()
     (question.resource, question.access, question.segment) = ("key", "read", "a")
     for (datacenter, isAllowed) in [("dc1", false), ("dc2", true)] {
-      var options = QueryOptions()
+      var options = QueryOptions(in: .default)
       (options.datacenter, options.token) = (datacenter, token.secretID.revealed)
       let answers = try await withCheckedThrowingContinuation { continuation in
         pair.second.backend.authorize([question], options, on: pair.second.loop) {

@@ -1,0 +1,171 @@
+package import Model
+import NIOCore
+import NIOPosix
+import ProconsulBaseSubjects
+import ProconsulChecks
+package import ProconsulKernel
+import Synchronization
+
+/// The local agents of the namespaces besides the default. Each has its own services, checks, files and anti-entropy. The one of
+/// the default namespace has the node and its checks, and passes on to them what concerns the whole agent.
+final class LocalNamespaces: Sendable {
+  typealias Checks = @Sendable (any AliasSource) -> CheckEnvironment
+
+  private struct State {
+    weak var root: LocalAgent?
+    var agents: [Scope: (agent: LocalAgent, lastUse: NIODeadline)] = [:]
+    /// It has nothing, and never runs.
+    var empty: LocalAgent?
+    var isStarted = false
+    var isStopped = false
+    var pauses = 0
+    /// Set once a reload has replaced it.
+    var checkTLS: AgentTLS??
+  }
+
+  /// Each compares itself with the catalog once a minute.
+  static let countMax = 1000
+  /// Longer than any request may hold an agent before it registers something there.
+  private static let idleTime = TimeAmount.minutes(5)
+
+  /// Held while registrations change in any namespace, because they all take ports from the same ranges.
+  let operations = Mutex(())
+  private let checks: Checks
+  private let state = Mutex(State())
+
+  init(checks: @escaping Checks) { self.checks = checks }
+
+  var root: LocalAgent? {
+    get { state.withLock { $0.root } }
+    set { state.withLock { $0.root = newValue } }
+  }
+
+  /// By name.
+  var all: [LocalAgent] { state.withLock { $0.agents.values.map(\.agent) }.sorted { $0.scope < $1.scope } }
+
+  /// For reading. No agent is made, since anybody can ask for any name.
+  func existing(_ scope: Scope?, root: LocalAgent) -> LocalAgent {
+    state.withLock { state in
+      if let agent = scope.flatMap({ state.agents[$0]?.agent }) ?? state.empty { return agent }
+      let empty = LocalAgent(in: .allNamespaces, beside: root, isPersistent: false, checks: checks)
+      state.empty = empty
+      return empty
+    }
+  }
+
+  /// For registering.
+  func agent(for scope: Scope, root: LocalAgent) throws(LocalAgentError) -> LocalAgent {
+    let agent: LocalAgent? = state.withLock { state in
+      guard let agent = state.agents[scope]?.agent ?? makeAgent(for: scope, root: root, state) else { return nil }
+      state.agents[scope] = (agent, .now())
+      return agent
+    }
+    guard let agent else { throw .tooManyNamespaces(limit: Self.countMax) }
+    // They may have changed before the agent was in the list.
+    agent.setTokens(root.tokens)
+    agent.takeNodeChecks(from: root)
+    if let observer = root.core.withLock({ $0.managedObserver }) { agent.observeManagedSidecars(observer) }
+    return agent
+  }
+
+  private func makeAgent(for scope: Scope, root: LocalAgent, _ state: State) -> LocalAgent? {
+    guard state.agents.count < Self.countMax, !state.isStopped else { return nil }
+    let agent = LocalAgent(in: scope, beside: root, isPersistent: true, checks: checks)
+    if let tls = state.checkTLS { agent.checkEnvironment?.replaceTLS(tls) }
+    // Not at once: a sync takes this lock.
+    let events = Array(repeating: SyncSchedule.Event.paused, count: state.pauses) + (state.isStarted ? [.started] : [])
+    root.loop.execute { for event in events { agent.signalOwn(event) } }
+    return agent
+  }
+
+  func signal(_ event: SyncSchedule.Event, on loop: any EventLoop) {
+    state.withLock { state in
+      if event == .started { state.isStarted = true }
+      state.pauses += event == .paused ? 1 : event == .resumed ? -1 : 0
+      let agents = state.agents.values.map(\.agent)
+      if !agents.isEmpty { loop.execute { for agent in agents { agent.signalOwn(event) } } }
+    }
+  }
+
+  func replaceCheckTLS(_ tls: AgentTLS?) {
+    state.withLock { $0.checkTLS = .some(tls) }
+    for agent in all { agent.checkEnvironment?.replaceTLS(tls) }
+  }
+
+  /// Gives an agent to each namespace that has something on this node in the catalog, so that it removes what is not registered
+  /// here. Ends those that have had nothing to do for a while.
+  func follow(catalog scopes: Set<Scope>, root: LocalAgent) {
+    for scope in scopes where !scope.isDefault { _ = try? agent(for: scope, root: root) }
+    let idle = all.filter(\.isIdle)
+    let ended = state.withLock { state in
+      idle.filter { state.agents[$0.scope].map { $0.lastUse + Self.idleTime < .now() } ?? false }.compactMap {
+        state.agents.removeValue(forKey: $0.scope)?.agent
+      }
+    }
+    if !ended.isEmpty { NIOThreadPool.singleton.submit { _ in for agent in ended { agent.stop() } } }
+  }
+
+  func stop() {
+    let agents = state.withLock { state in
+      state.isStopped = true
+      return exchange(&state.agents, with: [:]).values.map(\.agent) + [state.empty.take()].compactMap(\.self)
+    }
+    for agent in agents { agent.stop() }
+  }
+}
+
+extension LocalAgent {
+  package var scope: Scope { settings.scope }
+
+  /// This agent and, if it is that of the default namespace, those of all others.
+  package var inAllNamespaces: [LocalAgent] { [self] + others }
+
+  var others: [LocalAgent] { scope.isDefault && settings.hasTenancy ? namespaces.all : [] }
+
+  /// The agent of a namespace, for reading and for changing what it has. It has nothing if `scope` is nil.
+  package func `in`(_ scope: Scope?) -> LocalAgent {
+    scope == self.scope ? self : namespaces.existing(scope, root: self)
+  }
+
+  /// The agent of a namespace, for a registration that is known to be allowed.
+  package func registering(in scope: Scope) throws(LocalAgentError) -> LocalAgent {
+    scope == self.scope ? self : try namespaces.agent(for: scope, root: self)
+  }
+
+  /// Follows the registration of a service, which may come later than its proxy.
+  package func observe(
+    service id: String, in scope: Scope, _ changed: @escaping @Sendable (ObservedRegistration?) -> Void
+  ) -> any PendingQuery {
+    ((try? registering(in: scope)) ?? self.in(nil)).observe(service: id, changed)
+  }
+
+  /// The ports that the services and exposed checks of all other namespaces have.
+  var portsOfOtherNamespaces: Set<Int> {
+    guard settings.hasTenancy else { return [] }
+    let neighbours = (namespaces.root?.inAllNamespaces ?? []).filter { $0 !== self }
+    return Set(
+      neighbours.flatMap {
+        $0.core.withLock { Array($0.state.index.servicesByPort.keys) + $0.state.index.checksByExposedPort.keys }
+      })
+  }
+
+  func takeNodeChecks(from root: LocalAgent) {
+    // Read within this agent's lock, so that of two calls the later one wins.
+    changeState { state in state.inherit(nodeChecks: root.core.withLock { $0.state.checksAffecting("") }) }
+  }
+
+  fileprivate var isIdle: Bool {
+    core.withLock { $0.state.services.isEmpty && $0.state.checks.isEmpty && $0.observers.isEmpty && $0.waiters.isEmpty }
+  }
+
+  /// Looks for namespaces in the catalog that this agent has forgotten.
+  func compareNamespaces() {
+    guard scope.isDefault, settings.hasTenancy else { return }
+    backend.query(
+      CatalogNodeServiceList(node: nodeName), QueryOptions(in: .allNamespaces, token: tokens.node), on: loop
+    ) { [self] result in
+      guard case .success(let answer) = result else { return }
+      namespaces.follow(catalog: Set(answer.value?.services.map(\.value.scope) ?? []), root: self)
+    }
+  }
+}

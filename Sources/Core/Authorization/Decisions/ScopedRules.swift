@@ -1,0 +1,116 @@
+import Model
+import Synchronization
+
+/// The rules of a token that hold in one namespace, as one rule per resource and name.
+///
+/// They come in layers, and a layer is asked only about what no earlier one has a rule for: the rules for exactly this
+/// namespace, those of `namespace_prefix` blocks from the longest to the shortest, and then the same for the defaults of
+/// the token's namespace.
+struct ScopedRules {
+  private(set) var origins: [RuleOrigin] = []
+  /// The `policy` of the block that decides.
+  private(set) var namespaceLevel: AccessLevel?
+
+  init(_ policies: [PolicySource], in scope: Scope) {
+    for isDefault in [false, true] {
+      let policies = policies.filter { $0.isNamespaceDefault == isDefault }
+      for layer in Self.layers(of: policies, in: scope) { add(RuleMerge(layer).completed()) }
+      namespaceLevel = namespaceLevel ?? Self.namespaceLevel(of: policies, in: scope)
+    }
+  }
+
+  private static func layers(of policies: [PolicySource], in scope: Scope) -> [[PolicySource]] {
+    var layers: [Int: [PolicySource]] = [:]
+    for policy in policies {
+      let ranked = policy.rules.compactMap { policy.ranked($0, in: scope) }
+      for (rank, rules) in Dictionary(grouping: ranked, by: \.rank) {
+        layers[rank, default: []].append(PolicySource(id: policy.id, name: policy.name, rules: rules.map(\.rule)))
+      }
+    }
+    return layers.sorted { $0.key > $1.key }.map(\.value)
+  }
+
+  private static func namespaceLevel(of policies: [PolicySource], in scope: Scope) -> AccessLevel? {
+    var best: (specificity: Int, level: AccessLevel)?
+    for policy in policies where policy.scope.isDefault || policy.scope == scope {
+      for case (let block, let level?) in policy.blocks where block.contains(scope) {
+        let wins = best.map {
+          block.specificity > $0.specificity
+            || (block.specificity == $0.specificity && level.takesPrecedence(over: $0.level))
+        }
+        if wins ?? true { best = (block.specificity, level) }
+      }
+    }
+    return best?.level
+  }
+
+  /// A rule that no earlier one covers is less specific than each earlier rule that overlaps with it, so those still win.
+  private mutating func add(_ layer: [RuleOrigin]) {
+    if origins.isEmpty { return origins = layer }
+    let earlier = Dictionary(grouping: origins.map(\.rule), by: \.resource).mapValues { rules in
+      RuleTable(rules.map { .init(name: $0.name, isPrefix: $0.isPrefix, outcome: .init(level: $0.level, rule: 0)) })
+    }
+    origins += layer.filter { origin in
+      let rule = origin.rule
+      // Without rules of their own, these follow that for the operator.
+      if rule.resource == .mesh || rule.resource == .peering, earlier[.operator] != nil { return false }
+      let table = earlier[rule.resource]
+      return (rule.isPrefix ? table?.prefixOutcome(covering: rule.name) : table?.outcome(for: rule.name)) == nil
+    }
+  }
+}
+
+extension PolicySource {
+  /// The rule as it holds in a namespace, with the rank of its layer; nil if it does not hold there.
+  fileprivate func ranked(_ rule: Rule, in target: Scope) -> (rank: Int, rule: Rule)? {
+    var rule = rule
+    if !scope.isDefault {
+      // Templates have rules that a policy of such a namespace could not have.
+      if rule.resource == .node, rule.level == .write { rule.level = .read }
+      guard rule.fitsInNamespace else { return nil }
+      // Nodes are read in the default namespace.
+      if rule.resource == .node, target.isDefault { return (.max, rule) }
+      guard target == scope else { return nil }
+    }
+    if let block = rule.block, !block.contains(target) { return nil }
+    // In a layer of their own, a rule that reads all nodes would hide one that writes some.
+    guard rule.resource.isNamespaced else { return (.max, rule) }
+    if let block = rule.block { return (block.specificity, rule) }
+    if target == scope { return (.max, rule) }
+    return reach == .everywhere || (reach == .servicesEverywhere && rule.resource == .service) ? (0, rule) : nil
+  }
+}
+
+/// Compiles the rules of a token for other namespaces than the default, once for all in which they are the same.
+final class RulesByNamespace: Sendable {
+  /// What the rules in a namespace depend on.
+  private struct Selection: Hashable {
+    var blocks: [NamespaceBlock]
+    var isOwn: Bool
+  }
+
+  private let policies: [PolicySource]
+  private let ownScope: Scope
+  private let exactBlocks: Set<NamespaceBlock>
+  private let prefixBlocks: [NamespaceBlock]
+  private let compiled = Mutex<[Selection: CompiledRules]>([:])
+
+  init(_ policies: [PolicySource], ownScope: Scope) {
+    self.policies = policies
+    self.ownScope = ownScope
+    let blocks = Set(policies.flatMap(\.blocks.keys))
+    exactBlocks = blocks.filter { !$0.isPrefix }
+    prefixBlocks = Array(blocks.filter(\.isPrefix))
+  }
+
+  func rules(in scope: Scope, fallback: CompiledRules.Fallback) -> CompiledRules {
+    var selection = Selection(blocks: prefixBlocks.filter { $0.contains(scope) }, isOwn: scope == ownScope)
+    let exact = NamespaceBlock(name: scope.namespace, isPrefix: false)
+    if exactBlocks.contains(exact) { selection.blocks.append(exact) }
+    if let known = compiled.withLock({ $0[selection] }) { return known }
+    let rules = CompiledRules(
+      ScopedRules(policies, in: scope), isOwnScope: selection.isOwn, fallback: fallback, others: nil)
+    compiled.withLock { $0[selection] = rules }
+    return rules
+  }
+}

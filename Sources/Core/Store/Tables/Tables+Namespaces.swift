@@ -1,0 +1,106 @@
+package import Model
+
+/// The tables of all namespaces but the default.
+struct NamespaceTableSets: Sendable {
+  final class TableSet: Sendable {
+    /// All rows of the namespace share this value.
+    let scope: Scope
+    /// The log index at which the namespace was created.
+    let createIndex: UInt64
+    let slots: [AnySlot?]
+    let index: Table<IndexRow>
+    let rowCount: Int
+
+    init(
+      _ scope: Scope, createIndex: UInt64, slots: [AnySlot?] = [], index: Table<IndexRow> = Table(Tables.indexSchema)
+    ) {
+      self.scope = scope
+      self.createIndex = createIndex
+      self.slots = slots
+      self.index = index
+      rowCount = slots.rowCount
+    }
+  }
+
+  private(set) var sets = RadixTree<TableSet>()
+  private(set) var rowCount = 0
+  /// See `Tables.prepareNewNamespaces`.
+  var preparations: [ObjectIdentifier: NamespacePreparation] = [:]
+
+  subscript(scope: Scope) -> TableSet? { scope.namespace.withWireBytes { sets.value($0) } }
+
+  mutating func put(_ set: TableSet, owner: UInt64) {
+    rowCount += set.rowCount - (sets.insert(.exact(set.scope.namespace), set, owner: owner)?.rowCount ?? 0)
+  }
+
+  mutating func remove(_ scope: Scope, owner: UInt64) {
+    rowCount -= sets.remove(.exact(scope.namespace), owner: owner)?.rowCount ?? 0
+  }
+}
+
+/// Puts what is not replicated into the tables of a namespace that was created at a log index.
+package typealias NamespacePreparation = @Sendable (inout Tables, _ index: UInt64) -> Void
+
+extension Tables {
+  /// Whether there is any namespace besides the default.
+  package var hasNamespaces: Bool { !namespaces.sets.isEmpty }
+
+  /// All namespaces by name, after the default.
+  package var scopes: [Scope] { [.default] + namespaces.sets.values.map(\.scope) }
+
+  package func contains(_ scope: Scope) -> Bool { scope.isDefault || namespaces[scope] != nil }
+
+  /// The tables of another namespace, for reading. They are empty if it does not exist.
+  package func `in`(_ scope: Scope) -> Tables {
+    var tables = self
+    tables.select(scope)
+    return tables
+  }
+
+  /// The log index at which `scope` came into being, or at which it may have ceased to exist.
+  package var scopeIndex: UInt64 {
+    scope.isDefault ? 0 : namespaces[scope]?.createIndex ?? sharedIndex(of: IndexName.namespaceRemoval)
+  }
+
+  /// Changes the tables of each namespace, for values that are neither replicated nor watched.
+  package mutating func changeEachNamespace(_ change: (inout Tables) -> Void) {
+    let owner = TransactionID.next()
+    let original = scope
+    for scope in scopes {
+      move(to: scope, owner: owner)
+      change(&self)
+    }
+    move(to: original, owner: owner)
+  }
+
+  /// - Parameter subject: a later call for the same type replaces this one.
+  package mutating func prepareNewNamespaces(for subject: Any.Type, _ preparation: @escaping NamespacePreparation) {
+    namespaces.preparations[ObjectIdentifier(subject)] = preparation
+  }
+
+  /// Keeps the changes of the current namespace, and selects another.
+  mutating func move(to target: Scope, owner: UInt64) {
+    keepChanges(owner: owner)
+    select(target)
+  }
+
+  /// Changes of a namespace that does not exist are dropped.
+  mutating func keepChanges(owner: UInt64) {
+    guard !scope.isDefault, let old = namespaces[scope] else { return }
+    namespaces.put(.init(old.scope, createIndex: old.createIndex, slots: slots, index: index), owner: owner)
+  }
+
+  private mutating func select(_ target: Scope) {
+    if target == scope { return }
+    if let defaultSlots = defaultSlots.take(), let defaultIndex = defaultIndex.take() {
+      slots = defaultSlots
+      index = defaultIndex
+    }
+    scope = target
+    if target.isDefault { return }
+    let set = namespaces[target] ?? .init(target, createIndex: 0)
+    scope = set.scope
+    defaultSlots = exchange(&slots, with: set.slots)
+    defaultIndex = exchange(&index, with: set.index)
+  }
+}

@@ -1,0 +1,171 @@
+import Basics
+
+/// A part of a config entry that names a service or another entry, which may be in another namespace.
+package protocol NamespaceReference {
+  var name: String { get }
+  /// "" is the namespace of the entry.
+  var namespace: String { get }
+}
+
+extension NamespaceReference {
+  /// - Parameter own: the namespace of the entry.
+  package func target(from own: Scope) -> ServiceName {
+    ServiceName(name, in: namespace.isEmpty ? own : Scope(namespace: namespace))
+  }
+}
+
+extension HTTPService: NamespaceReference {}
+extension IngressService: NamespaceReference {}
+extension LinkedService: NamespaceReference {}
+extension ResourceReference: NamespaceReference {}
+extension SourceIntention: NamespaceReference {}
+extension TCPService: NamespaceReference {}
+extension UpstreamConfig: NamespaceReference {}
+
+extension ConfigEntryRecord {
+  /// The entry's own name and namespace.
+  package var service: ServiceName { ServiceName(name, in: scope) }
+
+  /// What a router, splitter or resolver leads to. "" stands for its own name, and for its own namespace.
+  package func service(_ name: String, in namespace: String) -> ServiceName {
+    let isOwn = namespace.isEmpty || !common.namesNamespaces
+    return ServiceName(name.isEmpty ? self.name : name, in: isOwn ? scope : Scope(namespace: namespace))
+  }
+
+  /// The name under which it is stored.
+  package var key: String { scope == .allNamespaces ? ServiceIntentions.keyOfAllNamespaces : name }
+}
+
+extension ServiceIntentions {
+  /// The entry for all services of all namespaces is stored in the default namespace, under a name that no other can have.
+  package static let keyOfAllNamespaces = "*/*"
+}
+
+extension ConfigEntryKind {
+  /// Whether the entry with this key holds in all namespaces.
+  package func isShared(_ key: String) -> Bool {
+    !traits.isNamespaced || (self == .serviceIntentions && key == ServiceIntentions.keyOfAllNamespaces)
+  }
+}
+
+extension ConfigEntry {
+  /// The namespaces that it names, besides its own.
+  package var otherScopes: Set<Scope> {
+    guard var referring = record as? any RefersToNamespaces else { return [] }
+    var found: Set<Scope> = []
+    referring.changeNamespaces { if !$0.isEmpty { found.insert(Scope(namespace: $0)) } }
+    return found.subtracting([scope])
+  }
+
+  /// The entry as a namespace stores it. One of the default that names no other is the same as without namespaces.
+  package func placed(in scope: Scope) -> ConfigEntry {
+    var entry = changingNamespaces { name in
+      let named = Scope(namespace: name)
+      name = name.isEmpty || named == scope ? "" : named.namespace
+    }
+    entry.record.common.scope = scope
+    entry.record.common.namesNamespaces = leadsToServices && !entry.otherScopes.isEmpty
+    return entry
+  }
+
+  /// The entry as an agent with namespaces shows it.
+  package var spellingNamespaces: ConfigEntry {
+    changingNamespaces { if $0.isEmpty { $0 = scope.namespace } }
+  }
+
+  /// Such entries are kept as they were written.
+  private var leadsToServices: Bool { [.serviceRouter, .serviceSplitter, .serviceResolver].contains(kind) }
+
+  private func changingNamespaces(_ change: (inout String) -> Void) -> ConfigEntry {
+    guard !leadsToServices, var referring = record as? any RefersToNamespaces else { return self }
+    referring.changeNamespaces(change)
+    return ConfigEntry(referring)
+  }
+}
+
+private protocol RefersToNamespaces: ConfigEntryRecord {
+  /// Visits the `Namespace` of each reference.
+  mutating func changeNamespaces(_ change: (inout String) -> Void)
+}
+
+extension Array {
+  fileprivate mutating func update(_ change: (inout Element) -> Void) {
+    for place in indices { change(&self[place]) }
+  }
+}
+
+extension Optional {
+  fileprivate mutating func update(_ change: (inout Wrapped) -> Void) {
+    guard var value = take() else { return }
+    change(&value)
+    self = value
+  }
+}
+
+extension APIGateway: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    listeners.update { $0.tls.certificates.update { change(&$0.namespace) } }
+  }
+}
+
+extension HTTPRoute: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    parents.update { change(&$0.namespace) }
+    rules.update { $0.services.update { change(&$0.namespace) } }
+  }
+}
+
+extension TCPRoute: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    parents.update { change(&$0.namespace) }
+    services.update { change(&$0.namespace) }
+  }
+}
+
+extension IngressGateway: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    listeners.update { $0.services.update { change(&$0.namespace) } }
+  }
+}
+
+extension TerminatingGateway: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    services.update { change(&$0.namespace) }
+  }
+}
+
+extension ServiceDefaults: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    upstreamConfig?.overrides.update { change(&$0.namespace) }
+  }
+}
+
+extension ServiceIntentions: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    sources.update { change(&$0.namespace) }
+  }
+}
+
+extension ServiceRouter: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    routes.update { $0.destination.update { change(&$0.namespace) } }
+  }
+}
+
+extension ServiceSplitter: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    splits.update { change(&$0.namespace) }
+  }
+}
+
+extension ServiceResolver: RefersToNamespaces {
+  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
+    redirect.update { change(&$0.namespace) }
+    for subset in failover.keys {
+      failover[subset].update {
+        change(&$0.namespace)
+        $0.targets.update { change(&$0.namespace) }
+      }
+    }
+  }
+}

@@ -1,0 +1,25 @@
+import Model
+
+/// The name of a method in a request: `KVS.Get`, or `KVS.Get@team-a` for a call in a namespace (wire/rpc.md, "Namespaces").
+///
+/// A server without namespaces knows no such method and refuses the call. It would skip a field, and answer for the default.
+struct ScopedMethod {
+  let name: String
+  let scope: Scope?
+
+  init(_ name: String, in scope: Scope?) {
+    self.name = name
+    self.scope = scope
+  }
+
+  init(received text: String) {
+    let sign = UInt8(ascii: "@")
+    guard text.withWireBytes({ $0.contains(sign) }), let mark = text.utf8.firstIndex(of: sign) else {
+      self.init(text, in: nil)
+      return
+    }
+    self.init(String(text[..<mark]), in: Scope(namespace: String(text[text.utf8.index(after: mark)...])))
+  }
+
+  var text: String { scope.map { "\(name)@\($0)" } ?? name }
+}

@@ -1,0 +1,104 @@
+import Model
+package import ProconsulStore
+
+/// Says that a namespace other than the default has instances or sessions on a node.
+///
+/// Nodes and their own checks are stored once, in the default namespace, and read from all. These rows lead from a change of a
+/// node to the namespaces that it affects. Snapshots do not contain them.
+private final class NodePresence: Sendable {
+  let node: NodeKey
+  let scope: Scope
+
+  init(_ node: NodeKey, _ scope: Scope) {
+    self.node = node
+    self.scope = scope
+  }
+}
+
+extension Schemas {
+  fileprivate static let nodePresences = TableKey<NodePresence>(primary: { $0.node.bytes(of: $0.scope.namespace) })
+}
+
+extension IndexName {
+  /// The last change of any node or check of a node. The other rows would also tell a namespace of the default's services.
+  static let sharedNodes = "shared-nodes"
+}
+
+extension Tables {
+  /// Whether this namespace has anything on the node. The default has the node itself.
+  package func isPresent(on node: NodeKey) -> Bool {
+    scope.isDefault || self[shared: Schemas.nodePresences][node.bytes(of: scope.namespace)] != nil
+  }
+}
+
+extension StateTransaction {
+  /// Repeats an operation of the default namespace in each other that has something on the node.
+  mutating func inNamespaces(on node: NodeKey, _ operation: (inout StateTransaction) -> Void) {
+    guard tables.hasNamespaces, scope.isDefault else { return }
+    for presence in Array(tables[Schemas.nodePresences].rows.values(prefix: node.prefix)) {
+      within(presence.scope, operation)
+    }
+  }
+
+  /// The same for a change of the node or of one of its own checks.
+  mutating func share(_ change: RowChange, of node: NodeKey, _ operation: (inout StateTransaction) -> Void = { _ in }) {
+    guard tables.hasNamespaces else { return }
+    bumpIndex(IndexName.sharedNodes)
+    inNamespaces(on: node) {
+      $0.report(change)
+      operation(&$0)
+    }
+  }
+
+  /// Call it after an instance or a session on the node was stored or removed.
+  mutating func updatePresence(on node: NodeKey) {
+    if scope.isDefault { return }
+    let isPresent =
+      tables.services.rows.identity(prefix: node.prefix) != nil
+      || tables.sessions.index(Schemas.SessionIndex.node).identity(prefix: node.prefix) != nil
+    guard isPresent != tables.isPresent(on: node) else { return }
+    if isPresent { return beginPresence(on: node) }
+    tables[shared: Schemas.nodePresences].remove(node.bytes(of: scope.namespace), owner: owner)
+    removeIndex(IndexName.node(node))
+    bumpIndex(IndexName.of(node.peer, IndexName.nodeExtinction))
+    guard let entry = nodeEntry(node) else { return }
+    for check in entry.checks { report(.check(old: check, new: nil)) }
+    report(.node(old: entry.node, new: nil))
+  }
+
+  /// Call it before an instance is reported, so that the namespace's feed has the node first.
+  mutating func beginPresence(on node: NodeKey) {
+    guard !tables.isPresent(on: node), let entry = nodeEntry(node) else { return }
+    tables[shared: Schemas.nodePresences].put(NodePresence(node, scope), owner: owner)
+    report(.node(old: nil, new: entry.node))
+    for check in entry.checks { report(.check(old: nil, new: check)) }
+  }
+
+  /// A check of the node itself.
+  func nodeCheck(_ id: String, node: NodeKey) -> Row<HealthCheck>? {
+    nodeEntry(node)?.checks.first { $0.value.checkID.isSameName(as: id) }
+  }
+}
+
+extension StateSnapshot {
+  /// A result of this namespace that also depends on all nodes and their checks.
+  func followingNodes<Value>(_ result: QueryResult<Value>) -> QueryResult<Value> {
+    if scope.isDefault { return result }
+    return QueryResult(
+      index: max(result.index, tables.sharedIndex(of: IndexName.sharedNodes)), value: result.value,
+      watch: result.watch + [.index(IndexName.sharedNodes).in(.default)])
+  }
+
+  /// Adds checks of nodes to those of this namespace, in the order of nodes and ids.
+  ///
+  /// - Parameter lookup: finds checks in one namespace.
+  func withNodeChecks(_ lookup: (StateSnapshot) -> QueryResult<[Row<HealthCheck>]>) -> QueryResult<[Row<HealthCheck>]> {
+    if scope.isDefault { return lookup(self) }
+    let ofNodes = lookup(self.in(.default)).value.filter(\.value.serviceID.isEmpty)
+    return followingNodes(lookup(self)).map { own in
+      (ofNodes + own).map { (key: $0.value.nodeKey.bytes(of: $0.value.checkID), row: $0) }.sorted {
+        $0.key.lexicographicallyPrecedes($1.key)
+      }.map(\.row)
+    }
+  }
+}

@@ -1,0 +1,90 @@
+import Model
+import ProconsulStore
+
+/// Says that intentions, a gateway or a route in one namespace name services of another. These rows lead from a namespace to the
+/// entries of others that concern it. Snapshots do not contain them.
+private final class EntryLink: Sendable {
+  /// May be `Scope.allNamespaces`, or one that does not exist.
+  let target: Scope
+  let entry: ConfigEntry
+
+  init(_ target: Scope, _ entry: ConfigEntry) {
+    self.target = target
+    self.entry = entry
+  }
+
+  var key: Key { Self.prefix(target, entry.kind) + .of(entry.scope.namespace, entry.name) }
+
+  static func prefix(_ target: Scope, _ kind: ConfigEntryKind) -> Key {
+    .of(target.namespace, kind.rawValue, closed: true)
+  }
+}
+
+extension Schemas {
+  fileprivate static let entryLinks = TableKey<EntryLink>(primary: { $0.key })
+}
+
+extension IndexName {
+  /// The last change of an entry of another namespace that concerns this one.
+  fileprivate static let linkedEntries = "linked-config-entries"
+}
+
+extension Tables {
+  /// The entries of other namespaces that name this one, or all.
+  func linkedEntries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
+    guard hasNamespaces else { return [] }
+    let links = self[shared: Schemas.entryLinks].rows
+    var seen: Set<ServiceName> = []
+    return [scope, .allNamespaces].flatMap { links.values(prefix: EntryLink.prefix($0, Kind.kind)) }
+      .filter { $0.entry.scope != scope && seen.insert($0.entry.record.service).inserted }
+      .compactMap { $0.entry.as(kind) }
+  }
+
+  /// What `linkedEntries` depends on. Its changes count in `configEntryIndex`.
+  var linkWatch: [WatchPoint] { hasNamespaces ? [.index(IndexName.linkedEntries)] : [] }
+}
+
+extension ConfigEntry {
+  fileprivate var linkedScopes: Set<Scope> {
+    let kinds: [ConfigEntryKind] = [.serviceIntentions, .ingressGateway, .terminatingGateway, .httpRoute, .tcpRoute]
+    return kinds.contains(kind) && scope != .allNamespaces ? otherScopes : []
+  }
+}
+
+extension StateTransaction {
+  mutating func updateLinks(from old: ConfigEntry?, to new: ConfigEntry?) {
+    if let old {
+      for target in old.linkedScopes {
+        tables[shared: Schemas.entryLinks].remove(EntryLink(target, old).key, owner: owner)
+      }
+    }
+    if let new {
+      for target in new.linkedScopes { tables[shared: Schemas.entryLinks].put(EntryLink(target, new), owner: owner) }
+    }
+  }
+
+  /// Tells the other namespaces that a change concerns.
+  mutating func announceChange(from old: ConfigEntry?, to new: ConfigEntry?) {
+    guard tables.hasNamespaces, let entry = new ?? old else { return }
+    let key = entry.record.key
+    let isShared = entry.kind.isShared(key)
+    let linked = (old?.linkedScopes ?? []).union(new?.linkedScopes ?? [])
+    let targets = isShared || linked.contains(.allNamespaces) ? tables.scopes : linked.sorted()
+    for target in targets where target != scope {
+      within(target) {
+        if isShared { return $0.configEntryChanged(entry.kind, key) }
+        $0.bumpIndex(IndexName.configEntries)
+        $0.bumpIndex(IndexName.linkedEntries)
+        if entry.kind == .ingressGateway || entry.kind == .terminatingGateway { $0.gatewaysChanged() }
+      }
+    }
+  }
+
+  /// Removes the entries of a namespace that is being deleted, whatever depends on them.
+  mutating func removeConfigEntries(limit: inout Int) {
+    while limit > 0, let entry = tables.configEntries.rows.first?.entry {
+      remove(entry)
+      limit -= 1
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package import Model
+
+extension TxnOp {
+  /// The namespace that the operation runs in. A transaction itself is in the default, and may span several.
+  package var scope: Scope {
+    get {
+      kv?.dirEnt.scope ?? service?.value.service.scope ?? check?.value.check.scope ?? session?.value.session.scope
+        ?? .default
+    }
+    set {
+      kv?.dirEnt.scope = newValue
+      service?.value.service.scope = newValue
+      check?.value.check.scope = newValue
+      session?.value.session.scope = newValue
+    }
+  }
+}
+
+extension TxnResult {
+  var scope: Scope { kv?.scope ?? service?.value.scope ?? check?.value.scope ?? .default }
+}

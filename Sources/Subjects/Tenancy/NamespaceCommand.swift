@@ -1,0 +1,113 @@
+package import Logging
+package import Model
+import ProconsulACL
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+import ProconsulSubjectAPI
+
+/// Creates, changes or deletes a namespace.
+package struct NamespaceCommand: Record, RecordCommand {
+  enum Operation: String, FieldChoice {
+    case set
+    /// Marks the namespace, and begins to empty it.
+    case delete
+    /// Goes on emptying a marked namespace.
+    case vacate
+  }
+
+  package static let commandType = CommandType(60, feature: .namespaces)
+  /// Instances, sessions and tokens that one command removes, which takes some milliseconds. Keys cost nothing.
+  static let removalsAtOnce = 128
+
+  var operation = Operation.set
+  /// For a deletion, its name, its id and the time.
+  package var namespace = Namespace()
+  /// Stored in the namespace if it is new.
+  var policy: ACLPolicy?
+
+  package init() {}
+
+  init(_ operation: Operation, _ namespace: Namespace) {
+    self.operation = operation
+    self.namespace = namespace
+  }
+
+  package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    let old = transaction.tables.record(of: namespace.scope)
+    if operation == .set {
+      try set(replacing: old, &transaction)
+    } else if var old, old.id == namespace.id, !old.scope.isDefault {
+      if operation == .delete, old.deletedAt == nil {
+        old.deletedAt = namespace.deletedAt ?? Timestamp()
+        old.modifyIndex = transaction.index
+        transaction.store(old)
+        transaction.permissionsOfAllTokensChanged(in: old.scope)
+      }
+      if old.deletedAt != nil { transaction.vacate(old) }
+    }
+    return .done
+  }
+
+  private func set(replacing old: Namespace?, _ transaction: inout StateTransaction) throws {
+    if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(namespace.scope) }
+    var new = namespace
+    new.id = old?.id ?? new.id
+    new.createIndex = old?.createIndex ?? transaction.index
+    new.modifyIndex = old?.modifyIndex ?? 0
+    if new == old { return }
+    new.modifyIndex = transaction.index
+    transaction.store(new)
+    if new.defaults != old?.defaults ?? Namespace.Defaults() {
+      transaction.permissionsOfAllTokensChanged(in: new.scope)
+    }
+    guard old == nil, let policy else { return }
+    _ = try transaction.within(new.scope) {
+      try AccessControlCommand.setPolicies(ACLPolicyBatchSetRequest([policy])).apply(to: &$0)
+    }
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    [RequiredPermission(.operatorWrite)]
+  }
+
+  /// Operators end an overload by giving a namespace a budget.
+  package var isEssential: Bool { true }
+
+  package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {
+    if operation == .delete {
+      logger.info("deleting a namespace", metadata: ["namespace": "\(namespace.name)", "index": "\(index)"])
+    }
+  }
+
+  package static let schema = Schema<NamespaceCommand>("NamespaceCommand") {
+    $0.field("Op", \.operation)
+    $0.field("Record", \.namespace)
+    $0.field("Policy", \.policy, .omitEmptyOnWire)
+  }
+}
+
+extension StateTransaction {
+  /// Stores a record unchanged, with its own indexes.
+  mutating func store(_ namespace: Namespace) {
+    tables.namespaceRecords.put(Row(namespace), owner: owner)
+    if !tables.contains(namespace.scope) {
+      // Queries watch for the effects of other namespaces only while there are any.
+      if !tables.hasNamespaces { notifyAllWatchers() }
+      addTables(for: namespace.scope, createIndex: namespace.createIndex)
+    }
+    bumpIndex(IndexName.namespaces, to: namespace.modifyIndex)
+  }
+
+  /// Removes some of what a namespace has outside its own tables, and the namespace once that is all.
+  fileprivate mutating func vacate(_ namespace: Namespace) {
+    var limit = NamespaceCommand.removalsAtOnce
+    within(namespace.scope) { transaction in
+      for subject in Subjects.all where limit > 0 { subject.vacate(&transaction, limit: &limit) }
+    }
+    guard limit > 0 else { return }
+    removeTables(of: namespace.scope)
+    tables.namespaceRecords.remove(.exact(namespace.name), owner: owner)
+    bumpIndex(IndexName.namespaces)
+  }
+}

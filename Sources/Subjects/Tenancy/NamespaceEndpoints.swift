@@ -1,0 +1,83 @@
+import Model
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+/// `/v1/namespace…`
+extension Endpoints {
+  static let namespaces: [Endpoint] = [
+    Endpoint(
+      "/v1/namespaces", [.needsTenancy, .metaOnFailure],
+      Route(
+        .get, .servers, in: .datacenter, NamespaceRoutes.list,
+        doc: .init(
+          "Lists namespaces with their usage.", needs: "operator:read, or any permission in the namespace",
+          isAddition: true))),
+    Endpoint(
+      "/v1/namespace", .needsTenancy,
+      Route(
+        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.write,
+        doc: .init("Creates the namespace in the body.", needs: "operator:write", isAddition: true))),
+    Endpoint(
+      "/v1/namespace/", [.needsTenancy, .metaOnFailure, .essentialUpdates],
+      Route(
+        .get, .servers, in: .datacenter, NamespaceRoutes.read,
+        doc: .init(
+          "Shows a namespace with its usage.", suffix: ":name",
+          needs: "operator:read, or any permission in the namespace", isAddition: true)),
+      Route(
+        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.write,
+        doc: .init("Creates or replaces a namespace.", suffix: ":name", needs: "operator:write", isAddition: true)),
+      Route(
+        .delete, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.delete,
+        doc: .init(
+          "Deletes a namespace with all that it holds.", suffix: ":name", needs: "operator:write", isAddition: true))),
+  ]
+}
+
+private enum NamespaceRoutes {
+  static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    exchange.read(NamespaceList(), options) { answer in
+      exchange.list(exchange.head(answer, options), answer.value) { $1.encodeJSON(&$0) }
+    }
+  }
+
+  static func read(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let options = request.readOptions(exchange)
+    let name = try name(in: request)
+    exchange.read(NamespaceRead(name: name), options) { answer in
+      guard let namespace = answer.value else {
+        return exchange.fail(.notFound("There is no namespace \(name.goQuoted)"), meta: exchange.meta(answer, options))
+      }
+      exchange.json(exchange.head(answer, options)) { namespace.encodeJSON(&$0) }
+    }
+  }
+
+  static func write(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var context = DecodingContext(.registration, refusesUnknown: true)
+    // For `Partition`, which `decode` refuses unless it is the default.
+    context.acceptsOptInFields = true
+    var namespace = try request.decode(Namespace.self, context)
+    if !request.suffix.isEmpty {
+      guard namespace.name.isEmpty || namespace.name.isSameName(as: request.suffix) else {
+        throw .badRequest("The body's Name differs from the one in the path; a namespace cannot be renamed")
+      }
+      namespace.name = request.suffix
+    }
+    if let problem = NamespaceWrite.problem(of: namespace) { throw .badRequest(problem) }
+    exchange.write(NamespaceWrite(namespace: namespace), datacenter: request.datacenter) { stored in
+      exchange.json { stored.encodeJSON(&$0) }
+    }
+  }
+
+  static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.write(NamespaceDelete(name: try name(in: request)), datacenter: request.datacenter) { exchange.empty() }
+  }
+
+  private static func name(in request: borrowing Request) throws(HTTPError) -> String {
+    if request.suffix.isEmpty { throw .badRequest("The path names no namespace; append its name") }
+    return request.suffix
+  }
+}

@@ -1,0 +1,88 @@
+import Model
+import ProconsulACL
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+/// One namespace with its usage. To a token without any permission in it, it does not exist.
+struct NamespaceRead: DescribedQuery, IndexedQuery {
+  static let method = "Namespace.Read"
+
+  var name = ""
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<Namespace?> {
+    result(state.namespace(Scope(namespace: name)), state)
+  }
+
+  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Namespace?> {
+    LimitedResult(reader.knows(Scope(namespace: name)) ? evaluate(state) : result(nil, state))
+  }
+
+  private func result(_ namespace: Namespace?, _ state: StateSnapshot) -> QueryResult<Namespace?> {
+    QueryResult(
+      index: namespace?.modifyIndex ?? state.tables.index(of: IndexName.namespaceRemoval), value: namespace,
+      watch: [.namespaces])
+  }
+
+  func limit(_ reply: inout Namespace?, to reader: Reader) -> Bool { false }
+
+  typealias Value = Namespace?
+  typealias Response = IndexedReply<Self>
+  static let arguments = describe("NamespaceReadRequest") { $0.field("Name", \.query.name) }
+  static let schema = describe("NamespaceResponse", "Record")
+}
+
+/// The namespaces in which the token has any permission, by name.
+struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
+  static let method = "Namespace.List"
+  static var isReplicated: Bool { true }
+
+  /// Fails rather than leaving any out. A secondary datacenter would delete those, with all that they hold.
+  var isComplete = false
+
+  func permission(_ reader: Reader) -> Permission? { isComplete ? .operatorRead : nil }
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<[Namespace]> { list(state.tables.scopes, state) }
+
+  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[Namespace]> {
+    LimitedResult(list(state.tables.scopes.filter(reader.knows), state))
+  }
+
+  private func list(_ scopes: [Scope], _ state: StateSnapshot) -> QueryResult<[Namespace]> {
+    let found = scopes.compactMap {
+      isComplete ? state.tables.record(of: $0) ?? state.namespace($0) : state.namespace($0)
+    }
+    let index = found.reduce(state.tables.index(of: IndexName.namespaceRemoval)) { max($0, $1.modifyIndex) }
+    return QueryResult(index: index, value: found.sorted { bytewiseLess($0.name, $1.name) }, watch: [.namespaces])
+  }
+
+  func limit(_ reply: inout [Namespace], to reader: Reader) -> Bool { false }
+
+  typealias Value = [Namespace]
+  typealias Response = IndexedReply<Self>
+  static let arguments = describe("NamespaceListRequest") { $0.field("Complete", \.query.isComplete) }
+  static let schema = describe("NamespaceListResponse", "Records", .neverNil)
+}
+
+extension Reader {
+  fileprivate func knows(_ scope: Scope) -> Bool { !self.in(scope).isOutsider || allows(.operatorRead) }
+}
+
+extension StateSnapshot {
+  /// A namespace as the API shows it.
+  func namespace(_ scope: Scope) -> Namespace? {
+    guard var namespace = tables.record(of: scope) ?? (scope.isDefault ? .builtIn : nil) else { return nil }
+    namespace.defaults = withCurrentLinks(namespace.defaults)
+    if !scope.isDefault { namespace.usage = tables.in(scope).usage }
+    return namespace
+  }
+}
+
+extension Namespace {
+  /// The default namespace before it is edited.
+  fileprivate static var builtIn: Namespace {
+    var namespace = Namespace(name: Scope.defaultName)
+    namespace.description = MatchedPhrase.Stored.defaultNamespace
+    return namespace
+  }
+}

@@ -1,0 +1,85 @@
+import Model
+import ProconsulACL
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+/// Creates a namespace or replaces its record, and returns that.
+struct NamespaceWrite: DescribedWrite {
+  static let method = "Namespace.Write"
+  /// A rule for the namespace can stand in for `operator:write`.
+  static var authorizesItself: Bool { true }
+  /// A request across all namespaces visits each, and each has its own tasks on the leader.
+  static let countMax = 10_000
+  private static let descriptionBytesMax = 4096
+
+  var namespace = Namespace()
+
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Namespace> {
+    let scope = namespace.scope
+    if try context.reader()?.in(scope).ownsNamespace == false { try context.require(.operatorWrite) }
+    guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
+    if let problem = Self.problem(of: namespace) { throw .invalid(problem) }
+    let old = context.state.tables.record(of: scope)
+    if old == nil, context.state.tables.namespaceRecords.count >= Self.countMax {
+      throw .invalid("a datacenter can have at most \(Self.countMax) namespaces")
+    }
+    var new = Namespace(name: scope.namespace)
+    new.id = scope.isDefault ? "" : Identifier.random()
+    new.description = namespace.description
+    new.meta = namespace.meta
+    new.defaults = try context.resolve(namespace.defaults, replacing: old?.defaults ?? Namespace.Defaults())
+    new.budget = (namespace.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
+    if new.budget != old?.budget { try context.require(.operatorWrite) }
+    var command = NamespaceCommand(.set, new)
+    if !scope.isDefault, context.components[AccessControlSettings.self] != nil {
+      command.policy = BuiltinPolicies.namespaceManagement(id: Identifier.random())
+    }
+    return .command(Command(command)) { [new] (result) throws(ServerError) in
+      _ = try result.success(prefix: "")
+      return context.current().namespace(scope) ?? new
+    }
+  }
+
+  static func problem(of namespace: Namespace) -> String? {
+    if namespace.name.isEmpty { return "the namespace has no name: set Name" }
+    if let problem = namespace.scope.nameProblem { return problem }
+    if namespace.description.utf8.count > descriptionBytesMax {
+      return "the Description is longer than \(descriptionBytesMax) bytes"
+    }
+    if let problem = MetadataRules.problem(namespace.meta) { return problem }
+    guard let budget = namespace.budget, !budget.isEmptyValue else { return nil }
+    if namespace.scope.isDefault {
+      return "the default namespace cannot have a budget, since the agents themselves write there"
+    }
+    let limits = NamespaceUsage.counts.map { budget.limits[keyPath: $0.path] } + [budget.writesPerSecond]
+    return limits.contains { $0 < 0 } ? "a limit of the Budget is negative: use 0 for none" : nil
+  }
+
+  static let arguments = describe("NamespaceWriteRequest") { $0.field("Record", \.write.namespace) }
+}
+
+/// Deletes a namespace with all that it holds. One that does not exist is no error.
+struct NamespaceDelete: DescribedWrite {
+  static let method = "Namespace.Delete"
+
+  var name = ""
+
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
+    try context.require(.operatorWrite)
+    let scope = Scope(namespace: name)
+    if scope.isDefault { throw .invalid("the default namespace cannot be deleted") }
+    guard var namespace = context.state.tables.record(of: scope) else { return .immediate(()) }
+    namespace.deletedAt = context.now
+    return .command(Command(NamespaceCommand(.delete, namespace))) { (result) throws(ServerError) in
+      _ = try result.success(prefix: "")
+    }
+  }
+
+  typealias Response = RPCEmpty
+  static let arguments = describe("NamespaceDeleteRequest") { $0.field("Name", \.write.name) }
+}

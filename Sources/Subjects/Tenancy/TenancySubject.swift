@@ -1,0 +1,67 @@
+import Logging
+import Model
+import NIOPosix
+import ProconsulACL
+import ProconsulKernel
+import ProconsulRoutes
+import ProconsulStore
+import ProconsulSubjectAPI
+
+/// Namespaces: their records, their deletion and their replication. What is in them belongs to the other subjects.
+enum TenancySubject: Subject {
+  static let commands: [any LogCommand.Type] = [NamespaceCommand.self]
+  static let queries: [any ReadQuery.Type] = [NamespaceRead.self, NamespaceList.self]
+  static let writes: [any WriteRequest.Type] = [NamespaceWrite.self, NamespaceDelete.self]
+  static let endpoints = Endpoints.namespaces
+
+  static let snapshotSections = [
+    SnapshotSection(
+      NamespaceCommand.commandType.number, of: Namespace.self, feature: .namespaces, indexes: [IndexName.namespaces]
+    ) { tables, writer in
+      try writer.add(rows: tables.namespaceRecords.rows.values)
+    } restore: { namespace, transaction in
+      transaction.store(namespace)
+    }
+    .withFeatures(ofRecord: { (_: Namespace) in [] }, inState: { $0.namespaceRecords.count > 0 ? [.namespaces] : [] })
+  ]
+
+  static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [UsageMetrics(server.store)] }
+
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    leader.add(NamespaceRemover(leader))
+    guard leader.components[Tenancy.self]?.isEnabled == true else { return }
+    leader.add(DormantPolicies(leader))
+    if let replicator = NamespaceReplicator(leader) { leader.add(replicator) }
+  }
+}
+
+/// The setting `tenancy.enabled`.
+package struct Tenancy: Sendable {
+  let isEnabled: Bool
+
+  package init(isEnabled: Bool) { self.isEnabled = isEnabled }
+}
+
+/// Tells operators of the policies whose `namespace` blocks grant nothing.
+private struct DormantPolicies: LeaderTask {
+  let current: @Sendable () -> StateSnapshot
+  let logger: Logger
+
+  init(_ leader: LeaderContext) {
+    current = leader.current
+    logger = leader.logger
+  }
+
+  func startLeading() {
+    // Parsing all policies takes too long for the thread that calls this.
+    NIOThreadPool.singleton.submit { _ in
+      for policy in current().aclPolicies().value where policy.value.hasDormantBlocks {
+        logger.warning(
+          "the namespace blocks of a policy grant nothing, because it is older than namespaces; review it and write it again",
+          metadata: ["policy": "\(policy.value.name)"])
+      }
+    }
+  }
+
+  func stopLeading() {}
+}

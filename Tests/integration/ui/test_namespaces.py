@@ -1,0 +1,75 @@
+"""The switch between namespaces, the view across all, and their pages."""
+import re
+
+import pytest
+from harness import Agent
+from playwright.sync_api import expect
+from tenancy.teams import ENABLED, Team
+
+from .browser import Browser
+from .datacenter import CONFIG, IP, MANAGEMENT
+
+
+@pytest.fixture
+def agent(binary):
+    with Agent(binary, IP, ENABLED | CONFIG, token=MANAGEMENT) as agent:
+        yield agent
+
+
+@pytest.fixture
+def browser(chromium, agent):
+    with Browser(chromium, agent.url) as browser:
+        yield browser
+
+
+def test_the_address_has_the_namespace_and_one_view_has_all(browser, agent):
+    for name in "crimson", "turquoise":
+        Team(name).fill(agent)
+    browser.open("services")
+    expect(browser.page).to_have_url(re.compile("/ui/~default/dc1/services$"))
+    browser.choose("Namespace", "crimson")
+    browser.page.reload()
+    browser.sees("crimson")
+    browser.misses("turquoise")
+    browser.choose("Namespace", "All namespaces")
+    browser.sees("crimson/web")
+    browser.page.get_by_text("turquoise/web", exact=True).click()
+    expect(browser.page).to_have_url(re.compile("/ui/~turquoise/dc1/services/web"))
+    browser.press("Keys")
+    browser.choose("Namespace", "All namespaces")
+    browser.sees("This page shows one namespace")
+
+
+def test_a_team_logs_in_and_allows_another_to_call(browser, agent):
+    team = Team("crimson")
+    team.fill(agent)
+    browser.use("")
+    browser.open("overview")
+    browser.page.get_by_role("banner").get_by_role("button", name="Log in").click()
+    browser.fill("Secret ID of a token", team.token)
+    browser.press("Log in with token")
+    expect(browser.page).to_have_url(re.compile("/ui/~crimson/"))
+    browser.press("Intentions", "New intention")
+    browser.fill("Source", "other/shop")
+    browser.fill("Destination", "web")
+    browser.save()
+    browser.press("Test a call")
+    browser.sees("Allowed by other/shop → web")
+
+
+def test_a_namespace_is_made_edited_and_deleted(browser, agent):
+    browser.open("namespaces")
+    browser.press("New namespace")
+    browser.fill("Name", "shop")
+    browser.fill("Keys", "10")
+    browser.save()
+    browser.sees("0 of 10")
+    browser.press("Edit")
+    browser.fill("Keys", "")
+    browser.fill("Default policies", "builtin/global-read-only")
+    browser.save()
+    browser.misses("0 of 10")
+    stored = agent.get("/v1/namespace/shop")
+    assert "Budget" not in stored and stored["ACLs"]["PolicyDefaults"][0]["Name"] == "builtin/global-read-only"
+    browser.press("Delete…", "Delete")
+    browser.sees("1 namespace")
