@@ -40,10 +40,10 @@ def test_services_of_one_name_in_two_namespaces_stay_apart(kubernetes):
 
     # What the controller reads back is what it has written.
     index = servers.instances("shop-sidecar-proxy")[0]["ModifyIndex"]
-    kubernetes.run("""kubectl --namespace=consul rollout restart deployment/consul-controller
-                      kubectl --namespace=blue delete serviceintentions api
-                      kubectl --namespace=red delete pods --selector=app=api --force --grace-period=0""")
+    kubernetes.run("kubectl --namespace=consul delete pods --selector=component=controller")
     kubernetes.await_installation()
+    kubernetes.run("""kubectl --namespace=blue delete serviceintentions api
+                      kubectl --namespace=red delete pods --selector=app=api --force --grace-period=0""")
     wait_until("the entry is gone", lambda: servers.get("/v1/config/service-intentions?ns=*") == [], PATIENCE)
     wait_until("only the new pod has a token", lambda: [pods["red"] in token["Description"]
                                                         for token in servers.get("/v1/acl/tokens?servicename=api&ns=red")] == [False], PATIENCE)
