@@ -58,7 +58,7 @@ struct Shrinkage: Sendable {
   /// - Parameter rows: the current number of rows.
   mutating func isWorthReturning(rows: Int) -> Bool {
     self.rows = rows
- peak = max(peak, rows)
+    peak = max(peak, rows)
     guard peak - rows >= Self.worthReturning else { return false }
     peak = rows
     return true

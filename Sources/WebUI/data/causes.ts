@@ -46,7 +46,7 @@ export function casualtiesOf(problems: HealthProblem[]): Casualty[] {
   const found = new Map<string, Casualty>();
   for (const problem of byPrecedence(problems)) {
     for (const instance of problem.Instances) {
-      const key = JSON.stringify([problem.Check.Node, instance.ID]);
+      const key = JSON.stringify([problem.Check.Node, instance.Namespace, instance.ID]);
       if (!found.has(key)) found.set(key, { instance, problem, health: checkHealth(problem.Check) });
     }
   }

@@ -33,6 +33,7 @@ def test_the_address_has_the_namespace_and_one_view_has_all(browser, agent):
     browser.misses("turquoise")
     browser.choose("Namespace", "All namespaces")
     browser.sees("crimson/web")
+    expect(browser.page.get_by_text("1 of 2 warning")).to_have_count(2)
     browser.page.get_by_text("turquoise/web", exact=True).click()
     expect(browser.page).to_have_url(re.compile("/ui/~turquoise/dc1/services/web"))
     browser.press("Keys")
