@@ -154,6 +154,13 @@ def test_a_deletion_outlasts_its_leader(binary):
         assert [it["Session"] for it in other.get("/v1/kv/lock?recurse&ns=*")] == [session]
 
 
+def test_a_server_without_a_state_does_not_deny_a_token(binary):
+    alone = Agent(binary, "127.53.1.1", ENABLED | ACCESS_CONTROL, mode="server", join=["127.53.1.1", "127.53.2.1", "127.53.3.1"])
+    with alone:
+        response = alone.request("GET", "/v1/kv/k", token=ROOT_TOKEN)
+        assert (response.status, "No cluster leader" in response.text) == (500, True)
+
+
 def test_files_dns_and_the_audit_log_know_namespaces(cluster, agent):
     for name in "ab":
         create_namespace(agent, name)

@@ -57,8 +57,9 @@ package final class ClusterBackend: Sendable {
     var indexes = CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
       if let self { leaderIndex(done) } else { done(nil) }
     }
-    indexes.isWaitingForState = { [weak server] in
-      server.map { !$0.answersStaleReads && $0.raft.leader != nil } ?? false
+    // With namespaces, even requests that the leader would authorize need their token here, for its namespace.
+    indexes.isWaitingForState = { [weak server, hasTenancy] in
+      server.map { !$0.answersStaleReads && (hasTenancy || $0.raft.leader != nil) } ?? false
     }
     server.catchUp.connect(indexes)
   }
