@@ -67,14 +67,14 @@ struct HistoryTarget: FuzzTarget {
   private static func history(in bytes: [UInt8]) throws -> KeyHistory {
     var tables = StateSnapshot().tables
     tables.keyHistory = KeyHistory(
-      try HistoryFrame<KeptChange>.read(BytesFile(bytes), upTo: index), snapshotIndex: index)
+      try HistoryFrame<KeptChange>.read(BytesFile(bytes), upTo: index)[.default] ?? [], snapshotIndex: index)
     tables.keepHistory(of: KeptChange.self, rules)
     return tables.keyHistory
   }
 
   private static func file(of history: KeyHistory) -> [UInt8] {
     var bytes: [UInt8] = []
-    try? HistoryFrame.write(history, through: index) { bytes += $0 }
+    try? HistoryFrame.write(history, of: .default, through: index) { bytes += $0 }
     return bytes
   }
 

@@ -14,7 +14,9 @@ extension DatacenterSimulation {
     isLoadOver = true
     cluster.mend()
     // Beyond every TTL that any clock has set.
-    if plan.hasExpiringKeys, !wallClocksAgree { for clock in wallClocks { clock.set(4_100_000_000) } }
+    if plan.hasExpiringKeys || plan.hasNamespaces, !wallClocksAgree {
+      for clock in wallClocks { clock.set(4_100_000_000) }
+    }
     let deadline = cluster.now + 120_000_000_000
     let stepsMax = cluster.step + 500_000
     let marker = Marker()
