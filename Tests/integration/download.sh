@@ -44,7 +44,7 @@ fi
 
 # Programs that Debian lacks. Its own Prometheus is built without service discovery through Consul.
 packages=(actionlint coredns etcd kubernetes-{client,node,server}=1.34 kubernetes-helm
-  nomad=1.11 prometheus=2.34 terraform=1.15 traefik=3.7 vault=2.0)
+  nomad=1.11 prometheus=2.34 terraform=1.15 terraform-provider-consul=2.23 traefik=3.7 vault=2.0)
 folder=$(realpath "$project/.build")/conda
 if ! command -v micromamba > /dev/null; then
   echo "micromamba is not installed, so the tests with these programs cannot run: ${packages[*]}" >&2

@@ -13,6 +13,46 @@ from peers.test_vault import Vault
 
 from .teams import create_namespace
 
+TEAM = """
+terraform {
+  required_providers {
+    consul = { source = "hashicorp/consul" }
+  }
+}
+resource "consul_acl_policy" "discovery" {
+  name  = "discovery"
+  rules = "namespace_prefix \\"\\" { service_prefix \\"\\" { policy = \\"read\\" } }"
+}
+resource "consul_namespace" "shop" {
+  name            = "shop"
+  description     = "The shop"
+  meta            = { owner = "sales" }
+  policy_defaults = [consul_acl_policy.discovery.name]
+}
+resource "consul_acl_policy" "keys" {
+  namespace = consul_namespace.shop.name
+  name      = "keys"
+  rules     = "key_prefix \\"\\" { policy = \\"read\\" }"
+}
+resource "consul_acl_token" "web" {
+  namespace = consul_namespace.shop.name
+  policies  = [consul_acl_policy.keys.name]
+}
+resource "consul_keys" "settings" {
+  namespace = consul_namespace.shop.name
+  key {
+    path  = "db/url"
+    value = "postgres://shop"
+  }
+}
+resource "consul_config_entry" "web" {
+  namespace   = consul_namespace.shop.name
+  kind        = "service-defaults"
+  name        = "web"
+  config_json = jsonencode({ Protocol = "http", Expose = {}, MeshGateway = {}, TransparentProxy = {} })
+}
+"""
+
 
 def test_py_consul_works_in_the_namespace_of_its_token(agent, tmp_path):
     files = client_files(tmp_path)
@@ -61,3 +101,25 @@ def test_terraform_keeps_its_state_and_its_lock_in_a_namespace(agent, tmp_path):
         subprocess.run([conda_program("terraform"), *arguments], cwd=agent.folder, env=os.environ | environment, timeout=120, check=True)
     assert json.loads(agent.request("GET", "/v1/kv/terraform/state?raw&ns=a").body)["outputs"]["length"]["value"] == 1000
     assert agent.get("/v1/kv/?keys") == []
+
+
+@pytest.mark.duration(20)
+def test_terraforms_provider_makes_a_namespace_with_its_contents_and_destroys_it(agent, tmp_path):
+    terraform = conda_program("terraform")
+    agent.write("main.tf", TEAM)
+    environment = os.environ | agent.cli_environment() | {"CHECKPOINT_DISABLE": "1", "HOME": str(tmp_path)}
+
+    def run(*arguments):
+        result = subprocess.run([terraform, *arguments, "-no-color"], cwd=agent.folder, env=environment, capture_output=True, text=True,
+                                timeout=120, check=False)
+        assert result.returncode == 0, result.stdout[-2000:] + result.stderr
+
+    run("init", f"-plugin-dir={Path(terraform).parents[1]}/plugins")
+    run("apply", "-auto-approve")
+    token, = agent.get("/v1/acl/tokens?ns=shop")
+    assert agent.request("GET", "/v1/kv/db/url?raw", token=token["SecretID"]).text == "postgres://shop"
+    assert agent.get("/v1/config/service-defaults/web?ns=shop")["Protocol"] == "http"
+    # The exit code says that it reads back what it has written.
+    run("plan", "-detailed-exitcode")
+    run("destroy", "-auto-approve")
+    assert [it["Name"] for it in agent.get("/v1/namespaces")] == ["default"]
