@@ -767,18 +767,41 @@ for target in allTargets {
   target.exclude += folders.filter { $0.hasPrefix(folder) }.map { String($0.dropFirst(folder.count)) }
 }
 
+/// The modules of this package that `name` imports, directly or through others, whatever the traits are.
+///
+/// SwiftPM compiles a module again only if the interface of a direct dependency has changed. But its code also depends on the
+/// sizes of the types that those embed. So targets and products name all of these modules.
+@MainActor
+func modules(below name: String) -> [String] {
+  var found = [name]
+  var next = 0
+  while next < found.count {
+    for case .targetItem(let module, nil) in allTargets.first(where: { $0.name == found[next] })?.dependencies ?? []
+    where !found.contains(module) {
+      found.append(module)
+    }
+    next += 1
+  }
+  return Array(found.dropFirst())
+}
+
+// The checks of imports want to see only what is listed above.
+if Context.environment["PROCONSUL_DIRECT_IMPORTS"] == nil {
+  for target in allTargets {
+    var named = Set<String>()
+    for case .targetItem(let module, _) in target.dependencies { named.insert(module) }
+    target.dependencies += modules(below: target.name).filter { !named.contains($0) }.map { .target(name: $0) }
+  }
+}
+
+let libraryProducts = client.map { Product.library(name: $0.name, targets: [$0.name] + modules(below: $0.name)) }
 let executables: [Product] = hasAgent ? [.executable(name: "proconsul", targets: ["proconsul"])] : []
 
 let package = Package(
   name: "proconsul",
   // The first release with the module `Synchronization`.
   platforms: [.macOS(.v15)],
-  products: executables + [
-    .library(name: "ConsulClient", targets: ["ConsulClient"]),
-    .library(name: "ConsulLifecycle", targets: ["ConsulLifecycle"]),
-    .library(name: "ConsulConfiguration", targets: ["ConsulConfiguration"]),
-    .library(name: "ConsulGRPC", targets: ["ConsulGRPC"]),
-  ],
+  products: executables + libraryProducts,
   traits: [
     .default(enabledTraits: ["TLS"]),
     .trait(name: "TLS", description: "HTTPS to the agent, and mutual TLS in the mesh. Compiles BoringSSL."),

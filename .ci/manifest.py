@@ -27,6 +27,7 @@ def targets(**variables: str) -> dict[str, Target]:
     command = ["swift", "package", "--scratch-path", ".build-lint", "dump-package"]
     # SwiftPM keeps the result only for the same environment.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("MAKE", "MFLAGS"))} | variables
+    environment["PROCONSUL_DIRECT_IMPORTS"] = "1"
     found = json.loads(subprocess.check_output(command, cwd=ROOT, env=environment))["targets"]
     return {
         target["name"]: Target(
