@@ -64,8 +64,7 @@ def measured(binary, tmp_path_factory):
         token = fill(client)
         for counter in counters.values():
             counter.start()
-        with client.client(60, token) as connection:
-            figures = {name: count(operation, client, connection, counters, before.get(name, {})) for name, operation in OPERATIONS.items()}
+        figures = {name: count(operation, client, token, counters, before.get(name, {})) for name, operation in OPERATIONS.items()}
     stripped.unlink()
     return figures
 
@@ -86,12 +85,20 @@ def fill(client):
     return token
 
 
-def count(operation, client, connection, counters, before):
-    """Filling caches and work on timers can only add to a batch, so the cheapest one counts."""
+def count(operation, client, token, counters, before):
+    """Filling caches and work on timers can only add to a batch, so the cheapest one counts.
+
+    A request costs a tenth more if its connection is on another event loop than the agent's connection to the server. The loops
+    take turns in accepting, so each batch has a connection of its own.
+    """
     def batch():
-        for _ in range(REQUESTS):
+        with client.client(60, token) as connection:
             operation(client, connection)
-        return {role: counter.take() // REQUESTS for role, counter in counters.items()}
+            for counter in counters.values():
+                counter.take()
+            for _ in range(REQUESTS):
+                operation(client, connection)
+            return {role: counter.take() // REQUESTS for role, counter in counters.items()}
 
     cheapest = batch()
     for number in range(1, BATCHES_MAX):
