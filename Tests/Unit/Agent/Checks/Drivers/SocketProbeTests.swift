@@ -101,12 +101,12 @@ private let absent = "127.81.9.9:9"
     let closing = try await TestServer.raw("127.81.3.3", answer: nil, closes: true)
     let silent = try await TestServer.raw("127.81.3.4", answer: nil)
     let http1 = try await TestServer.raw("127.81.3.5", answer: "HTTP/1.1 400 Bad Request\r\n\r\n", closes: true)
-    func ping(_ address: String, tls: Bool = false) throws -> any Probe {
+    func ping(_ address: String, tls: Bool = false, timeout: GoDuration = .minutes(1)) throws -> any Probe {
       try probe(
         check {
           $0.h2ping = address
           $0.h2pingUseTLS = tls
-          $0.timeout = .milliseconds(300)
+          $0.timeout = timeout
         })
     }
     #expect(try await ping(closing.place).once() == .critical("HTTP2 ping failed: EOF"))
@@ -114,7 +114,9 @@ private let absent = "127.81.9.9:9"
     let result = try await ping(closing.place, tls: true).once()
     #expect(result?.status == .critical)
     #expect(result?.output.hasPrefix("Failed to dial to \(closing.place): ") == true)
-    #expect(try await ping(silent.place).once() == .critical("HTTP2 ping failed: context deadline exceeded"))
+    #expect(
+      try await ping(silent.place, timeout: .milliseconds(300)).once()
+        == .critical("HTTP2 ping failed: context deadline exceeded"))
     #expect(try await ping(http1.place).once()?.status == .critical)
     #expect(
       try await ping(absent).once()
