@@ -210,11 +210,13 @@ package final class Agent: Sendable {
     // Nothing is synced until all sockets are open. Clients that register something earlier wait for the catalog.
     local.pauseSync()
     local.start()
-    let listening = try await listen(http, configuration.httpListeners(security, permissions))
     try await startProxies(configuration, resolver)
     state.withLock { $0.proxies }?.plane.proxyless.start(defaultToken: { [credentials] in credentials.user })
+    // HTTP comes last, so that whoever waits for it finds all other ports open.
+    let listening = try await listen(http, configuration.httpListeners(security, permissions))
     self.api.withLock { $0 = api }
     state.withLock { $0.http = listening }
+    await state.withLock { $0.proxies }?.managed.start()
     if let lastSeen {
       let task = Task { [logger] in await lastSeen.keepUpdating(logger) }
       state.withLock { $0.lastSeen = task }

@@ -62,7 +62,6 @@ extension Agent {
     state.withLock {
       $0.proxies = ProxyService(plane: plane, services: services, listeners: listeners, managed: managed)
     }
-    await managed.start()
   }
 
   private func publicServices(_ configuration: RuntimeConfiguration, _ resolver: any AuthorizerResolver)
